@@ -24,7 +24,7 @@ import { noteChange } from "./table/table-changes.js";
 import { WallClock } from "./table/wall-clock.js";
 import { Warnings } from "./table/warnings.js";
 
-/** Nodes that start from one base share a cluster id. */
+/** The cluster id of all nodes that start from a shared base list. */
 const BASE_IDS: readonly number[] = [1];
 
 /** Builds the tables of a node. */
@@ -70,7 +70,11 @@ export function newTables(options: NodeOptions, now: number) {
       if (change.address === address) return;
       capabilities.onChange(change);
       memberEvents.onChange(change);
-      const loop = notes.crashHistory.onChange(change, notes.wallClock.wallMs(input.now), input.now);
+      const loop = notes.crashHistory.onChange(
+        change,
+        notes.wallClock.wallMs(input.now),
+        input.now,
+      );
       if (loop !== undefined) outbox.emit({ type: "crash-loop", loop });
       outbox.report({ type: "member-changed", change });
     },

@@ -1,4 +1,4 @@
-// Builds the modules of a node from the bottom up. Each gets only what is built before it.
+// Builds the modules of a node from the bottom up. Each module receives only modules that were built before it.
 
 import { Detector } from "./detection/detector.js";
 import { LongAbsence } from "./detection/long-absence.js";
@@ -28,7 +28,7 @@ import { newTables } from "./tables.js";
 import { RecordAdmission } from "./updates/record-admission.js";
 import { Updates } from "./updates/updates.js";
 
-/** What a node is made of. Only `Node` and `NodeView` see all of it. */
+/** All tables and modules of a node. Only `Node` and `NodeView` have access to all of them. */
 export type Wiring = ReturnType<typeof wire>;
 
 /** Builds a node's tables and modules. */
@@ -88,11 +88,12 @@ export function wire(options: NodeOptions, now: number) {
     silentLinks,
     periods,
     absence,
-    // A lone peer believes a single clock, so it compares before the detector lists a linked member again.
+    // A peer that is alone trusts a single clock, so it must compare clocks before the detector relists a linked
+    // member.
     clockCorrection,
-    // A probe counts for our own standing before it can end in a declaration.
+    // Before the detector, so that a probe's outcome counts towards our own health before it can lead to a declaration.
     refutation,
-    // A reported leave explains a lost link before the detector checks it.
+    // Before the detector, so that a reported leave can explain a lost link before the detector investigates it.
     updates,
     detector,
     selfCorrection,

@@ -1,4 +1,5 @@
-// The offset between the two clocks is steady while both run, and changes when the wall clock is set.
+// Tests that the offset between the wall clock and the monotonic clock is stable, and changes when the wall clock is
+// set.
 
 import { expect, test } from "vitest";
 import { realEnvironment } from "../../transport/host/environment.js";
@@ -7,7 +8,7 @@ import { ClockOffset } from "./clock-offset.js";
 function newClocks(): { clocks: { wallMs: number; nowMs: number }; clock: ClockOffset } {
   const clocks = { wallMs: 1_000_000, nowMs: 400 };
   const environment = {
-    // Nothing is sent here.
+    // This test sends nothing, so it needs no transport.
     ...realEnvironment(undefined as never),
     now: () => clocks.nowMs,
     wallClockMs: () => clocks.wallMs,
@@ -15,7 +16,7 @@ function newClocks(): { clocks: { wallMs: number; nowMs: number }; clock: ClockO
   return { clocks, clock: new ClockOffset(environment) };
 }
 
-test("small differences between two readings do not change the offset", () => {
+test("small jitter between the two clocks does not change the offset", () => {
   const { clocks, clock } = newClocks();
   expect(clock.offsetMs).toBe(999_600);
   clocks.nowMs += 50.4;

@@ -2,13 +2,16 @@
 
 import type { Environment } from "../../transport/host/environment.js";
 
-/** A difference that reading two clocks one after the other can make. */
+/** The offset error that can result from reading the two clocks one after the other. */
 const JITTER_MS = 100;
 
-/** Two clocks that drift apart by this are told of. */
+/** A change of at least this much in the offset between the two clocks is reported as a clock step. */
 const STEP_MS = 1_000;
 
-/** Tells when the wall clock was set, or went on while the other stood still as the machine slept. */
+/**
+ * Detects that the wall clock was set, or that it advanced while the monotonic clock was paused because the machine
+ * slept.
+ */
 export class ClockSteps {
   readonly #environment: Environment;
   #offsetMs: number;
@@ -18,7 +21,10 @@ export class ClockSteps {
     this.#offsetMs = this.#measured();
   }
 
-  /** By how much the wall clock has gone ahead of the other since this last told; undefined for hardly. */
+  /**
+   * How far the wall clock has jumped relative to the monotonic clock since the last reported step. Undefined if that
+   * is less than `STEP_MS`.
+   */
   take(): number | undefined {
     const stepMs = this.#measured() - this.#offsetMs;
     if (Math.abs(stepMs) < STEP_MS) return undefined;
@@ -31,7 +37,7 @@ export class ClockSteps {
   }
 }
 
-/** Tells how far the two clocks of an environment lie apart. */
+/** Tracks the offset between an environment's wall clock and its monotonic clock. */
 export class ClockOffset {
   readonly #environment: Environment;
   #offsetMs: number;
@@ -42,8 +48,8 @@ export class ClockOffset {
   }
 
   /**
-   * What makes milliseconds since 1970 of a time on the clock that never jumps. The same at each
-   * call, so that what did not change reads the same, until the wall clock was set.
+   * The offset to add to a monotonic time to get milliseconds since 1970. It stays constant until the wall clock is
+   * set, so that the same monotonic time always converts to the same result.
    */
   get offsetMs(): number {
     const measuredMs = this.#measured();

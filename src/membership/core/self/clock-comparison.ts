@@ -1,42 +1,48 @@
-// Corrects this peer's time by the clocks of linked peers, and by the machine's clock after it was set or the
-// machine slept. We trust peers that we dialled, since we chose them. An inbound caller can pose as many peers,
-// so it counts only if the machine's clock agrees; otherwise it makes us ask others.
+// Corrects this peer's time using the clocks of linked peers, and using the machine's clock after that clock was set or
+// the machine slept. We trust the peers that we dialled, because we chose them. An inbound caller can pose as many
+// peers, so its time counts only if the machine's clock agrees with it. If it disagrees, we dial more peers to compare
+// clocks.
 
 import { isOwnHost } from "../../../base/core/address.js";
 import { CLOCK_COMPARISON_MS, COMPARED_PERIODS } from "../../../base/core/native-timing.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";
 import { FEWEST_CLOCKS, medianOf, type WallClock } from "../table/wall-clock.js";
 
-/** The dependencies of {@link ClockComparison}. */
 export interface ClockComparisonContext {
   /** The host of our own address. */
   readonly ownHost: string | undefined;
   readonly wallClock: WallClock;
   readonly links: LinkTable;
-  /** After a clock jump, a link's report counts again once the link is heard a ping period later. */
+  /**
+   * After a clock jump, the time that a link reported counts again only if the link receives a frame at least one ping
+   * period after the jump.
+   */
   readonly timing: { readonly pingPeriodMs: number };
   /** True while no other member is listed. */
   isAlone(): boolean;
   readonly actions: ClockActions;
 }
 
-/** What a peer does about its clock. */
+/** The callbacks through which `ClockComparison` acts. */
 export interface ClockActions {
   /** The peer's time has changed. */
   onClockChanged(now: number): void;
   /** Opens links to `count` members that we have not dialled, to learn their time. */
   dialForClocks(count: number, now: number): void;
-  /** Most linked peers' time is `leadMs` from ours; undefined if it is not far. */
+  /**
+   * Reports that most linked peers' clocks are `leadMs` ahead of ours (behind, if negative). `leadMs` is undefined if
+   * they are close enough to ours.
+   */
   onClocksCompared(leadMs: number | undefined, now: number): void;
 }
 
 /**
- * With more links than this, comparisons are rate limited: each one scans all links, and a seed is told the time by
- * every peer that joins.
+ * With more links than this, clock comparisons are rate limited. Each comparison scans all links, and a seed receives a
+ * time from every peer that joins.
  */
 const MANY_LINKS = 32;
 
-/** Keeps one peer's time in line with the others'. */
+/** Keeps this peer's wall-clock time in line with the other peers' clocks. */
 export class ClockComparison {
   readonly #context: ClockComparisonContext;
   /** When this machine's clock last jumped. */
@@ -44,14 +50,17 @@ export class ClockComparison {
   #lookedAtMs = Number.NEGATIVE_INFINITY;
   /** Whether a clock was reported since the last comparison. */
   #isUnseen = false;
-  /** The hash of the links when all of them agreed with our time; undefined if they did not. */
+  /** The hash of the set of links at the last comparison, if all of them agreed with our time. Otherwise undefined. */
   #agreeing: number | undefined;
 
   constructor(context: ClockComparisonContext) {
     this.#context = context;
   }
 
-  /** The other side of a link reported its time of day, in milliseconds since 2024; 0 for none. */
+  /**
+   * Records the wall-clock time that the other side of a link reported, in milliseconds since 2024. A `clock` of 0
+   * means that it reported none.
+   */
   onTold(link: LinkState, clock: number, now: number): void {
     if (clock === 0) return;
     link.clockOffsetMs = clock - now;
@@ -68,19 +77,19 @@ export class ClockComparison {
     this.#context.wallClock.hear(clocks);
   }
 
-  /** The wall clock jumped by `byMs` against the monotonic clock. */
+  /** Handles a jump of the wall clock by `byMs` relative to the monotonic clock. */
   onStep(byMs: number, now: number): void {
     const { wallClock, isAlone, actions } = this.#context;
     this.#steppedAtMs = now;
     if (wallClock.step(byMs, isAlone())) actions.onClockChanged(now);
   }
 
-  /** Once a ping period. */
+  /** Compares the clocks if anything has changed. Called once per ping period. */
   onPeriod(now: number): void {
     const { timing, wallClock, actions } = this.#context;
     const linksTold = this.#linksTold;
     const isStepped = now - this.#steppedAtMs < COMPARED_PERIODS * timing.pingPeriodMs;
-    // Nothing is new, as in most periods.
+    // Fast path for most periods: nothing has changed since all clocks last agreed.
     if (!this.#isUnseen && !isStepped && this.#agreeing === linksTold)
       return actions.onClocksCompared(undefined, now);
     const { clocks } = this.#told(false);
@@ -108,7 +117,10 @@ export class ClockComparison {
     return links;
   }
 
-  /** `all`: the clocks of all linked peers, inbound and outbound. */
+  /**
+   * Corrects our time if the reported clocks call for it. `all` holds the clocks of all linked peers, inbound and
+   * outbound.
+   */
   #compare(all: readonly number[], now: number): void {
     const { wallClock, isAlone, actions } = this.#context;
     const { clocks, members } = this.#told(true);
@@ -119,9 +131,9 @@ export class ClockComparison {
   }
 
   /**
-   * The clocks that others reported: of the peers that we dialled, or of all. Each host has one vote, since a
-   * liar may run many members on it. Peers on our own host share this machine's clock, which counts anyway;
-   * they vote, once per address, only if there are no others.
+   * The clocks reported by the peers that we dialled, or by all linked peers if `areDialled` is false. Each host has
+   * one vote, because a malicious host may run many members. Peers on our own host share this machine's clock, which
+   * counts anyway, so they vote (once per address) only if no other host is linked.
    */
   #told(areDialled: boolean): { readonly clocks: readonly number[]; readonly members: number } {
     const ours = new Map<string, number>();
@@ -141,7 +153,8 @@ export class ClockComparison {
   }
 
   /**
-   * After a sleep, an earlier report is off by the length of the sleep. Only links that are new or still active count.
+   * Whether the time that a link reported is still valid. After a sleep, an earlier report is off by the length of the
+   * sleep, so only links that are new or have stayed active count.
    */
   #isFresh({ openedAtMs, heardAtMs }: LinkState): boolean {
     const countsFromMs = this.#steppedAtMs + this.#context.timing.pingPeriodMs;

@@ -1,4 +1,4 @@
-// What a peer does when its clock turns out to be wrong.
+// Repairs this peer's state, and warns, when its clock turns out to be wrong.
 
 import { parseAddress } from "../../../base/core/address.js";
 import type { LinkControl } from "../links/link-control.js";
@@ -7,13 +7,14 @@ import type { MemberRecord } from "../table/member-record.js";
 import { wholeRecord } from "../table/own-member.js";
 import { type ClockActions, ClockComparison } from "./clock-comparison.js";
 
-/** The dependencies of {@link ClockCorrection}. */
 export interface ClockCorrectionContext
   extends ModuleContext<"table" | "wallClock" | "warnings" | "former" | "rumors" | "links"> {
   readonly control: LinkControl;
 }
 
-/** Compares this peer's clock with the others', and corrects what a wrong one wrote. */
+/**
+ * Compares this peer's clock with other peers' clocks, and repairs the records that were written while it was wrong.
+ */
 export class ClockCorrection implements Module, ClockActions {
   readonly #context: ClockCorrectionContext;
   readonly #comparison: ClockComparison;
@@ -43,19 +44,21 @@ export class ClockCorrection implements Module, ClockActions {
   }
 
   /**
-   * Our wall clock changed. If our generation now lies in the far future, no peer accepts it, so we begin a new
-   * one in the present. So do the peers that accepted it, since their clocks were equally wrong.
+   * Handles a change of our wall clock. If our generation is now far in the future, no peer would accept it, so we
+   * start a new generation at the present time. The peers that had accepted it do the same, since their clocks were
+   * equally wrong.
    */
   onClockChanged(now: number): void {
     this.#warnOfClock(now);
     const reason = "its clock is far ahead";
-    // No peer would accept the times that the old clock wrote, such as a tombstone's expiry.
+    // Drop the records that are invalid by the new time. No peer would accept times that the old clock wrote, such as a
+    // tombstone's expiry.
     const isRefused = (record: MemberRecord) =>
       this.#context.wallClock.faultOf(record, now) !== undefined;
     const { table, former, timing } = this.#context;
     former.addAll(table.forgetWhere(isRefused, reason), timing.deadRetentionMs, now);
     this.#beginInPresent(now);
-    // Peers that rely on the time in our earlier hello may follow the change.
+    // Peers that relied on the time in our earlier hello need the corrected time.
     this.#context.control.resendHello(now);
   }
 
@@ -81,11 +84,11 @@ export class ClockCorrection implements Module, ClockActions {
   }
 
   /**
-   * Called once a period with how far most linked peers' time is from ours; undefined if it is not. Inbound
-   * peers can claim anything, so we do not believe them, but an operator who reads the warning can check.
+   * Called once per period with the offset between most linked peers' time and ours, or undefined if they agree.
+   * Inbound peers can claim any time, so we do not adopt it. We raise a warning, which an operator can verify.
    */
   onClocksCompared(leadMs: number | undefined, now: number): void {
-    // Clocks that are hours apart may agree on a time by which our own start lies in the far future.
+    // If clocks are hours apart, the agreed time may put our own start far in the future.
     this.#beginInPresent(now);
     if (leadMs === undefined) return this.#context.warnings.clear("clock-wrong", "doubted");
     const hours = Math.abs(leadMs / 3_600_000).toFixed(1);

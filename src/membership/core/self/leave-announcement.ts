@@ -1,4 +1,4 @@
-// How a peer tells the others that it is leaving. `leaving.ts` tracks which of them have heard.
+// Announces this peer's leave to the other peers. `leaving.ts` tracks which of them have acknowledged it.
 
 import type { Prober } from "../detection/prober.js";
 import type { LinkControl } from "../links/link-control.js";
@@ -9,7 +9,6 @@ import type { RumorSender } from "../overlay/rumor-sender.js";
 import { wholeRecord } from "../table/own-member.js";
 import { Leaving, leftLately } from "./leaving.js";
 
-/** The dependencies of {@link LeaveAnnouncement}. */
 export interface LeaveAnnouncementContext
   extends ModuleContext<"table" | "wallClock" | "peerStatistics" | "links"> {
   readonly control: LinkControl;
@@ -40,7 +39,7 @@ export class LeaveAnnouncement implements Module {
       tell: (addresses, now) => this.#announceOverNewLinks(addresses, now),
       listed: () => context.table.neighbours(),
       onEnded: (end, now) => {
-        // Pass on what we heard meanwhile, such as other leaves.
+        // Forward the rumors that arrived while we were leaving, such as other members' leaves.
         context.rumorSender.flush(now);
         context.outbox.emit({ type: "leave-ended", ...end });
       },
@@ -64,21 +63,21 @@ export class LeaveAnnouncement implements Module {
     const { links, prober, table, timing, rumorSender, wallClock, state } = this.#context;
     state.isLeaving = true;
     rumorSender.announce({ ...table.own, status: "left", expiresAt: wallClock.expiry(now) }, now);
-    // Every linked peer hears why its link ends, neighbour or not. A newcomer may list us before we list it, and so may a
-    // member that we hold as failed.
+    // Notify every linked peer, not only neighbours, so that it knows why its link closes. A newcomer may list us
+    // before we list it, and a member that we consider failed may still list us.
     const told = links.readyAddresses().filter((address) => this.#isPresent(address));
     rumorSender.flushTo(links.readyAddresses(), now);
     this.#leaving.begin(told, prober.pending.nextSeq(), now + timing.leaveTimeoutMs);
     for (const address of told) {
       const link = links.to(address);
-      // A link that brings nothing back may deliver nothing either.
+      // A link that receives nothing may not deliver anything either, so use a new link.
       if (link === undefined || isHung(link)) this.#announceOverNewLinks([address], now);
-      // Its ack shows that the announcement before it has arrived.
+      // The probe's ack proves that the announcement sent before it has arrived.
       else prober.probe(address, now);
     }
   }
 
-  /** Opens a link to each of these members, and reports our leave and the recent ones of others. */
+  /** Opens a link to each of these members, and announces our own leave and other members' recent leaves on it. */
   #announceOverNewLinks(addresses: readonly string[], now: number): void {
     const { control, peerStatistics, prober, table } = this.#context;
     const others = table.records().filter(({ address }) => address !== table.own.address);

@@ -1,4 +1,5 @@
-// A leave ends at its timeout, or when all notified peers have acknowledged it, including one that stays.
+// Tests that a leave completes at its timeout, or when all notified peers have acknowledged it and at least one of them
+// stays in the cluster.
 
 import { describe, expect, test } from "vitest";
 import { forged, LoneNode } from "../../../../test/support/lone-node.js";
@@ -26,7 +27,7 @@ function newLeave(listed: readonly string[] = []) {
 }
 
 describe("a leave", () => {
-  test("ends once every member has answered a probe sent after the notice", () => {
+  test("completes once every member has answered a probe that was sent after the announcement", () => {
     const { leaving, ends } = newLeave();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onAnswered(ONE, 8);
@@ -48,7 +49,7 @@ describe("a leave", () => {
     expect(ends).toEqual([{ told: 0, untold: 1 }]);
   });
 
-  test("neither waits for a member that also leaves nor counts it as notified", () => {
+  test("does not wait for a member that is also leaving, and does not count it as notified", () => {
     const { leaving, ends } = newLeave();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onDead(ONE);
@@ -60,7 +61,7 @@ describe("a leave", () => {
     expect(ends).toHaveLength(1);
   });
 
-  test("notifies a member again if its link ends, and gives up if the second link ends too", () => {
+  test("notifies a member again if its link is lost, and stops waiting for it if the second link is lost too", () => {
     const { leaving, ends, toldLate } = newLeave();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onLost(ONE);
@@ -73,7 +74,7 @@ describe("a leave", () => {
     expect(ends).toEqual([{ told: 1, untold: 1 }]);
   });
 
-  test("ends at once if there is no member to notify, and only once", () => {
+  test("completes immediately if there is no member to notify, and reports completion only once", () => {
     const { leaving, ends } = newLeave();
     leaving.endIfTold();
     expect(ends).toEqual([]);
@@ -85,7 +86,7 @@ describe("a leave", () => {
 });
 
 describe("if all notified members leave too", () => {
-  test("other listed members are notified until one that stays acknowledges", () => {
+  test("further listed members are notified, until a member that stays acknowledges the leave", () => {
     const { leaving, ends, toldLate } = newLeave([ONE, TWO, THREE]);
     leaving.begin([ONE], 7, 5_000);
     leaving.onAnswered(ONE, 8);
@@ -98,7 +99,7 @@ describe("if all notified members leave too", () => {
     expect(ends).toEqual([{ told: 2, untold: 1 }]);
   });
 
-  test("the leave ends when no member is left to notify, or at the limit", () => {
+  test("at most MAX_TOLD_LATE further members are notified, and the leave completes when none of them answers", () => {
     const many = Array.from({ length: MAX_TOLD_LATE + 5 }, (_, index) => `10.0.1.${index}:7946`);
     const { leaving, ends, toldLate } = newLeave(many);
     leaving.begin([], 7, 5_000);
@@ -120,7 +121,7 @@ test("a leave also announces the members that left most recently", () => {
   const records = [live, failed, ...left];
   const changedAtMs = (address: string) => left.findIndex((record) => record.address === address);
   expect(leftLately(records, changedAtMs, 1_000)).toEqual(left.slice(2));
-  // The earliest of these left five seconds ago.
+  // Only the last member left less than five seconds before this time.
   expect(leftLately(records, changedAtMs, 5_000 + MOST_LEFT_LATELY)).toEqual(left.slice(-1));
   expect(leftLately(records, changedAtMs, 60_000)).toEqual([]);
 });
@@ -130,7 +131,7 @@ test("a leaving peer also notifies and waits for a linked member that was declar
   const peer = lone.meets("10.0.0.2:7946");
   peer.tells(forged(peer.address));
   peer.tells(forged(peer.address, { status: "failed" }));
-  // The report takes effect once the member has not refuted it in time.
+  // The failure report takes effect because the member does not refute it in time.
   lone.advance(9_000);
   expect(lone.core.lists(peer.address)).toBe(false);
   peer.received.length = 0;

@@ -1,4 +1,4 @@
-// Tracks our own leave: which peers must be told, and when it ends.
+// Tracks our own leave: which peers still have to acknowledge it, and when it is complete.
 
 import { LEFT_LATELY_MS } from "../../../base/core/native-timing.js";
 import type { MemberRecord } from "../table/member-record.js";
@@ -9,7 +9,6 @@ export interface LeavingEnd {
   readonly untold: number;
 }
 
-/** The dependencies of {@link Leaving}. */
 export interface LeavingContext {
   /** Announces the leave to these members, each over a new link. */
   tell(addresses: readonly string[], now: number): void;
@@ -18,20 +17,23 @@ export interface LeavingContext {
   onEnded(end: LeavingEnd, now: number): void;
 }
 
-/** Maximum number of further members to tell over new links, if all linked peers are leaving too. */
+/** The maximum number of additional members to notify over new links, if all linked peers are leaving too. */
 export const MAX_TOLD_LATE = 32;
-/** Maximum number of other recent leaves that they are also told of. */
+/** The maximum number of other members' recent leaves that are announced along with ours over a new link. */
 export const MOST_LEFT_LATELY = 64;
 
 /** A peer's leave, which begins at most once. */
 export class Leaving {
   readonly #context: LeavingContext;
   readonly #untold = new Set<string>();
-  /** The peers that have heard of the leave, and that stay as far as we know. */
+  /** The peers that have acknowledged the leave and, as far as we know, are staying in the cluster. */
   readonly #heard = new Set<string>();
-  /** All peers that we told or tried to tell. */
+  /** All peers that we notified or tried to notify. */
   readonly #tried = new Set<string>();
-  /** The peers told over a new link, such as those whose link ended before they answered. Each gets one such try. */
+  /**
+   * The peers that were notified over a new link, for example because their link ended before they answered. Each peer
+   * gets only one such retry.
+   */
   readonly #toldAnew = new Set<string>();
   #toTellAnew: string[] = [];
   #lost = 0;
@@ -54,7 +56,10 @@ export class Leaving {
     return this.#endsAtMs ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Waits for these peers to hear of the leave. An ack of any probe after `lastSeq` proves that one has. */
+  /**
+   * Starts waiting for these peers to acknowledge the leave. An ack of any probe after `lastSeq` counts as an
+   * acknowledgement.
+   */
   begin(addresses: readonly string[], lastSeq: number, endsAtMs: number): void {
     this.#lastSeq = lastSeq;
     this.#endsAtMs = endsAtMs;
@@ -62,19 +67,21 @@ export class Leaving {
   }
 
   onAnswered(address: string, seq: number): void {
-    // An ack of an earlier probe does not show that it heard.
+    // An ack of an earlier probe does not prove that the announcement arrived.
     if (seq <= this.#lastSeq || !this.#untold.delete(address)) return;
     this.#told += 1;
     this.#heard.add(address);
   }
 
-  /** A member that is gone too is not waited for, and cannot pass the news on. */
+  /** Stops waiting for a member that has left or failed. It also cannot forward our leave to other members. */
   onDead(address: string): void {
     this.#untold.delete(address);
     this.#heard.delete(address);
   }
 
-  /** The last link to the member has ended. */
+  /**
+   * Handles the loss of the last link to a member: retries once over a new link, and then stops waiting for the member.
+   */
   onLost(address: string): void {
     if (!this.#untold.has(address)) return;
     if (this.#toldAnew.has(address)) {
@@ -87,9 +94,9 @@ export class Leaving {
   }
 
   /**
-   * Ends the leave if all peers have heard. Call this after an input, not during it, so that we first pass on what the
-   * input told us, such as other leaves. If all the told peers are leaving too, the rest would take us for failed, so
-   * further members are told.
+   * Completes the leave if all notified peers have acknowledged it. Call this after an input has been handled, not
+   * during it, so that the rumors in that input, such as other leaves, are forwarded first. If all notified peers are
+   * leaving too, the rest of the cluster would consider us failed, so further members are notified.
    */
   endIfTold(now: number): void {
     if (!this.isBegun || this.hasEnded) return;
@@ -130,7 +137,10 @@ export class Leaving {
   }
 }
 
-/** Recent leaves that the remaining members may not know of, since every peer that heard of them may be gone. */
+/**
+ * The records of members that left recently. The remaining members may lack these records, because every peer that
+ * received them may be gone too.
+ */
 export function leftLately(
   records: readonly MemberRecord[],
   changedAtMs: (address: string) => number,

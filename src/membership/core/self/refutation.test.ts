@@ -1,4 +1,4 @@
-// When a peer refutes a declaration about itself at once, and when it must wait.
+// Tests when a peer immediately refutes a declaration that it has failed, and when it must wait.
 
 import { expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
@@ -60,7 +60,7 @@ class Subject {
     }
   }
 
-  /** These members declare our current incarnation failed. */
+  /** Delivers a claim from each of these members that our current incarnation has failed. */
   hears(claimKind: ClaimKind, ...from: readonly string[]): void {
     const claim = { ...this.table.own, status: "failed" as const, expiresAt: 1_000_000 };
     for (const address of from) this.refutation.onClaim(claim, claimKind, address, this.#now);
@@ -88,7 +88,7 @@ test("an unconfirmed failure report is refuted at once", () => {
 });
 
 test.each(["passed", "exchanged"] as const)(
-  "a declaration that two watchers hold (%s) after missed acks delays the next rejoins by 10 s, then 20 s",
+  "failures that two watchers confirm (%s) after missed acks delay the second rejoin by 10 s and the third by 20 s",
   (claimKind) => {
     const subject = new Subject();
     subject.misses(1, ...WATCHERS);
@@ -106,7 +106,7 @@ test.each(["passed", "exchanged"] as const)(
 test.each([
   ["the peer missed no ack, as after a stall", []],
   ["the silent members failed too, as in a split", WATCHERS.slice(1)],
-] as const)("declarations cause no back-off: %s", (_, silent) => {
+] as const)("repeated failure declarations cause no rejoin back-off if %s", (_, silent) => {
   const subject = new Subject();
   for (let count = 0; count < 5; count += 1) {
     subject.isAnswered(2, FIRST);
@@ -122,22 +122,25 @@ test.each([
 test.each([
   ["one watcher", [FIRST, FIRST]],
   ["one watcher and a stranger", [FIRST, STRANGER]],
-] as const)("declarations by %s cause no back-off, however often they come", (_, from) => {
-  const subject = new Subject();
-  for (let count = 0; count < 5; count += 1) {
-    subject.isAnswered(2, ...WATCHERS);
-    subject.misses(1, ...WATCHERS);
-    subject.hears("passed", ...from);
-    expect(subject.isOut).toBe(true);
-    expect(subject.periodsOut()).toBeLessThanOrEqual(1);
-  }
-});
+] as const)(
+  "failure declarations by %s cause no rejoin back-off, however often they are repeated",
+  (_, from) => {
+    const subject = new Subject();
+    for (let count = 0; count < 5; count += 1) {
+      subject.isAnswered(2, ...WATCHERS);
+      subject.misses(1, ...WATCHERS);
+      subject.hears("passed", ...from);
+      expect(subject.isOut).toBe(true);
+      expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+    }
+  },
+);
 
-test("a peer that saw most members go silent needs no second watcher", () => {
+test("if most members missed a peer's probes, its failure counts towards the back-off without a second watcher's confirmation", () => {
   const subject = new Subject();
   subject.misses(2, ...WATCHERS);
   subject.hears("reported", FIRST);
-  // It rejoins at once, but the failure counts, as the next one shows.
+  // The peer rejoins immediately, but the failure is counted, as the back-off after the next failure shows.
   expect(subject.isOut).toBe(false);
   subject.hears("passed", FIRST, SECOND);
   expect(subject.periodsOut()).toBe(11);
@@ -148,7 +151,7 @@ test.each([
   ["two of four are silent", 2, 3, 1],
   ["one of four is silent, however often it is asked", 1, 32, 1],
 ] as const)(
-  "a peer blames itself only if most members are silent: %s",
+  "a peer counts an unconfirmed failure towards its back-off only if most members are silent: %s",
   (_, silent, times, periods) => {
     const subject = new Subject();
     subject.misses(times, ...WATCHERS.slice(0, silent));
@@ -172,7 +175,7 @@ test("a member counts as silent if it misses most of its probes", () => {
   }
 });
 
-test("only the latest 32 probes decide whether a peer blames itself", () => {
+test("only the latest 32 probes decide whether a peer counts an unconfirmed failure towards its back-off", () => {
   for (const [answered, periods] of [
     [5, 1],
     [3, 11],
@@ -187,7 +190,11 @@ test("only the latest 32 probes decide whether a peer blames itself", () => {
 });
 
 test.each([
-  ["a peer with intermittent answers rejoins after three healthy seconds", 3, 4],
+  [
+    "a peer whose probes were answered only intermittently rejoins after three healthy seconds",
+    3,
+    4,
+  ],
   ["a peer that recovers from a single outage rejoins at once", 1, 1],
 ])("%s", (_, turns, periods) => {
   const subject = new Subject();
@@ -199,7 +206,7 @@ test.each([
   expect(subject.periodsOut()).toBe(periods);
 });
 
-test("only answers from the probed watchers let a peer rejoin", () => {
+test("a failed peer rejoins only after most of the watchers that it probed have answered, and other members' acks do not count", () => {
   const subject = new Subject();
   subject.hears("passed", FIRST, SECOND);
   subject.isAnswered(10, FIRST);
@@ -221,15 +228,18 @@ test("members that never answered do not delay a rejoin, however many are listed
 test.each([
   ["a few probes", 2, [FIRST]],
   ["many probes of unlisted members", 10, [STRANGER, "10.0.9.8:7946", "10.0.9.7:7946"]],
-] as const)("a peer does not blame itself when %s go unanswered", (_, count, of) => {
-  const subject = new Subject();
-  subject.misses(count, ...of);
-  subject.hears("reported", FIRST);
-  subject.hears("passed", FIRST, SECOND);
-  expect(subject.periodsOut()).toBeLessThanOrEqual(1);
-});
+] as const)(
+  "a peer does not count an unconfirmed failure towards its back-off when %s go unanswered",
+  (_, count, of) => {
+    const subject = new Subject();
+    subject.misses(count, ...of);
+    subject.hears("reported", FIRST);
+    subject.hears("passed", FIRST, SECOND);
+    expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+  },
+);
 
-test("watchers that hold us as live do not confirm a report of our failure", () => {
+test("watchers that consider us live do not count as confirming a report of our failure", () => {
   const subject = new Subject();
   const { own } = subject.table;
   subject.hears("reported", FIRST);

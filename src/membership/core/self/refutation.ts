@@ -1,5 +1,6 @@
-// Refutes what others say about this peer. It refutes mere claims at once. It refutes a declaration once most
-// of its watchers have acked for as long as the rejoin back-off requires.
+// Refutes other peers' claims about this peer. Unconfirmed claims are refuted immediately. A confirmed failure
+// declaration is refuted once most of this peer's watchers have been acking its probes for as long as the rejoin
+// back-off requires.
 
 import { TROUBLE_MEMORY_MS } from "../../../base/core/native-timing.js";
 import type { LocalHealth } from "../detection/local-health.js";
@@ -11,12 +12,15 @@ import { compareLife } from "../table/merge.js";
 import { MAX_COUNTER, risenAbove } from "../table/own-member.js";
 import { RejoinBackoff } from "./rejoin-backoff.js";
 
-/** A declaration that this many of our watchers hold cannot be the invention of one liar. */
+/** A declaration that this many of our watchers hold cannot have been invented by a single malicious peer. */
 const MANY_HOLD = 2;
 const MAX_OUTCOMES = 32;
-/** Minimum number of silent members, or all if there are fewer. One is not enough: it may stay silent on purpose. */
+/**
+ * How many members must be silent before we blame our own network, capped at the number of our neighbours. One member
+ * is not enough, because it may stay silent on purpose.
+ */
 const FEW_SILENT = 3;
-/** Acks that resume this many times after a miss mean a bad network, not a single outage. */
+/** If acks resume this many times after a miss, the cause is an unreliable network and not a single outage. */
 const FEW_RETURNS = 3;
 /** The number of members to probe if most of our neighbours have never answered us. */
 const FEW_JUDGES = 8;
@@ -25,11 +29,10 @@ const FEW_JUDGES = 8;
  * How a claim about a member arrived:
  * - `passed`: as a declaration that most watchers agreed on;
  * - `reported`: as a declaration that has not taken effect yet, even at its sender;
- * - `exchanged`: as the other side's record in an exchange, which does not show whether most agreed.
+ * - `exchanged`: as the other side's record in an exchange, which does not show whether most watchers agreed.
  */
 export type ClaimKind = "passed" | "reported" | "exchanged";
 
-/** The dependencies of {@link Refutation}. */
 export interface RefutationContext
   extends ModuleContext<"table" | "peerStatistics" | "history" | "memberEvents"> {
   readonly rumorSender: RumorSender;
@@ -46,7 +49,7 @@ interface Outcome {
   readonly atMs: number;
 }
 
-/** The watchers that we probed in order to rejoin, and those that acked in time. */
+/** One round of probes before a rejoin: the watchers that we probed, and the watchers that acked in time. */
 interface Round {
   readonly asked: ReadonlySet<string>;
   /** Whether acks from members that were probed for another reason also count. */
@@ -59,7 +62,7 @@ export class Refutation implements Module {
   readonly #context: RefutationContext;
   readonly #rejoinBackoff = new RejoinBackoff();
   #round: Round = { asked: new Set(), isOpen: false, timely: new Set() };
-  /** The members of the round whose probe has not been repeated. */
+  /** The members of the current round whose probe may still be retried once. */
   #repeatable = new Set<string>();
   /** The latest declaration, the watchers that hold it, and whether it may still count as a failure. */
   #declaration = { generation: -1, incarnation: -1, heldBy: new Set<string>(), mayCount: false };
@@ -73,14 +76,16 @@ export class Refutation implements Module {
     "probe-answered": ({ address, isTimely, sentAtMs }, now) => {
       if (isTimely) this.onTimely(address, now, sentAtMs);
     },
-    // After a stall, the round begins on links whose goodbye is still unread.
+    // Retry a lost probe once. After a stall, the round may start on links that the other side has closed, but whose
+    // goodbye we have not read yet.
     "probe-lost": ({ address }, now) => {
       if (this.#rejoinBackoff.isOn && this.#repeatable.delete(address))
         this.#context.prober.probe(address, now);
     },
     stalled: ({ durationMs }, now) => {
       this.#stalledAtMs = now;
-      // Such a stall explains the declaration that follows, so the misses of an earlier outage must not.
+      // A stall this long explains any declaration that follows. Forget the misses of earlier outages, so that they are
+      // not blamed for it.
       if (durationMs >= this.#context.timing.probeTimeoutMs) this.#outcomes.length = 0;
     },
   };
@@ -89,7 +94,10 @@ export class Refutation implements Module {
     this.#context = context;
   }
 
-  /** Handles a claim of `from` about us. A peer without recent failures refutes an unconfirmed claim at once. */
+  /**
+   * Handles a claim about us that arrived from `from`. A peer without recent failures refutes an unconfirmed claim
+   * immediately.
+   */
   onClaim(claim: MemberRecord, claimKind: ClaimKind, from: string, now: number): void {
     const { table, rumorSender } = this.#context;
     const { own } = table;
@@ -104,7 +112,7 @@ export class Refutation implements Module {
       rumorSender.announce(risen, now);
       return;
     }
-    // We hold the declaration like all others until we refute it, so that our fingerprints are equal.
+    // Until we refute the declaration, we store it as every other peer does, so that our fingerprint matches theirs.
     const { incarnation, status, expiresAt, failureNote } = claim;
     table.merge({ ...own, incarnation, status, expiresAt, failureNote });
     if (!this.#rejoinBackoff.isOn) this.#beginRejoinBackoff(claim, now);
@@ -112,13 +120,13 @@ export class Refutation implements Module {
   }
 
   /**
-   * True for claims that we refute at once: unconfirmed ones, unless we failed lately; and claims that we left
-   * or are forgotten, which no watcher can observe.
+   * Whether we refute this claim immediately. That applies to unconfirmed failure claims, unless we failed recently,
+   * and to claims that we have left or are forgotten, which no watcher can have observed.
    */
   #isMereWord({ status }: MemberRecord, claimKind: ClaimKind, now: number): boolean {
     if (this.#rejoinBackoff.isOn) return false;
     if (status !== "failed") return true;
-    // Repeated stalls explain the declaration, and a round of probes would wait behind the same load.
+    // If we keep stalling, overload explains the declaration, and a round of probes would be delayed by the same load.
     const isOverloaded =
       this.#context.health.score > 1 && now - this.#stalledAtMs < TROUBLE_MEMORY_MS;
     return (claimKind !== "passed" || isOverloaded) && !this.#rejoinBackoff.hasFailedLately(now);
@@ -130,7 +138,10 @@ export class Refutation implements Module {
     this.#beginRound(now);
   }
 
-  /** A failure that we saw ourselves counts even if no watcher holds it. */
+  /**
+   * Starts tracking a new declaration. If our own probes show network trouble, it counts as a failure even if no
+   * watcher confirms it.
+   */
   #noteDeclaration({ generation, incarnation }: MemberRecord, now: number): void {
     const mayCount = this.#isOwnNetworkAtFault(now);
     this.#declaration = { generation, incarnation, heldBy: new Set(), mayCount };
@@ -138,8 +149,9 @@ export class Refutation implements Module {
   }
 
   /**
-   * True when several members that are still live missed our probes. A peer that stalled has seen no misses,
-   * and the other side of a split was declared failed by ours: neither is a reason to stay out.
+   * True if several members that are still live missed our probes. This excludes stalls and splits, neither of which is
+   * a reason to delay rejoining. A stalled peer sees no missed probes, and in a split our side declares the other
+   * side's members failed.
    */
   #isOwnNetworkAtFault(now: number): boolean {
     const { table } = this.#context;
@@ -150,7 +162,10 @@ export class Refutation implements Module {
     return new Set(missed.map(({ address }) => address)).size >= this.#few && !this.#isSplit(now);
   }
 
-  /** True if some members acked all our probes while others missed them. A bad line spares nobody. */
+  /**
+   * True if some members acked all our probes while other members missed them. That indicates a split, because a bad
+   * connection of our own would affect every member.
+   */
   #isSplit(now: number): boolean {
     const recent = this.#recentOutcomes(now);
     const misses = recent.filter(({ isTimely }) => !isTimely);
@@ -158,7 +173,8 @@ export class Refutation implements Module {
     const [firstMs, lastMs] = [misses[0]?.atMs ?? 0, misses.at(-1)?.atMs ?? 0];
     const acks = recent.filter(({ isTimely, atMs }) => isTimely && atMs > firstMs && atMs < lastMs);
     const steady = acks.map(({ address }) => address).filter((address) => !missing.has(address));
-    // After an earlier split, the acks of the time in between outnumber those of our own side.
+    // After an earlier split, the acks from the healthy time between the two splits outnumber the acks from our own
+    // side. So a single member that acks steadily is also evidence.
     const isOften = (one: string) => steady.filter((other) => other === one).length >= FEW_RETURNS;
     return 2 * steady.length > acks.length || steady.some(isOften);
   }
@@ -167,12 +183,13 @@ export class Refutation implements Module {
     return Math.max(1, Math.min(FEW_SILENT, this.#context.table.neighbours().size));
   }
 
-  /** Ignores unlisted members, whose silence is expected. */
+  /** Records the outcome of a probe. Unlisted members are ignored, because their silence is expected. */
   #noteOutcome(address: string, isTimely: boolean, atMs: number): void {
     const incarnation = this.#context.table.live(address)?.record.incarnation;
     if (incarnation === undefined) return;
     this.#outcomes.push({ address, incarnation, isTimely, atMs });
-    // When an outage ends, the acks of new probes overtake the timeouts of old ones.
+    // Keep the outcomes in send order. When an outage ends, the acks of new probes arrive before the old probes time
+    // out.
     this.#outcomes.sort((one, other) => one.atMs - other.atMs);
     if (this.#outcomes.length > MAX_OUTCOMES) this.#outcomes.shift();
   }
@@ -188,8 +205,9 @@ export class Refutation implements Module {
   }
 
   /**
-   * True when most acks came and went. A peer that was cut off or stalled misses all of them, and then none. In a split,
-   * the acks of its own side alternate with the misses of the other.
+   * True if acks from most members are intermittent, which indicates a bad connection of our own. By contrast, a peer
+   * that was cut off or stalled first misses all acks and then none. In a split, acks from our side also alternate with
+   * misses from the other side, so `#isOwnNetworkAtFault` rules that out.
    */
   #isOnBadLine(now: number): boolean {
     const recent = this.#recentOutcomes(now);
@@ -210,7 +228,10 @@ export class Refutation implements Module {
     this.#rejoinBackoff.confirm(now);
   }
 
-  /** A declaration counts once several of our watchers hold it, even if they tell us after we have rejoined. */
+  /**
+   * Records that `from` holds the declaration. It counts as a failure once several of our watchers hold it, even if
+   * they report that after we have rejoined.
+   */
   #noteHeld({ generation, incarnation, status }: MemberRecord, from: string, now: number): void {
     const held = this.#declaration;
     const isSame = generation === held.generation && incarnation === held.incarnation;
@@ -222,7 +243,10 @@ export class Refutation implements Module {
     if (held.heldBy.size >= needed) this.#count(now);
   }
 
-  /** Once a ping period. */
+  /**
+   * Called once per ping period. During a back-off, evaluates the current round of probes, and either rejoins or starts
+   * the next round.
+   */
   onPeriod(now: number): void {
     if (!this.#rejoinBackoff.isOn) return;
     const { asked, timely } = this.#round;
@@ -236,9 +260,13 @@ export class Refutation implements Module {
     this.#noteOutcome(address, false, sentAtMs);
   }
 
-  /** A probe of ours was answered in time. A slow ack counts for the round, but also as a sign of a bad line. */
+  /**
+   * Handles a probe of ours that was answered in time. A slow ack counts for the current round, but is also recorded as
+   * evidence of a bad connection.
+   */
   onTimely(address: string, now: number, sentAtMs: number = now): void {
-    // Bad local health stretches our timeouts, which would hide a bad line. Our own stall explains a slow ack.
+    // Compare with the base timeout, because poor local health lengthens our timeouts and would hide a bad connection.
+    // A slow ack is excused if we stalled after sending the probe.
     const isSlow = now - sentAtMs > this.#context.timing.probeTimeoutMs;
     this.#noteOutcome(address, !isSlow || sentAtMs <= this.#stalledAtMs, sentAtMs);
     if (!this.#rejoinBackoff.isOn) return;
@@ -247,7 +275,10 @@ export class Refutation implements Module {
     if (2 * timely.size > asked.size && this.#mayRise(true, now)) this.#rise(now);
   }
 
-  /** A bad line often shows only in the rounds, since a peer at rest sends few probes. */
+  /**
+   * Whether we may rejoin now. The connection is assessed again here, because an idle peer sends few probes, so a bad
+   * connection often shows only during these rounds.
+   */
   #mayRise(isSound: boolean, now: number): boolean {
     if (this.#isOnBadLine(now)) {
       this.#rejoinBackoff.onBadLine();
@@ -259,8 +290,8 @@ export class Refutation implements Module {
   #beginRound(now: number): void {
     const neighbours = this.#context.table.neighbours();
     const answered = [...neighbours].filter((address) => this.#hasAnswered(address)).length;
-    // Our neighbours may be dead or invented. A peer that was declared failed declares no failures, so it would
-    // wait for them for ever. In that case any member that answers counts.
+    // Our neighbours may be dead or invented. A peer that was declared failed does not declare others failed, so it
+    // would wait for them indefinitely. If most neighbours have never answered, an ack from any member counts.
     const isOpen = 2 * answered < neighbours.size;
     const others = isOpen ? this.#someThatAnswered() : [];
     const asked = others.length > 0 ? new Set(others) : neighbours;

@@ -1,4 +1,5 @@
-// The rejoin backoff is zero at the first failure, and doubles with each further one within ten minutes.
+// Tests that the rejoin backoff is zero after the first failure, and doubles with each further failure within ten
+// minutes.
 
 import { describe, expect, test } from "vitest";
 import { RejoinBackoff } from "./rejoin-backoff.js";
@@ -6,7 +7,7 @@ import { RejoinBackoff } from "./rejoin-backoff.js";
 const START_MS = 123_456;
 const MEMORY_MS = 10 * 60_000;
 
-/** Fails once and is healthy afterwards. Returns the time until it rejoins. */
+/** Simulates one confirmed failure followed by healthy rounds. Returns the time until the peer rejoins. */
 function failAndReturn(rejoinBackoff: RejoinBackoff, now: number): number {
   rejoinBackoff.begin(now);
   rejoinBackoff.confirm(now);
@@ -21,7 +22,7 @@ test("the back-off is inactive before a failure", () => {
   expect(rejoinBackoff.onRound(true, START_MS)).toBe(false);
 });
 
-test("a peer that found its own connection bad first rejoins after three healthy seconds", () => {
+test("a peer that detected its own bad connection rejoins only after three healthy seconds, even at its first failure", () => {
   const rejoinBackoff = new RejoinBackoff();
   rejoinBackoff.begin(START_MS);
   rejoinBackoff.onBadLine();
@@ -51,10 +52,10 @@ test("each further failure doubles the back-off, up to five minutes", () => {
   expect(seconds).toEqual([0, 10, 20, 40, 80, 160, 300, 300, 300]);
 });
 
-describe("a failure", () => {
+describe("an earlier failure", () => {
   test.each([
-    ["no longer counts after ten minutes", MEMORY_MS, 0],
-    ["still counts just before ten minutes", MEMORY_MS - 1, 10_000],
+    ["does not lengthen the back-off once it is ten minutes old", MEMORY_MS, 0],
+    ["lengthens the back-off until just before it is ten minutes old", MEMORY_MS - 1, 10_000],
   ])("%s", (_, laterMs, expectedMs) => {
     const rejoinBackoff = new RejoinBackoff();
     failAndReturn(rejoinBackoff, START_MS);
@@ -62,7 +63,7 @@ describe("a failure", () => {
   });
 });
 
-describe("an unhealthy round", () => {
+describe("an unhealthy round of probes", () => {
   /** The seconds until a peer rejoins after a second failure, with one round a second, cycling through `isSound`. */
   function secondsOut(isSound: readonly boolean[]): number {
     const rejoinBackoff = new RejoinBackoff();
@@ -85,14 +86,14 @@ describe("an unhealthy round", () => {
     expect(secondsOut([true, true, true, true, true, false])).toBe(16);
   });
 
-  test("keeps a peer out if half of its rounds are unhealthy", () => {
+  test("prevents a rejoin if half of all rounds are unhealthy", () => {
     expect(secondsOut([true, false])).toBe(Number.POSITIVE_INFINITY);
     const deaf = Array.from({ length: 18 }, (_, second) => second < 9);
     expect(secondsOut(deaf)).toBe(Number.POSITIVE_INFINITY);
   });
 });
 
-test("a declaration heard during the rejoin back-off is the same failure", () => {
+test("a declaration that arrives during the rejoin back-off does not count as another failure", () => {
   const rejoinBackoff = new RejoinBackoff();
   failAndReturn(rejoinBackoff, START_MS);
   rejoinBackoff.begin(START_MS + 1_000);
@@ -103,7 +104,7 @@ test("a declaration heard during the rejoin back-off is the same failure", () =>
   expect(failAndReturn(rejoinBackoff, START_MS + 20_000)).toBe(20_000);
 });
 
-test("a failure that only one watcher holds always ends with the first healthy round", () => {
+test("after an unconfirmed failure, a peer always rejoins with the first healthy round, and the back-off does not grow", () => {
   const rejoinBackoff = new RejoinBackoff();
   failAndReturn(rejoinBackoff, START_MS);
   for (let index = 1; index < 10; index += 1) {

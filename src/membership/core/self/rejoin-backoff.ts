@@ -1,7 +1,9 @@
-// Decides when a peer that was declared failed may rejoin. The first time it rejoins at once, unless it found
-// its own network bad. After that, most of its watchers must ack in time for a period that doubles with each
-// failure, so a peer on a bad network does not flap for ever. A claim of a single watcher is no failure:
-// otherwise one liar could keep the peer out. Nor is a stall or a split, in which its own network was sound.
+// Decides when a peer that was declared failed may rejoin. After its first failure it rejoins immediately, unless it
+// found its own network to be bad. After later failures, most of its watchers must ack in time for a period that
+// doubles with each failure, so that a peer on a bad network does not flap indefinitely.
+//
+// A claim by a single watcher does not count as a failure, because one malicious watcher could otherwise keep the peer
+// out. Neither does a stall or a split, in which the peer's own network was healthy.
 
 import {
   BAD_LINE_REJOIN_MS,
@@ -11,7 +13,7 @@ import {
 } from "../../../base/core/native-timing.js";
 import { backoffMs } from "../../../base/core/random.js";
 
-/** One bad round cancels the progress of this many good ones. */
+/** One unhealthy round cancels the progress of this many healthy rounds. */
 const UNSOUND_COST = 2;
 
 /** One peer's rejoin backoff. */
@@ -19,19 +21,24 @@ export class RejoinBackoff {
   /** The times of our confirmed failures. */
   #failures: number[] = [];
   isOn = false;
-  /** The start of an unbroken healthy stretch that would equal the progress so far. */
+  /**
+   * Our progress towards rejoining, expressed as the time at which an equivalent unbroken healthy stretch would have
+   * begun.
+   */
   #soundSinceMs: number | undefined;
   #latestRoundMs = 0;
   /** The length of this backoff, if the failure is confirmed. */
   #durationMs = 0;
   #isConfirmed = false;
 
-  /** True while a declaration about us stands, and for a while after a confirmed one. */
+  /**
+   * True while a declaration of our failure is unrefuted, and for `REJOIN_BACKOFF_MEMORY_MS` after a confirmed failure.
+   */
   hasFailedLately(now: number): boolean {
     return this.isOn || this.#failures.some((atMs) => now - atMs < REJOIN_BACKOFF_MEMORY_MS);
   }
 
-  /** A declaration about us arrived. */
+  /** Starts the backoff, because a declaration of our failure has arrived. */
   begin(now: number): void {
     if (this.isOn) return;
     this.isOn = true;
@@ -43,12 +50,15 @@ export class RejoinBackoff {
     this.#soundSinceMs = undefined;
   }
 
-  /** The acks of our own probes come and go, so one good round proves nothing. */
+  /** Sets a minimum backoff. Our probes are answered only intermittently, so a single healthy round proves nothing. */
   onBadLine(): void {
     this.#durationMs = Math.max(this.#durationMs, BAD_LINE_REJOIN_MS);
   }
 
-  /** Several of our watchers hold the latest declaration, so it counts, even if we have already rejoined. */
+  /**
+   * Counts the latest declaration as a confirmed failure, for example because several of our watchers hold it. It
+   * counts even if we have already rejoined.
+   */
   confirm(now: number): void {
     if (this.isOn && this.#isConfirmed) return;
     this.#isConfirmed = true;
@@ -56,9 +66,11 @@ export class RejoinBackoff {
   }
 
   /**
-   * Called once a round with whether most of the probed watchers acked in time. Returns true when the peer may
-   * rejoin. A peer with one or two watchers misses an ack now and then on any lossy network; restarting the
-   * back-off each time would keep it out for ever.
+   * Called once per round, with whether most of the probed watchers acked in time. Returns true when the peer may
+   * rejoin.
+   *
+   * An unhealthy round sets the progress back but does not reset it. On any lossy network, a peer with one or two
+   * watchers occasionally misses an ack, and restarting the back-off each time would keep it out indefinitely.
    */
   onRound(isSound: boolean, now: number): boolean {
     if (!this.isOn) return false;

@@ -1,4 +1,5 @@
-// Handles other peers' records of this peer's address: claims about it, an earlier boot, or a rival process.
+// Handles the records that other peers hold for this peer's address. Such a record is a claim about this peer, a
+// leftover of an earlier process instance, or the record of a rival process.
 
 import { FUTURE_WARNING_MS } from "../../../base/core/native-timing.js";
 import { type LinkControl, YIELDED_REASON } from "../links/link-control.js";
@@ -9,10 +10,12 @@ import { MAX_COUNTER, risenAbove, versionAboveFormer } from "../table/own-member
 import { AddressConflict, type ConflictActions } from "./address-conflict.js";
 import type { ClaimKind, Refutation } from "./refutation.js";
 
-/** How often a peer rises above an earlier boot's version at most. Two peers at one address would do so for ever. */
+/**
+ * The maximum number of times that a peer raises its version above that of an earlier process instance. Without a
+ * limit, two peers at one address would do so indefinitely.
+ */
 const MAX_FORMER_BOOTS = 16;
 
-/** The dependencies of {@link SelfCorrection}. */
 export interface SelfCorrectionContext
   extends ModuleContext<"table" | "wallClock" | "history" | "warnings" | "seedSchedule" | "links"> {
   readonly control: LinkControl;
@@ -24,12 +27,12 @@ export interface SelfCorrectionContext
 export class SelfCorrection implements Module, ConflictActions {
   readonly #context: SelfCorrectionContext;
   readonly #conflict: AddressConflict;
-  /** How often we rose above an earlier boot of ours. */
+  /** How many times we have raised our version above that of an earlier process instance. */
   #formerBoots = 0;
 
   readonly facts: FactHandlers = {
     "own-address-claimed": ({ link, hello: { generation }, isOurs }, now) => {
-      // An answer from another address does not show which process is at ours.
+      // Only a dial to our own address shows which process is reachable there.
       const isAtOurs = link.isOutbound && link.address === this.#context.address;
       const ip = link.isOutbound ? undefined : link.host;
       this.#conflict.onAnswer({ isOurs, generation, ip }, isAtOurs, now);
@@ -53,7 +56,7 @@ export class SelfCorrection implements Module, ConflictActions {
     this.#conflict.onTimeout(now);
   }
 
-  /** Raises our version: peers that know no incarnations hold us dead. */
+  /** Raises our version. This is the only way to refute our death to legacy peers, which have no incarnations. */
   raiseVersion(version: number, now: number): void {
     const { own } = this.#context.table;
     if (version <= own.version || version > MAX_COUNTER) return;
@@ -63,7 +66,7 @@ export class SelfCorrection implements Module, ConflictActions {
   /** Handles another peer's record of our address. */
   onClaim(record: MemberRecord, claimKind: ClaimKind, from: string, now: number): void {
     const { table, wallClock, refutation, links, control, rejections, state } = this.#context;
-    // These two apply even to a record that is rejected below.
+    // The next two steps apply even if the record is rejected below.
     this.#warnOfFuture(record, from, now);
     if (!state.isLeaving) this.#riseAboveFormer(record, now);
     const fault = wallClock.ownFaultOf(record, now);
@@ -75,13 +78,16 @@ export class SelfCorrection implements Module, ConflictActions {
     const isOutdone = isOther && risenAbove(table.own, record) !== undefined;
     if (isOutdone) this.#conflict.onOutdone(record, now);
     else if (record.status === "live" && claimKind === "reported") {
-      // A linked peer that heard our update from a third party waits for us to confirm it.
+      // A linked peer that received our update from a third party is waiting for us to confirm it.
       const link = links.readyTo(from);
       if (link !== undefined) control.sendRecord(link, table.own);
     } else refutation.onClaim(record, claimKind, from, now);
   }
 
-  /** Legacy peers ignore our record if it is older than the one that they hold of an earlier boot. */
+  /**
+   * Raises our version above that of an earlier process instance. Legacy peers ignore our record if its version is
+   * lower than the version that they hold for that instance.
+   */
   #riseAboveFormer(former: MemberRecord, now: number): void {
     const version = versionAboveFormer(this.#context.table.own, former);
     if (version === undefined || this.#formerBoots >= MAX_FORMER_BOOTS) return;
@@ -89,7 +95,10 @@ export class SelfCorrection implements Module, ConflictActions {
     this.raiseVersion(version, now);
   }
 
-  /** No boot begins in the future: an earlier one had a clock that was ahead, or somebody lies. */
+  /**
+   * Warns of a record that puts our start time in the future. Either an earlier process instance had a clock that was
+   * ahead, or a peer is lying.
+   */
   #warnOfFuture({ generation }: MemberRecord, from: string, now: number): void {
     const leadMs = generation - this.#context.wallClock.wallMs(now);
     if (leadMs <= FUTURE_WARNING_MS || generation <= this.#context.table.own.generation) return;
@@ -107,12 +116,15 @@ export class SelfCorrection implements Module, ConflictActions {
     if (risen !== undefined) this.#context.rumorSender.announce(risen, now);
   }
 
-  /** The process that yields checks again, and so renews the warning at both ends while both run. */
+  /**
+   * Raises the conflict warning. The process that yields rechecks the address periodically, which renews the warning in
+   * both processes for as long as both run.
+   */
   onConflict(message: string, now: number): void {
     this.#context.warnings.raise("address-taken", "", message, now);
   }
 
-  /** Another process answers at our address, so peers that hear of us reach that process. */
+  /** Goes quiet, because another process answers at our address, and peers that dial us would reach that process. */
   onYield(now: number): void {
     const { table, links, control, history, seedSchedule, state } = this.#context;
     state.hasYielded = true;
@@ -125,7 +137,7 @@ export class SelfCorrection implements Module, ConflictActions {
     seedSchedule.hurry(now);
   }
 
-  /** We are alone at our address again, and start a new generation. */
+  /** Resumes with a new generation, because the other process has stopped using our address. */
   onResume(now: number): void {
     const { table, wallClock, warnings, rumorSender, seedSchedule, state, outbox } = this.#context;
     state.hasYielded = false;

@@ -28,13 +28,13 @@ test.each<[Availability, Record<string, string>]>([
   expect(read(entries)).toStrictEqual(availability);
 });
 
-test("reports survive a round trip", () => {
+test("call reports survive encoding and decoding", () => {
   const reports = { "a:1": "failed", "[::1]:2": "ok" } as const;
   expect(read(reportEntries(Object.entries(reports))).reports).toEqual(reports);
   expect(reportEntries([])).toEqual({});
 });
 
-test("reports are bounded in number and bytes, including those from other members", () => {
+test("call reports are limited in number and bytes when they are written, and in number when they are read", () => {
   const many = (host: string) =>
     Array.from({ length: 99 }, (_, port) => [`${host}:${port}`, "failed"] as const);
   const textOf = (host: string) =>

@@ -1,50 +1,54 @@
-// A member's phase and health, which say whether it takes work. They travel as metadata, under keys that no
-// application can write, so that older versions pass them on.
+// A member's phase and health, which determine whether it takes work. They are replicated as metadata, so that older
+// releases forward them, under reserved keys that applications cannot write.
 
 import type { MetadataValue } from "../../../base/core/record.js";
 
 /**
+ * The stage of a member's life cycle:
  * - `joining`: its member list has not converged yet, or its application is not ready;
  * - `ready`: it takes work;
- * - `cordoned`: somebody wants it to take no new work.
+ * - `cordoned`: it has been asked to take no new work.
  */
 export type MemberPhase = "joining" | "ready" | "cordoned";
 
 /**
- * - `serving`: no check or report finds a fault;
- * - `not-serving`: its application's own check fails;
- * - `degraded`: most of its callers find it failing; see {@link Peer.report}.
+ * Whether a member is healthy enough to take work:
+ * - `serving`: no health check or caller reports a problem;
+ * - `not-serving`: its application's own health check fails;
+ * - `degraded`: most of its callers report that their calls fail; see {@link Peer.report}.
  */
 export type MemberHealth = "serving" | "not-serving" | "degraded";
 
-/** The outcome of a call to a member, as far as the member is responsible for it. */
+/** The outcome of a call to a member. Use `failed` only if the member is responsible for the failure. */
 export type CallOutcome = "ok" | "failed";
 
-/** A caller's reports on the members that it calls, by address. */
+/** The call outcomes that one caller reports for the members that it calls, by address. */
 export type CallReports = Readonly<Record<string, CallOutcome>>;
 
-/** Whether a member takes work, as it announces that itself. */
+/** The state that a member announces about itself, which determines whether it takes work. */
 export interface Availability {
   readonly phase: MemberPhase;
   readonly health: MemberHealth;
-  /** Why it is cordoned, does not serve, or is degraded. */
+  /** Why the member is cordoned, not serving, or degraded. */
   readonly reason?: string;
-  /** Its reports on up to 16 members that it or others find failing. Undefined if there are none. */
+  /**
+   * The member's call reports on up to 16 members that it or other callers find failing. Undefined if there are none.
+   */
   readonly reports?: CallReports;
-  /** Its {@link PeerOptions.ownerId}, if it has one. */
+  /** The member's {@link PeerOptions.ownerId}, if it has one. */
   readonly ownerId?: string;
-  /** Its {@link PeerOptions.ownsKeys}; undefined if it takes keys as applications do. */
+  /** The member's {@link PeerOptions.ownsKeys}. Undefined if that is `"always"`. */
   readonly ownsKeys?: "auto" | "never";
 }
 
 const PHASE_KEY = "gossip.phase";
 const HEALTH_KEY = "gossip.health";
 const REPORTS_KEY = "gossip.reports";
-/** The value of `ownsKeys`, then a space and the `ownerId`. */
+/** The metadata key whose value is the `ownsKeys` setting, followed by a space and the `ownerId`. */
 const OWNER_KEY = "gossip.owner";
 /** Holds the sum of a member's capabilities, in decimal. */
 export const CAPABILITIES_KEY = "gossip.caps";
-/** Members that one caller reports on at once. */
+/** The maximum number of members that one caller reports on at a time. */
 const MAX_REPORTS = 16;
 
 /** The reserved keys: applications can neither write nor see them, and they count against no limit. */
@@ -79,7 +83,7 @@ export function readAvailability(get: (key: string) => MetadataValue | undefined
   };
 }
 
-/** Writes the availability as metadata; nothing for a member that takes work. */
+/** Encodes the availability as metadata entries. A ready, serving member needs no entries. */
 export function availabilityEntries(
   { phase, health }: Availability,
   reasons: { readonly phase?: string | undefined; readonly health?: string | undefined },
@@ -93,7 +97,7 @@ export function availabilityEntries(
 /** Whether a peer takes keys; see {@link PeerOptions.ownsKeys}. */
 export type OwnsKeys = "always" | "auto" | "never";
 
-/** Writes the owner settings as metadata; nothing for the defaults. */
+/** Encodes the owner settings as metadata entries. The defaults need no entries. */
 export function ownerEntries(
   ownsKeys: OwnsKeys,
   ownerId: string | undefined,
@@ -103,7 +107,7 @@ export function ownerEntries(
     : { [OWNER_KEY]: withReason(ownsKeys, ownerId) };
 }
 
-/** Writes reports as metadata, as many as fit: `-address` for failed, `+address` for ok. */
+/** Encodes as many call reports as fit into a metadata entry: `-address` for failed, `+address` for ok. */
 export function reportEntries(
   reports: readonly (readonly [string, CallOutcome])[],
 ): Readonly<Record<string, string>> {

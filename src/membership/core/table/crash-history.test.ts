@@ -4,7 +4,10 @@ import { firstRecord } from "./own-member.js";
 
 const MINUTE_MS = 60_000;
 
-/** Each step is a minute, an address and a status, or "start" for a new process. Returns the loops at the end. */
+/**
+ * Replays the steps, and returns the crash loops at `endMinute`. Each step holds a minute, an address, and either a
+ * status or "start" for a new process.
+ */
 function loopsAfter(steps, endMinute = steps.at(-1)[0]) {
   const [history, records] = [new CrashHistory(), new Map()];
   for (const [minute, address, status] of steps) {
@@ -35,7 +38,7 @@ test.each([
   ["with a new address and name each time", lives(fresh, ["failed"]), "a:3 3"],
   ["with long pauses", lives(same, ["failed"], 14), "a:1 3"],
   ["that restarts before anybody notices", [...lives(same, []), [6, "a:1", "start"]], "a:1 3"],
-])("finds a crash loop %s", (_, steps, loop) => {
+])("detects the crash loop of a member %s", (_, steps, loop) => {
   expect(loopsAfter(steps)).toEqual([loop]);
 });
 
@@ -48,11 +51,11 @@ test.each([
     "replicas that are killed one by one",
     [...lives(fresh, []), ...[0, 1, 2].map((index) => [9 + index, fresh(index), "failed"])],
   ],
-])("finds no crash loop in %s", (_, steps) => {
+])("does not report a crash loop for %s", (_, steps) => {
   expect(loopsAfter(steps)).toEqual([]);
 });
 
-test("a single crash elsewhere does not take over the loop of a member that restarts in place", () => {
+test("a crash at another address is not counted into the crash loop of a member that restarts at the same address", () => {
   const other = [
     [6, "a:1", "start"],
     [7, "b:1", "start"],
@@ -61,7 +64,7 @@ test("a single crash elsewhere does not take over the loop of a member that rest
   expect(loopsAfter([...lives(same, ["failed"]), ...other])).toEqual(["a:1 3"]);
 });
 
-test("a loop ends 15 minutes after its last crash", () => {
+test("a crash loop stops being reported 15 minutes after its last crash", () => {
   expect(loopsAfter(lives(same, ["failed"]), 19)).toHaveLength(1);
   expect(loopsAfter(lives(same, ["failed"]), 20)).toEqual([]);
 });

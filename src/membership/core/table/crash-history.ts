@@ -1,5 +1,5 @@
 // Recognizes crash loops: a member crashes, the process that replaces it crashes too, and so on. The replacement may
-// have another address and another name, so a loop is a chain of crashes, and not a count for each address.
+// have a different address and name, so a loop is tracked as a chain of crashes and not as a count per address.
 
 import type { MemberRecord } from "./member-record.js";
 import type { TableChange } from "./membership-table.js";
@@ -16,11 +16,11 @@ const MAX_CRASHES = 128;
 export interface CrashLoop {
   /** The address of the process that crashed last. */
   readonly address: string;
-  /** The name of that process. */
+  /** The name of the process that crashed last. */
   readonly name: string;
   /** The number of crashes in a row. */
   readonly crashes: number;
-  /** The time from the first of them to the last. */
+  /** The time from the first crash in the loop to the last. */
   readonly spanMs: number;
 }
 
@@ -29,21 +29,27 @@ interface Crash extends CrashLoop {
   readonly atMs: number;
   /** The crash of the process that replaced this one. */
   next?: Crash | undefined;
-  /** Whether a new process has started at the same address. A process elsewhere is then not the replacement. */
+  /**
+   * Whether a new process has started at the same address. If so, a process at another address is not this one's
+   * replacement.
+   */
   isRestarted?: boolean;
 }
 
 /** The recent crashes of other members. A process has crashed if it failed or was replaced, without having left. */
 export class CrashHistory {
-  /** The oldest first. */
+  /** Ordered oldest first. */
   #crashes: Crash[] = [];
 
-  /** Returns the loop that this change begins or continues. `wallMs` is the time of day, in the unit of generations. */
+  /**
+   * Processes a table change, and returns the crash loop that it starts or continues, if any. `wallMs` is the
+   * wall-clock time in milliseconds since 2024, like a generation.
+   */
   onChange({ before, after }: TableChange, wallMs: number, now: number): CrashLoop | undefined {
     if (before === undefined || after === undefined) return undefined;
     const isSameProcess = after.generation === before.generation;
     if (before.status === "failed" && isSameProcess) {
-      // It was only blocked or cut off, or its leave has arrived late.
+      // The member did not crash after all: it was only blocked or cut off, or its leave arrived late.
       if (after.status === "live" || after.status === "left") this.#retract(before);
     }
     const hasCrashed = before.status === "live" && (!isSameProcess || after.status === "failed");
@@ -72,7 +78,10 @@ export class CrashHistory {
     return crash;
   }
 
-  /** A process replaces only one that crashed before it started. So replicas that are killed together form no chain. */
+  /**
+   * Finds the crashed process that this process replaced. A process at another address can replace only a process that
+   * crashed before it started, so replicas that are killed together form no chain.
+   */
   #predecessorOf(record: MemberRecord, startedAtMs: number, now: number): Crash | undefined {
     const older = this.#chainEnds(now).filter(({ generation }) => generation < record.generation);
     const replaced = older.filter(

@@ -1,4 +1,4 @@
-// The history keeps the latest steps of the members that changed most recently.
+// Tests that the history keeps the latest steps of the members that changed most recently.
 
 import { expect, test } from "vitest";
 import { addressOf } from "../../../../test/support/native-records.js";
@@ -28,7 +28,7 @@ test("only the latest steps of a member are kept", () => {
   expect(times).toEqual(Array.from({ length: MAX_STEPS }, (_, index) => 100 - MAX_STEPS + index));
 });
 
-test("over the member limit, the member that changed least recently is forgotten", () => {
+test("evicts the history of the least recently changed member when the member limit is exceeded", () => {
   const history = new History();
   const add = (index: number) => history.add(addressOf(index), { type: "probe-missed" }, index);
   for (let index = 0; index < MAX_SUBJECTS; index += 1) add(index);

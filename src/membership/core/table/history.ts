@@ -7,29 +7,29 @@ export type ProbeResult = "reachable" | "silent" | "refused";
 
 /** The member did not answer our probe in time. */
 export interface ProbeMissed {
-  /** The tag of the union. */
+  /** Identifies this step as a missed probe. */
   readonly type: "probe-missed";
 }
 
 /** Our link to the member broke. */
 export interface LinkBroken {
-  /** The tag of the union. */
+  /** Identifies this step as a broken link. */
   readonly type: "link-broken";
-  /** A readable reason. */
+  /** Why the link broke, as human-readable text. */
   readonly reason: string;
 }
 
 /** We began to suspect the member. */
 export interface Suspected {
-  /** The tag of the union. */
+  /** Identifies this step as the start of a suspicion. */
   readonly type: "suspected";
-  /** A readable reason. */
+  /** Why we suspect the member, as human-readable text. */
   readonly reason: string;
 }
 
-/** We sent a watcher an indirect probe. */
+/** We asked another watcher to probe the member for us (an indirect probe). */
 export interface WatcherAsked {
-  /** The tag of the union. */
+  /** Identifies this step as a request for an indirect probe. */
   readonly type: "asked";
   /** The address of the watcher. */
   readonly watcher: string;
@@ -37,55 +37,58 @@ export interface WatcherAsked {
 
 /** A watcher sent us the result of an indirect probe. */
 export interface IndirectProbeAnswered {
-  /** The tag of the union. */
+  /** Identifies this step as the result of an indirect probe. */
   readonly type: "indirect-result";
   /** The address of the watcher. */
   readonly watcher: string;
-  /** `reachable` is an ack; the other results confirm the suspicion. */
+  /** `reachable` means that the member acked the watcher's probe. The other results confirm the suspicion. */
   readonly result: ProbeResult;
 }
 
-/** We no longer suspect the member. */
+/** We stopped suspecting the member. */
 export interface SuspicionCleared {
-  /** The tag of the union. */
+  /** Identifies this step as the end of a suspicion. */
   readonly type: "cleared";
-  /** A readable reason. */
+  /** Why the suspicion was cleared, as human-readable text. */
   readonly reason: string;
 }
 
-/** This peer declared the member failed, and announced that. */
+/** This peer declared the member failed, and announced the failure to the cluster. */
 export interface DeclaredFailed {
-  /** The tag of the union. */
+  /** Identifies this step as a failure declaration by this peer. */
   readonly type: "declared-failed";
-  /** A readable reason. */
+  /** Why the member was declared failed, as human-readable text. */
   readonly reason: string;
 }
 
-/** We no longer list the member, but do not declare it failed: we hear from no peer, so the fault may be ours. */
+/**
+ * We removed the member from our list without declaring it failed. We receive nothing from any peer, so the problem may
+ * be on our side.
+ */
 export interface OutOfReach {
-  /** The tag of the union. */
+  /** Identifies this step as the removal of an unreachable member. */
   readonly type: "out-of-reach";
 }
 
 /** Our record of the member changed. */
 export interface RecordChanged {
-  /** The tag of the union. */
+  /** Identifies this step as a change of the member's record. */
   readonly type: "changed";
-  /** Its status: live, failed, left, or forgotten. */
+  /** The member's status in the new record: live, failed, left, or forgotten. */
   readonly status: string;
-  /** Its incarnation. */
+  /** The member's incarnation in the new record. */
   readonly incarnation: number;
   /** The address of the peer that sent the record. */
   readonly by: string;
-  /** With the status failed: who declared that, and why. */
+  /** If the status is failed: which member declared the failure, and why. */
   readonly reason?: string;
 }
 
 /** We rejected an update about the member. The history keeps only the first of repeated rejections. */
 export interface UpdateRejected {
-  /** The tag of the union. */
+  /** Identifies this step as a rejected update. */
   readonly type: "rejected";
-  /** A readable reason. */
+  /** Why the update was rejected, as human-readable text. */
   readonly reason: string;
   /** The address of the peer that sent the record. */
   readonly by: string;
@@ -93,13 +96,16 @@ export interface UpdateRejected {
 
 /** The member refuted a declaration by raising its incarnation. */
 export interface Refuted {
-  /** The tag of the union. */
+  /** Identifies this step as a refutation. */
   readonly type: "refuted";
-  /** Its incarnation from then on. */
+  /** The member's new incarnation. */
   readonly incarnation: number;
 }
 
-/** A step in what this peer knows of another. */
+/**
+ * One event in this peer's history of a member, such as a missed probe or a changed record. `type` identifies the kind
+ * of event.
+ */
 export type HistoryStep =
   | ProbeMissed
   | LinkBroken
@@ -113,17 +119,17 @@ export type HistoryStep =
   | UpdateRejected
   | Refuted;
 
-/** A step with its time. */
+/** A history step, together with the time at which it happened. */
 export type TimedStep = HistoryStep & {
-  /** When, in milliseconds on the peer's own clock, which has an arbitrary origin. */
+  /** When the step happened, in milliseconds on the peer's own clock, which has an arbitrary origin. */
   readonly atMs: number;
 };
 
-/** Maximum number of steps per member, and of members with a history. */
+/** The maximum number of steps kept per member. `MAX_SUBJECTS` is the maximum number of members with a history. */
 const MAX_STEPS = 32;
 const MAX_SUBJECTS = 256;
 
-/** The latest steps by member; those of the member with the oldest change are forgotten first. */
+/** Keeps the latest steps for each member. At the member limit, the least recently changed member is evicted. */
 export class History {
   readonly #steps = new Map<string, TimedStep[]>();
   readonly #onStep: (address: string, step: HistoryStep) => void;

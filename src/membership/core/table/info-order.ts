@@ -1,12 +1,12 @@
-// Breaks the tie when two processes at one address publish different info at the same version. Any total order
-// that all peers share will do. It builds nothing from the metadata, which may be long.
+// Breaks the tie when two processes at one address publish different info at the same version. Any total order works,
+// as long as all peers use it. The comparison does not serialize the metadata, which may be large.
 
 import type { MetadataValue } from "../../../base/core/record.js";
 import type { MemberRecord, MetadataEntry } from "./member-record.js";
 
 type KeyAndEntry = readonly [string, MetadataEntry];
 
-/** Orders the names and metadata of two records: 0 for the same, whatever the order of the keys. */
+/** Orders two records by name and metadata. Returns 0 if they are equal, regardless of the order of their keys. */
 export function compareContent(a: MemberRecord, b: MemberRecord): number {
   if (a.name !== b.name) return a.name < b.name ? -1 : 1;
   if (a.metadata === b.metadata) return 0;
@@ -27,7 +27,7 @@ export function compareKeys([a]: KeyAndEntry, [b]: KeyAndEntry): number {
   return a < b ? -1 : 1;
 }
 
-/** Strings and bytes are never the same. */
+/** Orders two entries by value. A string never equals a byte array. */
 function compareValues([, { value: a }]: KeyAndEntry, [, { value: b }]: KeyAndEntry): number {
   if (typeof a !== "string" && typeof b !== "string") return compareBytes(a, b);
   if (a === b) return 0;

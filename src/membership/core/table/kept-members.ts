@@ -1,5 +1,5 @@
-// Selects the members to save for the next boot: live ones, and failed ones that may return. Members that left
-// or were forgotten are not saved.
+// Selects the members to persist for the next start: live members, and failed members that may return. Members that
+// left or were forgotten are not saved.
 
 import type { KeptMember } from "../discovery/snapshot.js";
 import type { MembershipTable } from "./membership-table.js";
@@ -7,7 +7,7 @@ import type { WallClock } from "./wall-clock.js";
 
 const MINUTE_MS = 60_000;
 
-/** The members of a table to keep, and for how long each is worth looking for. */
+/** Yields the members to persist, each with how long the next process instance should keep trying to reach it. */
 export function* keptOf(
   table: MembershipTable,
   wallClock: WallClock,
@@ -17,7 +17,7 @@ export function* keptOf(
   for (const { address, record } of table.entries()) {
     if (address === table.own.address) continue;
     const { status, expiresAt } = record;
-    // A live member is kept as long as one that dies now.
+    // A live member is kept for as long as its tombstone would last if it died now.
     const expiryMinutes = status === "live" ? wallClock.expiry(now) : expiresAt;
     if (status !== "live" && status !== "failed") continue;
     yield { address, remainingMs: expiryMinutes * MINUTE_MS - nowMs };

@@ -1,4 +1,4 @@
-// How members with and without the capabilities key are classed.
+// Tests how the capabilities of members are determined, with and without the capabilities metadata key.
 
 import { expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
@@ -7,7 +7,7 @@ import { CAPABILITIES_KEY } from "./availability.js";
 import { MemberCapabilities, withCapabilities } from "./member-capabilities.js";
 import { MembershipTable } from "./membership-table.js";
 
-/** Members 1 to `count` without the key. */
+/** Builds a table with members 1 to `count`, none of which has the capabilities key. */
 function among(count: number) {
   const own = nativeRecord(addressOf(0));
   const table = new MembershipTable({
@@ -20,7 +20,7 @@ function among(count: number) {
   return { table, capabilities };
 }
 
-test("classes a member by its key, or else by its hello, and dials it until then", () => {
+test("reads a member's capabilities from its metadata key, or else from its hello, and dials the member until they are known", () => {
   const { table, capabilities } = among(1);
   const metadata = new Map([[CAPABILITIES_KEY, { value: "7", version: 1 }]]);
   table.merge({ ...nativeRecord(addressOf(2)), metadata });
@@ -32,7 +32,7 @@ test("classes a member by its key, or else by its hello, and dials it until then
   expect(capabilities.takeUnclassed()).toEqual([]);
 });
 
-test("a member without requests owns keys only while a member of 070bc21 is live", () => {
+test("a member without the requests capability owns keys only while a member of release 070bc21, which counts it as an owner, is live", () => {
   const { table, capabilities } = among(2);
   capabilities.onHello(addressOf(1), 0);
   capabilities.onHello(addressOf(2), 3);
@@ -41,7 +41,7 @@ test("a member without requests owns keys only while a member of 070bc21 is live
   expect(capabilities.mayOwn(addressOf(1))).toBe(false);
 });
 
-test("questions skip members without the capability", () => {
+test("the overlay for questions excludes members without the requests capability", () => {
   const { table, capabilities } = among(40);
   const others = [...capabilities.live().keys()];
   const far = others.find((address) => !table.neighbours().has(address));
@@ -50,7 +50,7 @@ test("questions skip members without the capability", () => {
 });
 
 test.each([{ maxMetadataKeys: 1 }, { maxMetadataBytes: 10 }])(
-  "leaves the key out where older releases would drop the record: %o",
+  "omits the capabilities key if it would exceed the metadata limits and make older releases drop the record: %o",
   (limits) => {
     const info = { name: "", metadata: { a: "b" } };
     expect(withCapabilities(info, { ...DEFAULT_LIMITS, ...limits })).toEqual(info);

@@ -1,5 +1,5 @@
-// What each member supports beside membership. A peer announces its capabilities under a reserved metadata key,
-// which older releases pass on. A member without the key is classed by its hello.
+// Tracks the features that each member supports besides membership. A peer announces its capabilities under a reserved
+// metadata key, which older releases forward. For a member without that key, the capabilities come from its hello.
 
 import { CAPABILITIES, OWN_CAPABILITIES } from "../../../base/core/capabilities.js";
 import type { Limits } from "../../../base/core/limits.js";
@@ -9,14 +9,17 @@ import type { MemberRecord } from "./member-record.js";
 import type { MembershipTable, TableChange } from "./membership-table.js";
 
 /**
- * Assumed for a member without the key until its hello arrives: the capabilities of the last release without
- * the key. Assuming less would take keys and messages from members that serve them.
+ * The capabilities assumed for a member without the capabilities key until its hello arrives. They are those of the
+ * last release without that key. Assuming fewer would withhold keys and messages from members that can serve them.
  */
 const ASSUMED = CAPABILITIES.requests | CAPABILITIES.topics;
 
 const DIALS_PER_PERIOD = 16;
 
-/** The registry links each pair of up to this many members, if all their records have `registryBundles`. */
+/**
+ * In clusters of up to this many members, the registry links every pair directly, provided that all members announce
+ * `registryBundles`.
+ */
 export const MAX_DIRECT_MEMBERS = 32;
 
 /** A live member, as the layers above membership see it. */
@@ -33,11 +36,12 @@ export function hasRoomForDirectLinks(limits: Limits): boolean {
 }
 
 /**
- * Adds this release's capabilities to an info. Older releases count the key against the metadata limits and would
- * drop the record, so an info without room for it stays as it is.
+ * Adds this release's capabilities key to an info. If the key would exceed the metadata limits, the info is returned
+ * unchanged, because older releases count the key against those limits and would drop the record.
  */
 export function withCapabilities(info: PeerInfo, limits: Limits): PeerInfo {
-  // The others cannot see our limits. Bundles still arrive, because the hello decides that.
+  // Other peers cannot see our connection limit, so we avoid their direct links by not announcing `registryBundles`. We
+  // still receive bundles, because that depends on the capabilities in our hello.
   const withheld = hasRoomForDirectLinks(limits) ? 0 : CAPABILITIES.registryBundles;
   const metadata = { ...info.metadata, [CAPABILITIES_KEY]: `${OWN_CAPABILITIES - withheld}` };
   const entries = Object.entries<MetadataValue>(metadata);
@@ -61,7 +65,10 @@ function bytesOf(value: MetadataValue): number {
 /** The capabilities of the members of one table. */
 export class MemberCapabilities {
   readonly #table: MembershipTable;
-  /** Live members without the key, and the capabilities in their hello once it has arrived. */
+  /**
+   * The live members without the capabilities key. Each maps to the capabilities in its hello, or to undefined until
+   * the hello arrives.
+   */
   readonly #unannounced = new Map<string, number | undefined>();
   #live: ReadonlyMap<string, LiveMember> | undefined;
   #neighbours: { readonly of: unknown; readonly addresses: ReadonlySet<string> } | undefined;
@@ -71,7 +78,7 @@ export class MemberCapabilities {
     this.#table = table;
   }
 
-  /** 0 for an address that is not a live member. */
+  /** A member's capabilities, or 0 if the address is not a live member. */
   of(address: string): number {
     if (address === this.#table.own.address) return OWN_CAPABILITIES;
     if (this.#live !== undefined) return this.#live.get(address)?.capabilities ?? 0;
@@ -80,7 +87,7 @@ export class MemberCapabilities {
     return announcedIn(record) ?? this.#unannounced.get(address) ?? ASSUMED;
   }
 
-  /** The other live members. The map is replaced when one joins, goes, restarts or is classed anew. */
+  /** The other live members. A new map is returned after a member joins, dies, restarts or changes its capabilities. */
   live(): ReadonlyMap<string, LiveMember> {
     if (this.#live !== undefined) return this.#live;
     const live = new Map<string, LiveMember>();
@@ -93,8 +100,9 @@ export class MemberCapabilities {
   }
 
   /**
-   * Whether a live member may own keys. Members without requests own none, unless a member of the release
-   * that counted them is live: all peers must compute the same owners.
+   * Whether a live member may own keys. Members without the `requests` capability normally own none. The exception is
+   * while a member of the older release that counts them as owners is live, because all peers must compute the same
+   * owners.
    */
   mayOwn(address: string): boolean {
     if (this.#table.live(address) === undefined) return false;
@@ -114,14 +122,20 @@ export class MemberCapabilities {
     return new Map(capable.map(([address, next]) => [address, [...next].filter(relays)]));
   }
 
-  /** Our neighbours. The set is also replaced when a hello classes a member anew, which a worker must pass on. */
+  /**
+   * Our neighbours. A new set is also returned after a hello changes a member's capabilities, so that a worker thread
+   * forwards that change.
+   */
   neighbours(): ReadonlySet<string> {
     const all = this.#table.neighbours();
     if (this.#neighbours?.of !== all) this.#neighbours = { of: all, addresses: new Set(all) };
     return this.#neighbours.addresses;
   }
 
-  /** The next members to dial for their hello, in rotation. Without a dial, peers would class them differently. */
+  /**
+   * Returns the next members, in rotation, that must be dialled to obtain their hello. Without these dials, peers would
+   * disagree about those members' capabilities.
+   */
   takeUnclassed(): string[] {
     const taken: string[] = [];
     for (const [address, heard] of this.#unannounced) {

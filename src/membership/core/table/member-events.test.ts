@@ -1,4 +1,4 @@
-// Which changes of a member's record become events for the application.
+// Tests which changes of a member's record become events for the application.
 
 import { describe, expect, test } from "vitest";
 import { forged } from "../../../../test/support/lone-node.js";
@@ -27,16 +27,19 @@ function toldOf(before: RecordStatus, after: RecordStatus): string[] {
 test.each([
   ["live", "failed", ["member-failed"]],
   ["live", "left", ["member-left"]],
-  // No failure was reported, because the member failed before we joined.
+  // No event, because the member failed before we joined and we never reported it.
   ["failed", "left", []],
   ["left", "left", []],
   ["failed", "forgotten", []],
   ["left", "forgotten", []],
   ["failed", "live", ["member-joined"]],
   ["left", "live", ["member-joined"]],
-] as const)("%s, then %s", (before, after, told) => {
-  expect(toldOf(before, after)).toEqual(told);
-});
+] as const)(
+  "emits the expected events when a member's status changes from %s to %s",
+  (before, after, told) => {
+    expect(toldOf(before, after)).toEqual(told);
+  },
+);
 
 /** The events that a sequence of changes and steps produces. */
 function storyOf(act: (announcer: MemberEvents, change: (was: Told, is: Told) => void) => void) {
@@ -76,7 +79,7 @@ describe("a suspicion", () => {
   const clear = (announcer: MemberEvents) =>
     announcer.onCleared(nativeRecord(ADDRESS, LIVE), "it answered");
 
-  test("is reported once until it is cleared", () => {
+  test("is reported only once, and again only after it has been cleared", () => {
     const told = storyOf((announcer) => {
       suspect(announcer);
       suspect(announcer);
@@ -87,7 +90,7 @@ describe("a suspicion", () => {
     expect(told).toEqual(["member-suspected", "suspicion-cleared", "member-suspected"]);
   });
 
-  test("is cleared only when the member refutes it", () => {
+  test("is cleared when the member raises its incarnation, but not by other record updates", () => {
     const told = storyOf((announcer, change) => {
       suspect(announcer);
       change(LIVE, LIVE);
@@ -97,7 +100,7 @@ describe("a suspicion", () => {
     expect(told).toEqual(["member-suspected", "suspicion-cleared"]);
   });
 
-  test("ends when the member fails", () => {
+  test("ends when the member fails, so that a later suspicion is reported again", () => {
     const told = storyOf((announcer, change) => {
       suspect(announcer);
       change(LIVE, FAILED);

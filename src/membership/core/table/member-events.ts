@@ -6,15 +6,16 @@ import type { MemberRecord, RecordStatus } from "./member-record.js";
 import { memberOf } from "./member-views.js";
 import type { TableChange } from "./membership-table.js";
 
-/** Emits member events. */
 export class MemberEvents {
   readonly #emit: (event: MemberEvent) => void;
   /**
-   * Members reported as suspected, with no outcome reported yet. A member that was declared failed without a majority
-   * stays suspected until the declaration takes effect or is refuted.
+   * The members that were reported as suspected, and whose outcome has not been reported yet. A member that was
+   * declared failed without a majority stays suspected until the declaration takes effect or is refuted.
    */
   readonly #suspected = new Set<string>();
-  /** Members reported as failed. If one turns out to have left, that is reported too. */
+  /**
+   * The members that were reported as failed. If such a member turns out to have left, `member-left` is emitted too.
+   */
   readonly #failed = new Set<string>();
 
   constructor(emit: (event: MemberEvent) => void) {
@@ -41,7 +42,10 @@ export class MemberEvents {
     }
   }
 
-  /** `listed` is the last listed record, because the tombstone has no metadata. */
+  /**
+   * Emits `member-left` or `member-failed`. The event uses `listed`, the member's last live record, because the
+   * tombstone has no metadata.
+   */
   #onUnlisted(listed: MemberRecord, status: RecordStatus, reason: string): void {
     if (status === "left") {
       this.#emit({ type: "member-left", member: memberOf(listed, "left") });
@@ -57,7 +61,7 @@ export class MemberEvents {
     this.#emit({ type: "member-suspected", member: memberOf(record, "live"), reason });
   }
 
-  /** This peer refutes a declaration; `own` is its record before that. */
+  /** Emits `self-refuted` when this peer refutes a declaration. `own` is its record before the refutation. */
   onRefuted(own: MemberRecord, incarnation: number): void {
     this.#emit({ type: "self-refuted", member: memberOf(own, "live"), incarnation });
   }

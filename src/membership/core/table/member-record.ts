@@ -1,4 +1,5 @@
-// One peer's record, in the form that the native protocol sends and compares. Immutable: a change is a new record.
+// One peer's record, in the form that the native protocol sends and compares. Records are immutable, so every change
+// creates a new record.
 
 import type { MetadataValue } from "../../../base/core/record.js";
 
@@ -15,7 +16,9 @@ export interface MetadataEntry {
   readonly version: number;
 }
 
-/** What the watchers of a failed member found. `unknown` stands for a code of a later release. */
+/**
+ * What the watchers of a failed member observed. `unknown` stands for a cause code that only a later release defines.
+ */
 export type FailureCause = "port-closed" | "silent" | "rarely-answers" | "unknown";
 
 /** Why a member was declared failed, and by whom. */
@@ -27,25 +30,28 @@ export interface FailureNote {
 
 /** A record of the native protocol. */
 export interface MemberRecord {
-  /** The advertised address: the identity. */
+  /** The member's advertised address, which is its identity. */
   readonly address: string;
-  /** When this boot of the peer began, in milliseconds since 2024; a later boot replaces. */
+  /**
+   * When the member's process started, in milliseconds since 2024. A record with a later generation replaces an earlier
+   * one.
+   */
   readonly generation: number;
-  /** Raised by its owner alone, against a declaration. */
+  /** A counter that only the member itself raises, to refute a declaration about it. */
   readonly incarnation: number;
-  /** Raised by its owner alone, with each write to its info. */
+  /** A counter that only the member itself raises, with each change of its name or metadata. */
   readonly version: number;
   /** Whether the member is live, or how it ended. */
   readonly status: RecordStatus;
-  /** The name of its info. */
+  /** The member's name. */
   readonly name: string;
-  /** The metadata of its info, by key. Once a member is dead, only the member itself keeps it. */
+  /** The member's metadata, by key. After the member is declared dead, only the member itself keeps it. */
   readonly metadata: ReadonlyMap<string, MetadataEntry>;
   /** When a dead member is forgotten, in minutes since 2024; 0 while it is live. */
   readonly expiresAt: number;
   /**
-   * Explains the status `failed` to operators. Releases up to 0.6.0 drop it, so it is no part of the record's hash or
-   * order, and no rule of the protocol may depend on it.
+   * Explains the status `failed` to operators. Releases up to 0.6.0 drop this field, so it is not part of the record's
+   * hash or ordering, and no protocol rule may depend on it.
    */
   readonly failureNote?: FailureNote | undefined;
 }
@@ -53,7 +59,10 @@ export interface MemberRecord {
 /** The metadata of a tombstone. */
 export const NO_METADATA: ReadonlyMap<string, MetadataEntry> = new Map();
 
-/** A tombstone for the member. It drops the metadata, which nobody reads, because a tombstone is kept for a day. */
+/**
+ * Builds a tombstone for the member. The metadata is dropped, because nobody reads it and a tombstone is kept for a
+ * day.
+ */
 export function deadRecord(
   record: MemberRecord,
   status: Exclude<RecordStatus, "live">,
@@ -68,7 +77,7 @@ export function agreedMetadata(record: MemberRecord): ReadonlyMap<string, Metada
   return record.status === "live" ? record.metadata : NO_METADATA;
 }
 
-/** A record on the wire: either whole, or a delta with the owner's changes after some version. */
+/** A record as it is sent: either complete, or a delta with the member's changes after some version. */
 export interface SentRecord extends MemberRecord {
   /** If above 0, the metadata holds only the keys written after this version. */
   readonly sinceVersion: number;

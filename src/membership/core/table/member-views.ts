@@ -15,7 +15,7 @@ import type { MembershipTable } from "./membership-table.js";
 import type { PeerStatistics } from "./peer-statistics.js";
 import type { TableEntry } from "./table-entry.js";
 
-/** The view that applications have of a table. */
+/** Converts table entries into the member objects that applications see. */
 export class MemberViews {
   readonly #table: MembershipTable;
   readonly #peerStatistics: PeerStatistics;
@@ -31,7 +31,7 @@ export class MemberViews {
     return memberOf(this.#table.own, "live");
   }
 
-  /** The live members with this peer itself first; with "all", those failed and left too. */
+  /** Yields the live members, starting with this peer. With "all", it also yields failed and left members. */
   *members(include: "live" | "all"): Generator<Member> {
     yield this.self;
     const own = this.#table.own.address;
@@ -64,7 +64,9 @@ export class MemberViews {
     return [...this.#table.neighboursOf(entry)].sort();
   }
 
-  /** Cached until the list changes, because a busy peer is asked for it repeatedly. */
+  /**
+   * The addresses of the other live members. Cached until the list changes, because a busy peer needs them repeatedly.
+   */
   liveOthers(): readonly string[] {
     const table = this.#table;
     if (this.#others?.listVersion !== table.listVersion) {
@@ -83,7 +85,8 @@ export class MemberViews {
     const status = isSelf ? "live" : statusOf(entry);
     if (status === undefined) return undefined;
     const { knownSinceMs, changedAtMs, roundTripMs } = this.#peerStatistics.of(address);
-    // Written out, because a spread would cost more than all the rest, and lists can have thousands of members.
+    // The fields are listed one by one because spreading a `Member` would cost more than everything else here, and a
+    // list can have thousands of members.
     return {
       address,
       info: infoOf(lastMetadata === undefined ? record : { ...record, metadata: lastMetadata }),
@@ -113,13 +116,13 @@ function statusOf({ record, isUnreachable }: TableEntry): Member["status"] | und
   return isUnreachable && record.status === "live" ? "failed" : record.status;
 }
 
-/** The snapshot that applications see. */
+/** Builds the immutable `Member` that applications see from a record. */
 export function memberOf(record: MemberRecord, status: Member["status"]): Member {
   const { address, version } = record;
   return { address, info: infoOf(record), status, ...availabilityOf(record), version };
 }
 
-/** Caches the availability in packed metadata, which would otherwise be decoded on each access. */
+/** Caches the availability read from packed metadata, which would otherwise be decoded on each access. */
 const KNOWN = new WeakMap<MemberRecord["metadata"], Availability>();
 
 function availabilityOf({ metadata }: MemberRecord): Availability {

@@ -4,133 +4,140 @@ import type { PeerInfo } from "../../../base/core/record.js";
 import type { Availability } from "./availability.js";
 
 /**
- * - `live`: it is running, as far as this peer knows (or is this peer itself);
- * - `failed`: most of its watchers found that it does not answer, or in the legacy protocol this peer did;
+ * A member's status, as one peer sees it:
+ * - `live`: it is running as far as this peer knows, or it is this peer itself;
+ * - `failed`: most of its watchers found that it does not answer. In the legacy protocol, this peer alone decides that;
  * - `left`: it announced that it was leaving.
  */
 export type MemberStatus = "live" | "failed" | "left";
 
-/** An entry of a peer's member list: what it knows of one peer. An immutable snapshot. */
+/** An entry in a peer's member list: an immutable snapshot of what the peer knows about one member. */
 export interface Member extends Availability {
-  /** The advertised address, `host:port`: the member's identity. */
+  /** The member's advertised address, as `host:port`. It identifies the member. */
   readonly address: string;
-  /** The info that the member publishes. */
+  /** The name and metadata that the member publishes. */
   readonly info: PeerInfo;
-  /** Its status, as far as this peer knows. */
+  /** Whether the member is live, has failed or has left, as far as this peer knows. */
   readonly status: MemberStatus;
-  /** The version of its record: a higher one is newer. */
+  /** The version of the member's record. A higher version is newer. */
   readonly version: number;
 }
 
 /**
- * All that a peer knows of a member. Times are in milliseconds since 1970 by this peer's wall clock, except
- * `startedAtMs`.
+ * Everything that a peer knows about a member. Times are in milliseconds since 1970. They follow this peer's wall
+ * clock, except for `startedAtMs`.
  */
 export interface MemberDetail extends Member {
   /** Whether the member is this peer. */
   readonly isSelf: boolean;
   /** The protocol that this peer speaks with the member. */
   readonly dialect: "native" | "seed";
-  /** Whether it is listed, but under suspicion. */
+  /** Whether the member is still listed as live, but is suspected of having failed. */
   readonly isSuspected: boolean;
-  /** When its process began, by its own clock; undefined where it speaks the legacy protocol. */
+  /**
+   * When the member's process started, by the member's own clock. Undefined for a member that speaks the legacy
+   * protocol.
+   */
   readonly startedAtMs: number | undefined;
   /** A counter that only the member raises, to refute claims about it; 0 in the legacy protocol. */
   readonly incarnation: number;
-  /** When this peer first learnt of the member. */
+  /** When this peer first discovered the member. */
   readonly knownSinceMs: number;
-  /** When this peer last learnt something new about the member. */
+  /** When this peer last received a change to the member's record. */
   readonly changedAtMs: number;
   /**
-   * The latest round-trip time: of a probe on an open link, or of a whole call in the legacy protocol. Undefined
-   * before the first answer.
+   * The latest round-trip time to the member. It measures a probe on an open link, or a complete call in the legacy
+   * protocol. Undefined before the first answer.
    */
   readonly roundTripMs: number | undefined;
 }
 
-/** The peer itself first, then by address. */
+/** Sorts the peer itself first, and the other members by address. */
 export function compareDetails(a: MemberDetail, b: MemberDetail): number {
   if (a.isSelf !== b.isSelf) return a.isSelf ? -1 : 1;
   if (a.address === b.address) return 0;
   return a.address < b.address ? -1 : 1;
 }
 
-/** A member is listed for the first time, or is back after it failed or left. */
+/** Emitted when a member is listed for the first time, or returns after it failed or left. */
 export interface MemberJoined {
-  /** The tag of the union. */
+  /** Identifies this event as the join of a member. */
   readonly type: "member-joined";
-  /** The member as it is now. */
+  /** The member that joined. */
   readonly member: Member;
 }
 
-/** A member's info, phase, health or reports changed; our own too. */
+/** Emitted when a member's info, phase, health or call reports change. That includes this peer's own. */
 export interface MemberUpdated {
-  /** The tag of the union. */
+  /** Identifies this event as the update of a member. */
   readonly type: "member-updated";
-  /** The member as it is now. */
+  /** The member after the change. */
   readonly member: Member;
 }
 
-/** A member did not answer. */
+/** Emitted when a member is removed from the live members because it is considered failed. */
 export interface MemberFailed {
-  /** The tag of the union. */
+  /** Identifies this event as the failure of a member. */
   readonly type: "member-failed";
-  /** The member as it was last known. */
+  /** The member's last known state. */
   readonly member: Member;
-  /** A readable description of how it failed. */
+  /** Why the member is considered failed, as human-readable text. */
   readonly reason: string;
 }
 
-/** A member left. If its leave arrived late, this peer may already have reported it as failed. */
+/**
+ * Emitted when a member leaves the cluster. If its announcement arrived late, this peer may already have reported the
+ * member as failed.
+ */
 export interface MemberLeft {
-  /** The tag of the union. */
+  /** Identifies this event as the leave of a member. */
   readonly type: "member-left";
-  /** The member as it was last known. */
+  /** The member's last known state. */
   readonly member: Member;
 }
 
 /**
- * A member does not answer this peer: it stays listed until others confirm that or the suspicion times out.
- * Ends with `suspicion-cleared`, `member-failed` or `member-left`.
+ * Emitted when a member stops answering this peer. The member stays listed until other peers confirm the failure or the
+ * suspicion times out. It is followed by `suspicion-cleared`, `member-failed` or `member-left`.
  */
 export interface MemberSuspected {
-  /** The tag of the union. */
+  /** Identifies this event as the start of a suspicion. */
   readonly type: "member-suspected";
-  /** The member as it is known. */
+  /** The suspected member. */
   readonly member: Member;
-  /** A readable reason. */
+  /** Why the member is suspected, as human-readable text. */
   readonly reason: string;
 }
 
-/** A suspicion of this peer ended without a declaration. */
+/** Emitted when this peer stops suspecting a member, without the member having been declared failed. */
 export interface SuspicionEnded {
-  /** The tag of the union. */
+  /** Identifies this event as the end of a suspicion. */
   readonly type: "suspicion-cleared";
-  /** The member as it is known. */
+  /** The member that was suspected. */
   readonly member: Member;
-  /** A readable reason. */
+  /** Why the suspicion was cleared, as human-readable text. */
   readonly reason: string;
 }
 
-/** Others declared this peer dead, and it refuted that. */
+/** Emitted when other peers have declared this peer dead, and it has refuted the declaration. */
 export interface SelfRefuted {
-  /** The tag of the union. */
+  /** Identifies this event as a refutation by this peer. */
   readonly type: "self-refuted";
-  /** This peer. */
+  /** This peer's own member entry. */
   readonly member: Member;
-  /** Its incarnation from now on. */
+  /** This peer's new incarnation. */
   readonly incarnation: number;
 }
 
 /**
  * A problem that needs an operator:
- * - `clock-wrong`: this machine's clock is far from that of most others, or that of another member is;
+ * - `clock-wrong`: this machine's clock, or another member's clock, is far from the clocks of most members;
  * - `address-taken`: another process uses this peer's address;
- * - `other-cluster`: at an address that this peer knows there is now a peer of another cluster.
- * - `metadata-full`: the metadata of all members takes as much as `limits.maxMetadataOfAllBytes` allows;
- * - `member-unreachable`: this peer cannot reach a member that others reach;
+ * - `other-cluster`: a peer of another cluster answers at an address that this peer knows;
+ * - `metadata-full`: the combined metadata of all members has reached `limits.maxMetadataOfAllBytes`;
+ * - `member-unreachable`: this peer cannot reach a member that other peers can reach;
  * - `links-stall`: links to a member keep stalling while new ones open, as on a path that drops large packets;
- * - `generation-ahead`: another peer reports a boot of this peer more than an hour in the future.
+ * - `generation-ahead`: another peer reports a start time for this peer that is more than an hour in the future.
  */
 export type PeerWarning =
   | "clock-wrong"
@@ -141,19 +148,22 @@ export type PeerWarning =
   | "links-stall"
   | "generation-ahead";
 
-/** A problem needs an operator. The event comes once; {@link Peer.health} shows the problem while it lasts. */
+/**
+ * Emitted once when a problem that needs an operator appears. {@link Peer.health} shows the problem for as long as it
+ * lasts.
+ */
 export interface PeerWarned {
-  /** The tag of the union. */
+  /** Identifies this event as a warning. */
   readonly type: "peer-warned";
-  /** This peer. */
+  /** This peer's own member entry. */
   readonly member: Member;
   /** The kind of problem. */
   readonly warning: PeerWarning;
-  /** A readable description, with what to do. */
+  /** A human-readable description of the problem, with what to do about it. */
   readonly message: string;
 }
 
-/** What happened to a member, as {@link Peer.events} gives it. */
+/** A membership event, as {@link Peer.events} yields it. `type` identifies the kind of event. */
 export type MemberEvent =
   | MemberJoined
   | MemberUpdated

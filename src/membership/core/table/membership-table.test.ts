@@ -1,5 +1,5 @@
-// After any input, a table's digest matches its records, its neighbours match a full search, and its counts are within
-// their limits.
+// Tests the table's invariants: after any input, its digest matches its records, its neighbours match a full search,
+// and its counts are within their limits.
 
 import { describe, expect, test } from "vitest";
 import { forged } from "../../../../test/support/lone-node.js";
@@ -95,26 +95,29 @@ function recordsUpTo(members: number): MemberRecord[] {
   );
 }
 
-// Sizes around the end of the full mesh, and well beyond it.
+// Cluster sizes around the largest full mesh, and well above it.
 describe.each([2, 9, 11, 12, 40])("a table of %i members", (members) => {
-  test.each(["alone", "on a shared list"])("stays consistent after each step (%s)", (kind) => {
-    const base = kind === "alone" ? undefined : new SharedMembers(recordsUpTo(members));
-    const random = seededRandom(members);
-    for (let run = 0; run < 4; run += 1) {
-      const table = newTable(base === undefined ? {} : { base });
-      expectConsistent(table);
-      for (let step = 0; step < 60; step += 1) {
-        const version = table.listVersion;
-        const before = table.neighbours();
-        randomStep(members, random)(table);
+  test.each(["alone", "on a shared list"])(
+    "keeps its digest, counts and neighbours consistent after each random change (%s)",
+    (kind) => {
+      const base = kind === "alone" ? undefined : new SharedMembers(recordsUpTo(members));
+      const random = seededRandom(members);
+      for (let run = 0; run < 4; run += 1) {
+        const table = newTable(base === undefined ? {} : { base });
         expectConsistent(table);
-        // The code that maintains links checks only this number.
-        if (table.listVersion === version) expect(table.neighbours()).toEqual(before);
+        for (let step = 0; step < 60; step += 1) {
+          const version = table.listVersion;
+          const before = table.neighbours();
+          randomStep(members, random)(table);
+          expectConsistent(table);
+          // Link maintenance checks only `listVersion`, so the neighbours must not change without it.
+          if (table.listVersion === version) expect(table.neighbours()).toEqual(before);
+        }
       }
-    }
-  });
+    },
+  );
 
-  test("gives the same results with and without a shared list", () => {
+  test("gives the same results with and without a shared base list", () => {
     const records = recordsUpTo(members);
     const shared = newTable({ base: new SharedMembers(records) });
     const alone = newTable();
@@ -133,7 +136,7 @@ describe.each([2, 9, 11, 12, 40])("a table of %i members", (members) => {
   });
 });
 
-test("a table on a shared list changes neither that list nor the other tables on it", () => {
+test("changing a table modifies neither its shared base list nor other tables on that base", () => {
   const base = new SharedMembers(recordsUpTo(20));
   const [one, two] = [newTable({ base }), newTable({ base })];
   const untouched = two.records();
@@ -147,7 +150,7 @@ test("a table on a shared list changes neither that list nor the other tables on
   );
 });
 
-test("addresses break the tie between two members at one ring position, on a shared list too", () => {
+test("two members at the same ring position are ordered by address, also with a shared base list", () => {
   // Two addresses with the same position on the first ring.
   const seen = new Map<number, number>();
   let twins: readonly [number, number] | undefined;
@@ -196,8 +199,8 @@ test("peers with equal lists compute the same watchers, in whatever order record
   expect(two.neighbours().has(first.address)).toBe(isNeighbour);
 });
 
-describe("a change is reported", () => {
-  test("with the record and the listed flag, before and after", () => {
+describe("onChange is called", () => {
+  test("with the member's record and listed state before and after the change", () => {
     const changes: TableChange[] = [];
     const table = newTable({ changes });
     changes.length = 0;
@@ -216,7 +219,7 @@ describe("a change is reported", () => {
     ]);
   });
 
-  test("when a member becomes unreachable, which the fingerprint ignores, and when its record changes", () => {
+  test("when a member becomes unreachable, which leaves the fingerprint unchanged, and when a newer record relists it", () => {
     const changes: TableChange[] = [];
     const table = newTable({ changes });
     const address = addressOf(1);
@@ -236,7 +239,7 @@ describe("a change is reported", () => {
   });
 });
 
-describe("limits", () => {
+describe("the table's limits", () => {
   const limits = { maxMembers: 5, maxDeadMembers: 3 };
   const dead = (index: number, expiresAt: number) =>
     nativeRecord(addressOf(index), { status: "failed", expiresAt });
@@ -279,7 +282,7 @@ describe("limits", () => {
     }
   });
 
-  test("an evicted tombstone is not learnt again until there is room", () => {
+  test("an evicted tombstone is not accepted again until the table has capacity for it", () => {
     const table = newTable({ limits });
     for (const index of [1, 2, 3, 4, 5]) table.merge(dead(index, 100 + 10 * index));
     table.forgetExcess();
@@ -309,7 +312,7 @@ describe("limits", () => {
     expect(table.failed().sort()).toEqual([addressOf(2), addressOf(3), addressOf(4)]);
   });
 
-  test("expired tombstones are forgotten, and the others are kept", () => {
+  test("forgets expired tombstones, and keeps unexpired tombstones and live members", () => {
     const table = newTable();
     for (const record of [dead(1, 99), dead(2, 100), dead(3, 101)]) table.merge(record);
     table.merge(nativeRecord(addressOf(4)));
@@ -319,7 +322,7 @@ describe("limits", () => {
     expectConsistent(table);
   });
 
-  test("the table's owner is never forgotten, even after it left", () => {
+  test("the peer's own record is never forgotten, even after it has left", () => {
     const table = newTable({ limits: { maxDeadMembers: 0 } });
     table.merge({ ...OWN, status: "left", expiresAt: 10 });
     table.forgetExpired(100);

@@ -1,5 +1,5 @@
-// The members a peer knows, itself among them: live ones, and tombstones of those that failed or
-// left. Every record that comes in is merged here, and every change comes out as one.
+// The table of all members that a peer knows, including itself: live members, and tombstones of members that failed or
+// left. Every incoming record is merged here, and every resulting change is reported as a `TableChange`.
 
 import type { Fingerprint } from "../../../base/core/fingerprint.js";
 import type { Limits } from "../../../base/core/limits.js";
@@ -13,12 +13,14 @@ import { KEPT_SYMBOLS, TableDigest } from "./table-digest.js";
 import { newEntry, type TableEntry } from "./table-entry.js";
 import { Tombstones } from "./tombstones.js";
 
-/** Larger metadata is dropped when its member dies: tombstones are kept for a day, outside the metadata budget. */
+/**
+ * A dead member's last metadata is kept for display only up to this size, because tombstones last for a day and are
+ * outside the metadata budget.
+ */
 const MAX_LAST_METADATA_BYTES = 16_384;
 
 /** A change of one member's entry. */
 export interface TableChange {
-  /** The member's address. */
   readonly address: string;
   /** The previous record; undefined for an unknown member. */
   readonly before: MemberRecord | undefined;
@@ -28,11 +30,10 @@ export interface TableChange {
   readonly wasListed: boolean;
   /** Whether the member is listed now. */
   readonly isListed: boolean;
-  /** A readable reason why the member is no longer listed. */
+  /** Why the member was removed from the list, as human-readable text. */
   readonly reason: string;
 }
 
-/** The options of a {@link MembershipTable}. */
 export interface MembershipTableOptions {
   readonly own: MemberRecord;
   readonly limits: Limits;
@@ -41,7 +42,7 @@ export interface MembershipTableOptions {
   readonly onChange: (change: TableChange) => void;
 }
 
-/** Everything that a peer knows of its cluster. */
+/** A peer's member records, with the digest and the neighbour set that are derived from them. */
 export class MembershipTable {
   readonly #digest = new TableDigest();
   readonly #own: string;
@@ -61,7 +62,7 @@ export class MembershipTable {
     | undefined;
   /** Whether a neighbour is known only from third-party records. */
   #isNeighbourUnproven = false;
-  /** Counts changes to the sets of listed and suspected members, so it changes whenever {@link neighbours} may have. */
+  /** Increases whenever {@link neighbours} may have changed, because members were listed, unlisted or suspected. */
   listVersion = 0;
 
   constructor({ own, limits, base, onChange }: MembershipTableOptions) {
@@ -76,7 +77,7 @@ export class MembershipTable {
     this.#replace(this.get(own.address), own, false);
   }
 
-  /** Members that are neither dead nor unreachable, ourselves included. */
+  /** The number of members that are neither dead nor unreachable, including this peer. */
   get liveCount(): number {
     return this.own.status === "live" ? this.#liveCount : this.#liveCount + 1;
   }
@@ -120,7 +121,8 @@ export class MembershipTable {
   }
 
   /**
-   * True if we list no member at this address. A member that is reported to be there, or back there, may be invented.
+   * True if we hold no live record for this address. A member that another peer reports as joining or returning there
+   * may be invented.
    */
   isNew(address: string): boolean {
     const entry = this.get(address);
@@ -133,7 +135,9 @@ export class MembershipTable {
     return entry !== undefined && isListed(entry) ? entry : undefined;
   }
 
-  /** All entries. Without a base it avoids a generator, since every exchange calls this. */
+  /**
+   * All entries. If there is no base list, no generator is used, because every exchange calls this and it must be fast.
+   */
   entries(): Iterable<TableEntry> {
     return this.#base === undefined ? this.#entries.values() : this.#withBase(this.#base);
   }
@@ -162,8 +166,9 @@ export class MembershipTable {
   }
 
   /**
-   * Merges a record, and returns the new record if the table changed. Returns undefined if the record had nothing
-   * newer, or if there is no room for it. `isDoubted` marks a declaration that the watchers did not agree on.
+   * Merges a record, and returns the resulting record if the table changed. Returns undefined if the record contained
+   * nothing newer, or if a limit prevents storing it. `isDoubted` marks a failure declaration that the watchers did not
+   * agree on.
    */
   merge(record: MemberRecord, reason = "", isDoubted = false): MemberRecord | undefined {
     const entry = this.get(record.address);
@@ -187,13 +192,13 @@ export class MembershipTable {
   }
 
   /**
-   * Whether there is room for the metadata of a record that would replace the held one. Half of the room is first come,
-   * first served. Each member has an equal share of the other half.
+   * Whether the metadata budget allows this record to replace the stored record. Half of the budget is first come,
+   * first served, and each member has an equal share of the other half.
    */
   hasRoomForMetadata(record: MemberRecord): boolean {
     if (record.metadata.size === 0) return true;
     const held = this.get(record.address)?.record;
-    // Many peers send a copy of the held record, and it need not be hashed again.
+    // Many peers send us a copy of the record that we already hold. Skip hashing it.
     if (held !== undefined && mergeRecords(held, record) === held) return true;
     const { maxMembers, maxMetadataOfAllBytes } = this.#limits;
     const { payloadBytes: metadataBytes } = hashOf(record);
@@ -203,7 +208,7 @@ export class MembershipTable {
     return growth <= 0 || this.payloadBytes + growth <= shared;
   }
 
-  /** Unlists or relists a member locally, without telling others. */
+  /** Unlists or relists a member locally, without notifying other peers. */
   setUnreachable(address: string, isUnreachable: boolean, reason = ""): void {
     const entry = this.get(address);
     if (entry === undefined || entry.isUnreachable === isUnreachable) return;
@@ -241,7 +246,7 @@ export class MembershipTable {
     this.listVersion += 1;
   }
 
-  /** Forgets the tombstones that have expired by then. */
+  /** Forgets the tombstones that have expired by `nowMinutes`. */
   forgetExpired(nowMinutes: number): void {
     for (const { address } of this.#dead.expiredBy(nowMinutes)) {
       const entry = this.get(address);
@@ -262,7 +267,9 @@ export class MembershipTable {
     return addresses;
   }
 
-  /** Replaces our own record with an older one, since no peer accepted the one that we held. */
+  /**
+   * Replaces our own record without merging, so that an older record can take the place of one that no peer accepted.
+   */
   restate(record: MemberRecord): void {
     this.#replace(this.get(this.#own), record, false);
   }
@@ -277,22 +284,23 @@ export class MembershipTable {
   }
 
   /**
-   * We do not relearn a tombstone beyond the limit from peers that still hold it. What we evicted earlier must
-   * not matter: peers with different histories would then hold different tombstones for ever.
+   * Whether this tombstone would be evicted immediately, in which case we do not accept it from peers that still hold
+   * it. The decision must not depend on what we evicted earlier, or peers with different histories would hold different
+   * tombstones indefinitely.
    */
   #isExcess(record: MemberRecord): boolean {
     return this.#dead.size >= this.#limits.maxDeadMembers && this.#dead.isBeforeAll(record);
   }
 
-  /** True when it is listed and not suspected, so that it may be a neighbour. */
+  /** True if the member is listed and not suspected, so that it may be a neighbour. */
   isEligible(address: string): boolean {
     const entry = this.get(address);
     return entry !== undefined && isEligible(entry);
   }
 
   /**
-   * The members that we link to: our ring neighbours among the unsuspected members. Until each has answered, we
-   * also keep the neighbours that we would have without the unproven ones.
+   * The members that we link to: our ring neighbours among the unsuspected members. While any of them is unproven (it
+   * has not answered us yet), we also keep the neighbours that we would have without the unproven members.
    */
   neighbours(): ReadonlySet<string> {
     const own = this.get(this.#own);
@@ -301,7 +309,7 @@ export class MembershipTable {
     return this.#neighbours;
   }
 
-  /** The links among all unsuspected members, as far as we know. */
+  /** The overlay graph of all unsuspected members according to our list, as each member's neighbours. */
   overlay(): ReadonlyMap<string, Iterable<string>> {
     return overlayOf(Array.from(this.entries()).filter(isEligible));
   }
@@ -416,13 +424,16 @@ export class MembershipTable {
     this.#onChange({ address, before, after, wasListed, isListed: listed, reason });
   }
 
-  /** A new member matters if it is nearer than a current neighbour. A departed one matters if it was a neighbour. */
+  /**
+   * Invalidates the cached neighbours if necessary: if a new member is nearer than a current neighbour, or a removed
+   * member was a neighbour.
+   */
   #updateNeighbours(entry: TableEntry, listed: boolean): void {
     const neighbours = this.#neighbours;
     if (neighbours === undefined) return;
     const isMatter = listed
       ? this.#comesBetween(entry, neighbours)
-      : // At this size all members are neighbours, whichever one went.
+      : // In a full mesh every member is a neighbour, so any removal matters.
         this.#liveCount <= FULL_MESH_MEMBERS || neighbours.has(entry.address);
     if (!isMatter) return;
     this.#neighbours = undefined;

@@ -1,5 +1,5 @@
-// Which record wins: each case against every other, and the algebra that makes the order in which
-// records arrive irrelevant.
+// Tests which record wins a merge, for every pair of cases, and the algebraic laws that make the arrival order of
+// records irrelevant.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -13,7 +13,7 @@ type Info = readonly [version: number, name: string, metadata: Record<string, st
 const ADDRESS = addressOf(1);
 const MAX_COUNTER = 2 ** 30;
 
-/** In ascending order of precedence. */
+/** Liveness states, in ascending order of precedence. */
 const LIVES: readonly Life[] = [
   [0, "live", 0],
   [0, "failed", 100],
@@ -28,7 +28,7 @@ const LIVES: readonly Life[] = [
   [MAX_COUNTER, "forgotten", 100],
 ];
 
-/** The same for the owner's info. */
+/** A member's infos, in ascending order of precedence. */
 const INFOS: readonly Info[] = [
   [0, "", {}],
   [0, "b", {}],
@@ -76,8 +76,8 @@ function* pairs<Item>(items: readonly Item[]): Generator<readonly [lower: Item, 
   }
 }
 
-describe("each case against every other", () => {
-  test("lives are ordered by incarnation, then status, then expiry", () => {
+describe("precedence, for every pair of cases", () => {
+  test("liveness states are ordered by incarnation, then status, then expiry", () => {
     for (const [index, life] of LIVES.entries()) {
       const record = recordOf(0, life, [0, "", {}]);
       const signs = LIVES.map((other) =>
@@ -87,7 +87,7 @@ describe("each case against every other", () => {
     }
   });
 
-  test("within one incarnation, the newer life and the newer info win independently", () => {
+  test("within one incarnation, the newer status and the newer info win independently of each other", () => {
     for (const [life, newerLife] of pairs(LIVES)) {
       if (life[0] !== newerLife[0]) continue;
       for (const [info, newerInfo] of pairs(INFOS)) {
@@ -115,7 +115,7 @@ describe("each case against every other", () => {
     }
   });
 
-  test("a later boot replaces an earlier one entirely, including its declaration and higher counters", () => {
+  test("a later generation replaces an earlier generation entirely, even if that has a declaration or higher counters", () => {
     for (const [earlier, later] of pairs(GENERATIONS)) {
       if (earlier === later) continue;
       for (const [life, higherLife] of pairs(LIVES)) {
@@ -157,7 +157,7 @@ test("two records are the same exactly when all their fields are equal", () => {
   );
 });
 
-test("records of two members are never the same", () => {
+test("records of two different members are never equal", () => {
   expect(sameMemberRecord(nativeRecord(addressOf(1)), nativeRecord(addressOf(2)))).toBe(false);
 });
 

@@ -1,12 +1,12 @@
-// Decides which of two records of one member wins; no other code does. A higher generation or incarnation
-// replaces the whole record, since its owner wrote it later and wrote it whole. Within one incarnation, status
-// and info merge separately, each in a total order. So merging is commutative, associative and idempotent (see
-// the property tests).
+// The only code that decides which of two records of the same member wins. A higher generation or incarnation replaces
+// the whole record, because the member wrote that record later and in full. Within one incarnation, status and info
+// merge separately, each by a total order. Merging is therefore commutative, associative and idempotent (see the
+// property tests).
 
 import { compareContent } from "./info-order.js";
 import { deadRecord, type MemberRecord, type RecordStatus } from "./member-record.js";
 
-/** Of two declarations on the same incarnation the more final one wins. */
+/** Between two statuses at the same incarnation, the more final status wins. */
 const FINALITY: Readonly<Record<RecordStatus, number>> = {
   live: 0,
   failed: 1,
@@ -32,20 +32,23 @@ export function mergeRecords(a: MemberRecord, b: MemberRecord): MemberRecord {
 /** The counters that order all of a member's statements about itself. */
 export type Boot = Pick<MemberRecord, "generation" | "incarnation">;
 
-/** True if `a` comes from a later boot than `b`, or refutes it. */
+/** True if `a` has a later generation than `b`, or the same generation and a later incarnation. */
 export function isSaidAfter(a: Boot, b: Boot): boolean {
   if (a.generation !== b.generation) return a.generation > b.generation;
   return a.incarnation > b.incarnation;
 }
 
-/** Orders the statuses within one boot of a member. */
+/** Orders two records of the same generation by liveness: by incarnation, then status, then expiry. */
 export function compareLife(a: MemberRecord, b: MemberRecord): number {
   if (a.incarnation !== b.incarnation) return a.incarnation - b.incarnation;
   if (a.status !== b.status) return FINALITY[a.status] - FINALITY[b.status];
   return a.expiresAt - b.expiresAt;
 }
 
-/** Orders the infos within one boot. If two owners share an address, the content breaks the tie. */
+/**
+ * Orders two records of the same generation by the version of their info. Equal versions can differ if two processes
+ * share an address, and then the content breaks the tie.
+ */
 export function compareInfo(a: MemberRecord, b: MemberRecord): number {
   if (a.version !== b.version) return a.version - b.version;
   // A tombstone has no metadata to compare.

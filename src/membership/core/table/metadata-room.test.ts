@@ -1,4 +1,4 @@
-// The metadata of all members is bounded: half is first come, first served, and the rest is shared equally.
+// Tests the budget for the metadata of all members: half is first come, first served, and the rest is shared equally.
 
 import { expect, test } from "vitest";
 import { forged, LoneNode } from "../../../../test/support/lone-node.js";
@@ -26,7 +26,7 @@ function full(): { lone: LoneNode; liar: ReturnType<LoneNode["meets"]> } {
   return { lone, liar };
 }
 
-test("once the first-come half is used up, a new member is listed only if it fits its share", () => {
+test("once the first-come half of the metadata budget is used up, a new member is listed only if its metadata fits its share", () => {
   const { lone, liar } = full();
   liar.tells(forged(addressOf(13), { metadata: metadataOf(SHARE_BYTES + 1) }));
   expect(lone.core.lists(addressOf(13))).toBe(false);
@@ -36,7 +36,7 @@ test("once the first-come half is used up, a new member is listed only if it fit
   expect(lone.core.lists(addressOf(15))).toBe(true);
 });
 
-test("a full budget is reported once, as an event and as a health warning", () => {
+test("an exhausted metadata budget is reported once, as an event and as a health warning", () => {
   const { lone, liar } = full();
   for (const index of [13, 14]) {
     liar.tells(forged(addressOf(index), { metadata: metadataOf(2 * SHARE_BYTES) }));
@@ -46,7 +46,7 @@ test("a full budget is reported once, as an event and as a health warning", () =
   expect(lone.core.warnings(lone.now)).toEqual([expect.stringContaining("maxMetadataOfAllBytes")]);
 });
 
-test("a member can still change and rejoin if its metadata does not grow", () => {
+test("when the metadata budget is exhausted, a member can still update its record if its metadata does not grow", () => {
   const { lone, liar } = full();
   const metadata = metadataOf(6 * SHARE_BYTES);
   liar.tells(forged(addressOf(11), { metadata, version: 2, name: "changed", incarnation: 1 }));
@@ -55,7 +55,7 @@ test("a member can still change and rejoin if its metadata does not grow", () =>
   expect(lone.record(addressOf(11))?.version).toBe(2);
 });
 
-test("space that a member frees is available to others", () => {
+test("metadata budget that a member frees becomes available to other members", () => {
   const { lone, liar } = full();
   liar.tells(forged(addressOf(11), { version: 2 }));
   liar.tells(forged(addressOf(13), { metadata: metadataOf(6 * SHARE_BYTES) }));

@@ -1,5 +1,5 @@
-// A peer's own record and its deltas: a receiver with the base version ends up with the owner's record, and one without
-// it notices.
+// Tests a peer's own record and its deltas. A receiver that has the base version reconstructs the owner's record, and a
+// receiver that lacks it detects that.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -31,7 +31,7 @@ const infos: fc.Arbitrary<PeerInfo> = fc.record({
   ),
 });
 
-/** The owner's first record, and its writes one after another. */
+/** Returns the owner's record for the first info, and the successive writes of the remaining infos. */
 function written([first, ...others]: readonly PeerInfo[]): [MemberRecord, OwnWrite[]] {
   const begin = firstRecord(ADDRESS, first ?? { name: "" }, 1_000, FIRST_VERSION);
   let own = begin;
@@ -50,7 +50,7 @@ function infoOf({ name, metadata }: MemberRecord): PeerInfo {
   };
 }
 
-describe("a write", () => {
+describe("a write of the peer's own info", () => {
   test("stores exactly the given info, and raises the version by one", () => {
     fc.assert(
       fc.property(fc.array(infos, { minLength: 2, maxLength: 5 }), (list) => {
@@ -78,7 +78,7 @@ describe("a write", () => {
     ]);
   });
 
-  test("past the maximum version starts a new generation, and is sent whole", () => {
+  test("starts a new generation if it would exceed the maximum version, and is then sent in full", () => {
     const own = {
       ...nativeRecord(ADDRESS, { version: MAX_COUNTER, metadata: { k: "1" } }),
       incarnation: 3,
@@ -92,8 +92,8 @@ describe("a write", () => {
   });
 });
 
-describe("a sent record", () => {
-  test("rebuilds the owner's record from its base version", () => {
+describe("the record sent for a write", () => {
+  test("reconstructs the owner's record when it is applied to its base version", () => {
     fc.assert(
       fc.property(fc.array(infos, { minLength: 2, maxLength: 5 }), (list) => {
         const [first, writes] = written(list);
@@ -107,14 +107,14 @@ describe("a sent record", () => {
     );
   });
 
-  test("is whole after version 0, because a sinceVersion of 0 means a whole record", () => {
+  test("is complete rather than a delta if it follows version 0, because a sinceVersion of 0 means a complete record", () => {
     const own = firstRecord(ADDRESS, { name: "a", metadata: { k: "1", l: "1" } }, 1_000, 0);
     const { record, sent } = writeInfo(own, { name: "b", metadata: { k: "1", l: "2" } });
     expect(sent.sinceVersion).toBe(0);
     for (const held of [undefined, own]) expect(completedRecord(sent, held)).toMatchObject(record);
   });
 
-  test("cannot be completed from an older record, another boot's record or no record", () => {
+  test("cannot be applied to a record older than its base, to another generation's record, or without a record", () => {
     const [first, writes] = written([{ name: "a" }, { name: "b" }, { name: "c" }]);
     const [second, third] = writes;
     if (second === undefined || third === undefined) throw new Error("two were written");
@@ -136,7 +136,7 @@ describe("a sent record", () => {
     expect(completedRecord(sent, later)).toEqual({ ...later, incarnation: 2 });
   });
 
-  test("cannot be completed from a tombstone that it beats, and does not revive any other", () => {
+  test("cannot be applied to a tombstone of an earlier incarnation, and does not revive a tombstone of the same incarnation", () => {
     const [, writes] = written([{ name: "a" }, { name: "b", metadata: { k: "1" } }, { name: "c" }]);
     const [second, third] = writes;
     if (second === undefined || third === undefined) throw new Error("two were written");
@@ -146,7 +146,7 @@ describe("a sent record", () => {
     expect(mergeRecords(dead, beaten)).toEqual({ ...dead, name: "c", version: third.sent.version });
   });
 
-  test("is whole while its owner is held as dead, because a tombstone is no base for a delta", () => {
+  test("is complete rather than a delta while its owner is declared dead, because a delta cannot be applied to a tombstone", () => {
     const own = nativeRecord(ADDRESS, { version: 3, metadata: { k: "1", l: "1" } });
     const subject = { ...own, status: "failed" as const, expiresAt: 100 };
     const { record, sent } = writeInfo(subject, { name: "b", metadata: { k: "1" } });
@@ -154,7 +154,7 @@ describe("a sent record", () => {
     expect([...record.metadata.keys()]).toEqual(["k"]);
   });
 
-  test("that is whole needs no base", () => {
+  test("needs no base record if it is complete", () => {
     const record = nativeRecord(ADDRESS, { version: 3, metadata: { k: "1" } });
     const whole = wholeRecord(record);
     expect(wholeRecord(record)).toBe(whole);
@@ -188,7 +188,7 @@ describe("refuting a claim about ourselves", () => {
       { incarnation: 3, version: 7 },
     ],
     ["a later boot", { generation: 2_000, incarnation: 9 }, { generation: 2_001, incarnation: 0 }],
-    // A claim at the maximum counter is refuted with a new generation.
+    // A claim at the maximum counter value is refuted by starting a new generation.
     ["the maximum version", { version: MAX_COUNTER }, { generation: 1_001, incarnation: 0 }],
     [
       "the maximum incarnation",
@@ -196,7 +196,7 @@ describe("refuting a claim about ourselves", () => {
       { generation: 1_001, incarnation: 0 },
     ],
     ["the version just below the maximum", { version: MAX_COUNTER - 1 }, { version: MAX_COUNTER }],
-  ])("%s is refuted", (_, claim, expected) => {
+  ])("writes a record that supersedes a claim with %s", (_, claim, expected) => {
     const said = { ...own, ...claim };
     const risen = risenAbove(own, said);
     expect(risen).toEqual({ ...own, ...expected });

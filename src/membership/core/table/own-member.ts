@@ -1,15 +1,22 @@
-// This peer's own record. Only this peer writes it, and raises it above any claim that others make about it.
+// Functions on this peer's own record. Only this peer writes that record, and it supersedes any claim that other peers
+// make about it.
 
 import type { MetadataValue, PeerInfo } from "../../../base/core/record.js";
 import type { MemberRecord, MetadataEntry, SentRecord } from "./member-record.js";
 import { compareInfo, compareLife } from "./merge.js";
 
-/** The highest version and incarnation; a new generation begins where one would pass it. */
+/** The maximum version and incarnation. A new generation starts when either counter would exceed it. */
 export const MAX_COUNTER = 2 ** 30;
 
-/** How far above its last version legacy peers may hold a peer as deleted: each one that finds it dead adds one. */
+/**
+ * How far above a peer's last version its deletion may be recorded by legacy peers. Each legacy peer that finds it dead
+ * adds one to the version.
+ */
 const DELETED_ABOVE = 2;
-/** We do not follow a version that would leave less than half of the range for our writes. */
+/**
+ * We do not raise our version above an earlier process instance's version if that exceeds this limit, because less than
+ * half of the range would be left for our own writes.
+ */
 const MAX_FORMER_VERSION = MAX_COUNTER / 2;
 
 /** A record and the delta to send for it. */
@@ -18,11 +25,13 @@ export interface OwnWrite {
   readonly sent: SentRecord;
 }
 
-/** Whole records, so that one is encoded and hashed once however often it is sent. */
+/**
+ * Caches the sendable form of each record, so that a record is encoded and hashed only once, however often it is sent.
+ */
 const WHOLE = new WeakMap<MemberRecord, SentRecord>();
 const NO_KEYS: readonly string[] = [];
 
-/** A whole record, as it is sent. */
+/** Returns a record in the form for sending it in full, rather than as a delta. */
 export function wholeRecord(record: MemberRecord): SentRecord {
   if ("sinceVersion" in record) return record as SentRecord;
   let whole = WHOLE.get(record);
@@ -33,7 +42,7 @@ export function wholeRecord(record: MemberRecord): SentRecord {
   return whole;
 }
 
-/** The first record of a boot. */
+/** Builds the first record of a process instance. */
 export function firstRecord(
   address: string,
   info: PeerInfo,
@@ -72,23 +81,25 @@ export function writeInfo(own: MemberRecord, info: PeerInfo): OwnWrite {
   }
   const deletedKeys = Array.from(own.metadata.keys()).filter((key) => !metadata.has(key));
   const record = { ...own, name: info.name, version, metadata };
-  // Send it whole: a `sinceVersion` of 0 already means "whole", and others cannot apply a delta to a tombstone.
+  // Send the complete record in these two cases: a `sinceVersion` of 0 already means "complete", and other peers cannot
+  // apply a delta to a tombstone.
   if (own.version === 0 || own.status !== "live") return { record, sent: wholeRecord(record) };
   const sent = { ...record, metadata: changed, sinceVersion: own.version, deletedKeys };
   return { record, sent };
 }
 
 /**
- * Our record, raised above another peer's `claim` about us in every respect. Undefined if the claim has nothing newer
- * than our record.
+ * Returns our record with its counters raised so that it supersedes another peer's `claim` about us in every respect.
+ * Returns undefined if the claim has nothing newer than our record.
  */
 export function risenAbove(own: MemberRecord, claim: MemberRecord): MemberRecord | undefined {
   if (claim.generation < own.generation) return undefined;
   if (claim.generation > own.generation) {
-    // An earlier boot of ours whose clock was ahead, or another peer at our address.
+    // The claim comes from an earlier process instance whose clock was ahead, or from another peer at our address.
     return { ...own, generation: claim.generation + 1, incarnation: 0 };
   }
-  // This includes other content at the same version: if that won the tie, every peer but us would hold it.
+  // Different content at the same version counts as newer if it wins the tie-break, because every peer except us would
+  // then hold it.
   const isNewerInfo = compareInfo(claim, own) > 0;
   const isNewerLife = compareLife(claim, own) > 0;
   if (!isNewerInfo && !isNewerLife) return undefined;
@@ -101,8 +112,8 @@ export function risenAbove(own: MemberRecord, claim: MemberRecord): MemberRecord
 }
 
 /**
- * The version that legacy peers will accept from us if they hold an earlier boot as deleted. `former` is that boot's
- * last record. Undefined if our version is already high enough.
+ * The version that legacy peers will accept from us if they have recorded an earlier process instance as deleted.
+ * `former` is that instance's last record. Returns undefined if our version is already high enough.
  */
 export function versionAboveFormer(own: MemberRecord, former: MemberRecord): number | undefined {
   if (former.generation === own.generation || former.version > MAX_FORMER_VERSION) return undefined;

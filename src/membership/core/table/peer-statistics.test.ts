@@ -1,4 +1,4 @@
-// The local statistics of each member: times, answers, and the removal of dead members.
+// Tests the local statistics of each member: times, answers, and the removal of former members.
 
 import { expect, test } from "vitest";
 import { PeerStatistics } from "./peer-statistics.js";
@@ -6,7 +6,7 @@ import { PeerStatistics } from "./peer-statistics.js";
 const A = "10.0.0.1:7946";
 const B = "10.0.0.2:7946";
 
-test("an initial member is known since the start time", () => {
+test("a member without an entry counts as known since the peer's start time", () => {
   expect(new PeerStatistics(7).of(A)).toEqual({
     knownSinceMs: 7,
     changedAtMs: 7,
@@ -15,7 +15,7 @@ test("an initial member is known since the start time", () => {
   });
 });
 
-test("a newcomer is known since it joined, and later updates count as changes", () => {
+test("knownSinceMs is the time a member joined, and later updates change only changedAtMs", () => {
   const known = new PeerStatistics(0);
   known.onChange(A, false, true, 10);
   known.onChange(A, true, true, 15);
@@ -33,7 +33,7 @@ test("a member that rejoins starts with fresh statistics", () => {
   expect(known.of(A)).toMatchObject({ knownSinceMs: 30, roundTripMs: undefined });
 });
 
-test("the latest answer counts, and an unmeasured one keeps the previous round-trip time", () => {
+test("keeps the latest round-trip time, and an answer without a measurement keeps the previous one", () => {
   const known = new PeerStatistics(0);
   known.onAnswered(A, 3, true);
   known.onAnswered(A, undefined, true);
@@ -46,7 +46,7 @@ test("the latest answer counts, and an unmeasured one keeps the previous round-t
   expect(known.roundTrips.figures).toMatchObject({ count: 3, sumMs: 907 });
 });
 
-test("pruning forgets former members and keeps the others", () => {
+test("pruning forgets former members and keeps current members", () => {
   const known = new PeerStatistics(0);
   known.onAnswered(A, 3, true);
   known.onAnswered(B, 4, true);

@@ -7,20 +7,23 @@ import { Histogram } from "../../../base/core/histogram.js";
 export interface PeerStatistic {
   /** When this peer first learnt of the member. */
   readonly knownSinceMs: number;
-  /** When this peer last learnt something new about it. */
+  /** When this peer last received a change to the member's record. */
   readonly changedAtMs: number;
   /** The latest measured round-trip time. */
   readonly roundTripMs: number | undefined;
-  /** Whether the latest probe was answered in time; undefined where there was none. */
+  /** Whether the latest probe was answered in time. Undefined if the member has not been probed. */
   readonly isLatestTimely: boolean | undefined;
 }
 
-/** One entry per member. */
+/** Holds the statistics of each member. */
 export class PeerStatistics {
   /** All round trips that were measured. */
   readonly roundTrips = new Histogram();
   readonly #stranger: PeerStatistic;
-  /** Most members have not changed since they became known, so a single time replaces their four fields. */
+  /**
+   * Most members have not changed since they became known. To save memory, those are stored as a single time instead of
+   * four fields.
+   */
   readonly #known = new Map<string, PeerStatistic | number>();
 
   /** A member without an entry counts as known since `now`. */
@@ -39,7 +42,10 @@ export class PeerStatistics {
     return { ...this.#stranger, knownSinceMs: known, changedAtMs: known };
   }
 
-  /** The record of an address changed. The flags say whether it was a member before, and is one now. */
+  /**
+   * Records a change of the record at an address. The flags say whether the address was a member before, and whether it
+   * is one now.
+   */
   onChange(address: string, wasMember: boolean, isMember: boolean, now: number): void {
     if (!isMember) {
       this.#known.delete(address);
@@ -53,7 +59,7 @@ export class PeerStatistics {
   onAnswered(address: string, roundTripMs: number | undefined, isTimely: boolean): void {
     const held = this.of(address);
     if (roundTripMs !== undefined) this.roundTrips.add(roundTripMs);
-    // Field by field: this runs for every answer, and a spread costs several times as much.
+    // Copy field by field, because this runs for every answer and a spread costs several times as much.
     this.#known.set(address, {
       knownSinceMs: held.knownSinceMs,
       changedAtMs: held.changedAtMs,

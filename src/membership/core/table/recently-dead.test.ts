@@ -1,4 +1,4 @@
-// Recently ended boots, and which records predate their end.
+// Tests the memory of recently dead process instances, and which records predate their death.
 
 import { describe, expect, test } from "vitest";
 import { forged } from "../../../../test/support/lone-node.js";
@@ -13,7 +13,7 @@ function deadAt(nowMs: number, limit = 10): RecentlyDead {
   return boots;
 }
 
-describe("a record, compared with a boot that ended", () => {
+describe("a record, compared with a recently dead process instance", () => {
   test.each([
     ["the same boot", DEAD, true],
     ["an earlier incarnation", { ...DEAD, incarnation: 1 }, true],
@@ -21,12 +21,12 @@ describe("a record, compared with a boot that ended", () => {
     ["an earlier boot", { ...DEAD, generation: 99, incarnation: 9 }, true],
     ["a later boot", { ...DEAD, generation: 101, incarnation: 0 }, false],
     ["another member", { ...DEAD, address: "10.0.0.2:7946" }, false],
-  ])("is classed as before or after the end: %s", (_, record, isBefore) => {
+  ])("is classified as from before or after the death: %s", (_, record, isBefore) => {
     expect(deadAt(0).isBeforeEnd(record)).toBe(isBefore);
   });
 });
 
-test("a boot is forgotten when its retention time ends", () => {
+test("a dead process instance is forgotten when its retention time ends", () => {
   const boots = deadAt(0);
   boots.forgetDue(LASTING_MS - 1);
   expect(boots.isBeforeEnd(DEAD)).toBe(true);
@@ -34,14 +34,14 @@ test("a boot is forgotten when its retention time ends", () => {
   expect(boots.isBeforeEnd(DEAD)).toBe(false);
 });
 
-test("the retention time restarts when a boot ends again", () => {
+test("the retention time restarts when the same death is recorded again", () => {
   const boots = deadAt(0);
   boots.add(DEAD, LASTING_MS / 2);
   boots.forgetDue(LASTING_MS);
   expect(boots.isBeforeEnd(DEAD)).toBe(true);
 });
 
-test("over the limit, the oldest boots are evicted", () => {
+test("evicts the oldest dead process instance when the limit is exceeded", () => {
   const boots = deadAt(0, 2);
   for (const address of ["10.0.0.2:7946", "10.0.0.3:7946"]) boots.add({ ...DEAD, address }, 1);
   expect(boots.isBeforeEnd(DEAD)).toBe(false);

@@ -1,6 +1,6 @@
-// Remembers the boots that died recently, even after their tombstones are evicted, so that rumors still in
-// flight cannot revive them. Otherwise, when more members leave at once than tombstones fit, their "live" and
-// "left" rumors would chase each other through the cluster for ever.
+// Remembers recently dead process instances, even after their tombstones are evicted, so that rumors still in flight
+// cannot revive them. Otherwise, when more members leave at once than the tombstone limit allows, their "live" and
+// "left" rumors would chase each other through the cluster indefinitely.
 
 import type { MemberRecord } from "./member-record.js";
 import { type Boot, isSaidAfter } from "./merge.js";
@@ -10,11 +10,11 @@ interface DeadBoot {
   readonly untilMs: number;
 }
 
-/** Briefly remembers the last ended boot of each address. */
+/** Briefly remembers the last dead process instance at each address. */
 export class RecentlyDead {
   readonly #lastingMs: number;
   readonly #limit: number;
-  /** In the order of their end. */
+  /** Ordered by time of death. */
   readonly #boots = new Map<string, DeadBoot>();
 
   constructor(lastingMs: number, limit: number) {
@@ -29,7 +29,7 @@ export class RecentlyDead {
     if (this.#boots.size > this.#limit) this.#deleteFirst();
   }
 
-  /** The tombstone of the address's last boot. */
+  /** The tombstone of the last process instance at this address. */
   get(address: string): MemberRecord | undefined {
     return this.#boots.get(address)?.record;
   }

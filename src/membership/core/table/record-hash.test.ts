@@ -1,5 +1,5 @@
-// A record's hash is the same on every peer, changes with any field that peers must agree on, and is evenly distributed
-// even for similar records.
+// Tests that a record's hash is the same on every peer, changes with any field that peers must agree on, and is evenly
+// distributed even for similar records.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -37,25 +37,28 @@ describe("the hash detects a difference", () => {
     ["in the version", { ...record, version: 2 }],
     ["in the declaration", { ...record, status: "failed" }],
     ["in the name", { ...record, name: "b" }],
-    ["between incarnation and version", { ...record, incarnation: 1, version: 0 }],
+    [
+      "when the incarnation and version values are swapped",
+      { ...record, incarnation: 1, version: 0 },
+    ],
     ["in a value", nativeRecord(ADDRESS, { name: "a", metadata: { k: "02" } })],
     ["in a key", nativeRecord(ADDRESS, { name: "a", metadata: { l: "01" } })],
     [
-      "between text and bytes",
+      "between a text value and a byte value with the same digits",
       nativeRecord(ADDRESS, { name: "a", metadata: { k: Uint8Array.of(1) } }),
     ],
   ])("%s", (_, other) => {
     expect(lanesOf(other)).not.toBe(lanesOf(record));
   });
 
-  test("between a name that looks like metadata, and metadata", () => {
+  test("between a record with metadata and a record whose name looks like that metadata's JSON", () => {
     const plain = nativeRecord(ADDRESS, { name: "a", metadata: { k: "1" } });
     const alike = nativeRecord(ADDRESS, { name: '["a",[["k","s1"]]]' });
     expect(lanesOf(alike)).not.toBe(lanesOf(plain));
   });
 });
 
-test("the order of the keys does not matter", () => {
+test("the hash does not depend on the order of the metadata keys", () => {
   const record = nativeRecord(ADDRESS, { metadata: { a: "1", b: "2", "10": "3", "9": "4" } });
   const metadata = new Map([...record.metadata].reverse());
   expect(lanesOf({ ...record, metadata })).toBe(lanesOf(record));

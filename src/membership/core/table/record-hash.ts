@@ -10,14 +10,17 @@ interface HashedRecord {
   /** Four 32-bit numbers. Not a typed array, which would take three times the memory. */
   readonly lanes: readonly number[];
   readonly item: SketchItem;
-  /** The size charged for the application's data in the record. */
+  /** The size of the record's metadata, as charged against the metadata budget. */
   readonly payloadBytes: number;
 }
 
-/** The charge for a metadata key on top of its bytes: about the memory that it takes once decoded. */
+/**
+ * The fixed cost charged for each metadata key in addition to its bytes. It is roughly the memory that a decoded key
+ * takes.
+ */
 export const KEY_COST_BYTES = 256;
 
-/** Records are immutable, and one is summed in many lists. */
+/** Caches hashes by record. Records are immutable, and the same record may be summed into many lists. */
 const HASHES = new WeakMap<MemberRecord, HashedRecord>();
 
 /** Hashes the fields of a record that peers must agree on. */
@@ -32,7 +35,10 @@ export function hashOf(record: MemberRecord): HashedRecord {
   return hashed;
 }
 
-/** A name without metadata is hashed as it is, unless it could be mistaken for the JSON of an info with metadata. */
+/**
+ * Whether the name can be hashed as plain text. That requires a record without metadata, and a name that cannot be
+ * mistaken for the JSON of an info with metadata.
+ */
 function isPlain(record: MemberRecord): boolean {
   return agreedMetadata(record).size === 0 && !record.name.startsWith("[");
 }

@@ -9,7 +9,7 @@ const LIVE = firstRecord("a:1", { name: "a" }, 1);
 const BARE = deadRecord(LIVE, "failed", 9);
 const EXPLAINED = deadRecord(LIVE, "failed", 9, { cause: "silent", by: "b:1" });
 
-test("names the member that decided, or else the sender and that the cause is missing", () => {
+test("the removal reason names the member that declared the failure, or else names the sender and says that the cause is missing", () => {
   expect(removalReason(EXPLAINED, "c:1")).toBe("b:1 says so: it does not answer");
   expect(removalReason(BARE, "c:1")).toBe("c:1 says so, but an older release left out the cause");
 });

@@ -1,4 +1,4 @@
-// The text that tells an operator why a member was removed, when another peer reports the removal.
+// Builds the text that explains to an operator why a member was removed, when another peer reports the removal.
 
 import type { FailureCause, MemberRecord } from "./member-record.js";
 

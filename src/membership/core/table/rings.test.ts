@@ -1,4 +1,5 @@
-// The ring search finds the nearest members on both sides in any order of offers, and all paths are short.
+// Tests that the ring search finds the nearest members on both sides regardless of the order of its input, and that
+// paths through the overlay are short.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -19,7 +20,7 @@ function searched(around: RingMember, members: readonly RingMember[]): Set<strin
   return search.addresses;
 }
 
-/** The first member after a point and the last before it, by sorting. */
+/** A reference implementation: finds a member's successor and predecessor on each ring by sorting. */
 function nearest(around: RingMember, members: readonly RingMember[]): Set<string> {
   const others = members.filter(({ address }) => address !== around.address);
   const found = new Set<string>();
@@ -46,8 +47,8 @@ const members = fc.uniqueArray(
   { selector: ({ address }) => address, minLength: 1, maxLength: 15 },
 );
 
-describe("a search", () => {
-  test("finds the nearest member on both sides of each ring, in any order of offers", () => {
+describe("a neighbour search", () => {
+  test("finds the nearest member on both sides of each ring, in whatever order the members are offered", () => {
     fc.assert(
       fc.property(members, ([around, ...others]) => {
         if (around === undefined) throw new Error("there is one");
@@ -59,7 +60,7 @@ describe("a search", () => {
     );
   });
 
-  test("reports whether each offered member is nearer", () => {
+  test("reports whether an offered member is nearer than the neighbours found so far", () => {
     const around = memberAt("a", [10, 10, 10, 10]);
     const search = new NeighbourSearch(around);
     expect(search.offer(around)).toBe(false);
@@ -70,7 +71,7 @@ describe("a search", () => {
     expect(search.addresses).toEqual(new Set(["b", "c", "e"]));
   });
 
-  test("applies an offer for one ring to that ring only", () => {
+  test("considers a member offered with offerOn only on the given ring", () => {
     const search = new NeighbourSearch(memberAt("a", [10, 10, 10, 10]));
     search.offerOn(2, memberAt("b", [11, 11, 11, 11]));
     search.offer(memberAt("c", [12, 12, 12, 12]));

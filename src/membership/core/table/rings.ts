@@ -1,12 +1,12 @@
-// K pseudo-random rings over the member ids: each peer links to its predecessor and successor on each. The
-// result is an expander: all paths are short, and every peer has several watchers. Peers with the same list
-// agree on who those are.
+// The overlay consists of several pseudo-random rings over the member addresses. Each peer links to its predecessor and
+// successor on every ring. The result is an expander graph: all paths are short, and every peer has several watchers.
+// Peers with the same list agree on who those watchers are.
 
 import { hashText } from "../../../base/core/fingerprint.js";
 
-/** How many rings there are; each gives two neighbours. */
+/** The number of rings. Each ring gives a member two neighbours. */
 export const RING_COUNT = 4;
-/** Up to this many members all link to all. */
+/** In a cluster of up to this many members, every member links to every other. */
 export const FULL_MESH_MEMBERS = 2 * RING_COUNT + 1;
 
 const RING_SEEDS = [0x1b87_3593, 0xcc9e_2d51, 0xe654_6b64, 0x38b3_4ae5] as const;
@@ -25,7 +25,7 @@ export interface RingMember {
   readonly positions: RingPositions;
 }
 
-/** The nearest members found so far around one point, on each ring. */
+/** Finds one member's predecessor and successor on each ring, among the members that are offered to it. */
 export class NeighbourSearch {
   readonly #around: RingMember;
   readonly #after: (RingMember | undefined)[] = [];
@@ -35,7 +35,7 @@ export class NeighbourSearch {
     this.#around = around;
   }
 
-  /** Takes a member into account; returns whether it is nearer than those so far. */
+  /** Considers a member. Returns whether it is nearer, on any ring, than the neighbours found so far. */
   offer(member: RingMember): boolean {
     if (member.address === this.#around.address) return false;
     let isNearer = false;
@@ -52,7 +52,7 @@ export class NeighbourSearch {
     return isNearer;
   }
 
-  /** Whether a member is nearer than those so far, on any ring. */
+  /** Whether a member is nearer, on any ring, than the neighbours found so far. Does not change the search. */
   wouldTake(member: RingMember): boolean {
     return RING_SEEDS.some(
       (_, ring) =>
@@ -61,14 +61,17 @@ export class NeighbourSearch {
     );
   }
 
-  /** Takes a member into account on one ring only. */
+  /** Considers a member on one ring only. */
   offerOn(ring: number, member: RingMember): void {
     if (member.address === this.#around.address) return;
     if (this.#isNearer(ring, member, this.#after[ring], false)) this.#after[ring] = member;
     if (this.#isNearer(ring, member, this.#before[ring], true)) this.#before[ring] = member;
   }
 
-  /** The neighbours, each once. The successors come first: a rumor that all send to theirs reaches every member. */
+  /**
+   * The neighbours, without duplicates. Successors come first, because a rumor reaches every member if each peer sends
+   * it to its successors.
+   */
   get addresses(): Set<string> {
     const addresses = new Set<string>();
     for (const member of [...this.#after, ...this.#before]) {

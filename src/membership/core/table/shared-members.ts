@@ -8,7 +8,7 @@ import { newEntry, type TableEntry } from "./table-entry.js";
 
 /** An immutable list of live members. */
 export class SharedMembers {
-  /** Shared: a table copies an entry before it changes it. */
+  /** The entries are shared, so a table must copy an entry before changing it. */
   readonly entries: ReadonlyMap<string, TableEntry>;
   readonly sum = new TableDigest();
   /** The members in the order of each ring. */
@@ -23,7 +23,7 @@ export class SharedMembers {
     );
   }
 
-  /** Offers the nearest of those that `isEligible`, walking outwards on each ring. */
+  /** Offers the nearest eligible members to the search, by walking outwards from `around` on each ring. */
   offerNearest(
     search: NeighbourSearch,
     around: TableEntry,
@@ -46,7 +46,7 @@ export class SharedMembers {
   }
 }
 
-/** All members of a ring from a place on, one way round or the other. */
+/** Yields all members of a ring from index `start`, forwards if `step` is 1 and otherwise backwards. */
 function* walk(members: readonly TableEntry[], start: number, step: number): Generator<TableEntry> {
   for (let walked = 0; walked < members.length; walked += 1) {
     const offset = step === 1 ? walked : -1 - walked;

@@ -1,5 +1,5 @@
-// Enough symbols decode exactly the difference of two sets, too few decode nothing, and forged ones neither loop nor
-// throw.
+// Tests that enough symbols decode exactly the difference of two sets, that too few decode nothing, and that forged
+// symbols cause neither an endless loop nor an exception.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -64,8 +64,8 @@ const sets = fc.uniqueArray(items, {
   maxLength: 60,
 });
 
-describe("enough symbols", () => {
-  test("decode the difference of two sets, however large their intersection", () => {
+describe("decoding with enough symbols", () => {
+  test("yields the exact difference of two sets, however large their intersection", () => {
     fc.assert(
       fc.property(fc.nat(), fc.nat(60), fc.nat(60), fc.nat(3_000), (seed, some, more, shared) => {
         const all = randomItems(60, seededRandom(seed));
@@ -81,13 +81,13 @@ describe("enough symbols", () => {
     );
   });
 
-  test("decode equal sets as no difference, for which one symbol suffices", () => {
+  test("yields an empty difference for equal sets, even from a single symbol", () => {
     const both = randomItems(1_000, seededRandom(1));
     expect(decode(both, both.toReversed(), 1)).toEqual({ ours: [], theirs: [] });
     expect(decode([], [], 64)).toEqual({ ours: [], theirs: [] });
   });
 
-  test("may differ in number: only the common prefix is compared", () => {
+  test("compares only the common prefix if the two sketches differ in length", () => {
     const [one, two] = randomItems(2, seededRandom(2));
     if (one === undefined || two === undefined) throw new Error("there are two");
     const difference = differenceOf(sketchOf([one], 8).symbols, sketchOf([two], 64).symbols);
@@ -113,7 +113,7 @@ test("a sketch is a prefix of any longer sketch of the same set", () => {
   }
 });
 
-test("subtracting an element undoes adding it, and sketches can be added", () => {
+test("subtracting an element undoes adding it, and adding two sketches combines their elements", () => {
   fc.assert(
     fc.property(sets, sets, (stay, go) => {
       const sketch = sketchOf(go, 64);
@@ -124,8 +124,8 @@ test("subtracting an element undoes adding it, and sketches can be added", () =>
   );
 });
 
-// Measured over hundreds to thousands of differences of each size, 99 of 100 take at most 1, 10, 32,
-// 70, 171 and 471 symbols. A changed record is two elements: the old one and the new one.
+// Measured over hundreds to thousands of differences of each size: 99% need at most 1, 10, 32, 70, 171 and 471 symbols
+// respectively. A changed record counts as two elements, the old version and the new version.
 test.each([
   [1, 1, 1],
   [2, 3, 20],
@@ -133,16 +133,19 @@ test.each([
   [30, 46, 80],
   [100, 144, 190],
   [300, 422, 490],
-])("a difference of %i needs about %i symbols, and rarely more than %i", (size, typical, most) => {
-  const random = seededRandom(size);
-  const needed = Array.from({ length: 200 }, () => symbolsNeeded(size, random)).sort(
-    (a, b) => a - b,
-  );
-  const median = needed[100] ?? 0;
-  expect(median).toBeGreaterThanOrEqual(0.9 * typical);
-  expect(median).toBeLessThanOrEqual(1.1 * typical);
-  expect(needed[197]).toBeLessThanOrEqual(most);
-});
+])(
+  "decoding a difference of %i elements needs about %i symbols, and rarely more than %i",
+  (size, typical, most) => {
+    const random = seededRandom(size);
+    const needed = Array.from({ length: 200 }, () => symbolsNeeded(size, random)).sort(
+      (a, b) => a - b,
+    );
+    const median = needed[100] ?? 0;
+    expect(median).toBeGreaterThanOrEqual(0.9 * typical);
+    expect(median).toBeLessThanOrEqual(1.1 * typical);
+    expect(needed[197]).toBeLessThanOrEqual(most);
+  },
+);
 
 describe("a forged sketch", () => {
   const forged: fc.Arbitrary<CodedSymbol> = fc.oneof(
@@ -151,7 +154,7 @@ describe("a forged sketch", () => {
     fc.tuple(items, fc.constantFrom(1, -1)).map(([item, count]) => ({ ...item, count })),
   );
 
-  test("neither loops nor throws, and yields no more elements than it has symbols", () => {
+  test("makes the decoder neither loop nor throw, and yields no more elements than it has symbols", () => {
     fc.assert(
       fc.property(sets, fc.array(forged, { maxLength: 128 }), (ours, symbols) => {
         const difference = differenceOf(sketchOf(ours, symbols.length).symbols, symbols);

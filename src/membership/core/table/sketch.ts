@@ -1,28 +1,28 @@
-// A rateless invertible Bloom lookup table (Yang et al., SIGCOMM 2024): a list of coded symbols, of
-// which any prefix long enough for the difference of two sets gives that difference. Its bytes grow
-// with the difference and not with the sets.
+// A rateless invertible Bloom lookup table (Yang et al., SIGCOMM 2024). A set is encoded as a list of coded symbols,
+// and the difference of two sets can be decoded from any sufficiently long prefix of their lists. The bytes needed grow
+// with the size of the difference, not with the size of the sets.
 
-/** An element of the set: 64 bits of a record's hash, and 32 more to check a decoded one by. */
+/** An element of the set: 64 bits of a record's hash, plus a 32-bit checksum that validates a decoded element. */
 export interface SketchItem {
   readonly high: number;
   readonly low: number;
   readonly check: number;
 }
 
-/** The sum of those elements that are mapped to this symbol. */
+/** The XOR of all elements that map to this symbol, with their count. */
 export interface CodedSymbol {
   high: number;
   low: number;
   check: number;
-  /** How many elements, modulo 2^32; after a subtraction it may be negative. */
+  /** The number of elements, modulo 2^32. It may be negative after a subtraction. */
   count: number;
 }
 
 /** The elements that are in only one of two sets. */
 export interface Difference {
-  /** In the set that was subtracted from. */
+  /** The elements that only our set contains. */
   readonly ours: readonly SketchItem[];
-  /** In the set that was subtracted. */
+  /** The elements that only their set contains. */
   readonly theirs: readonly SketchItem[];
 }
 
@@ -44,7 +44,7 @@ export class Sketch {
     applyItem(this.symbols, item, -1);
   }
 
-  /** Adds all that another sketch, of the same length, holds. */
+  /** Adds all elements of another sketch of the same length. */
   addSketch(other: Sketch): void {
     for (const [index, symbol] of other.symbols.entries()) {
       const own = this.symbols[index];
@@ -57,7 +57,10 @@ export class Sketch {
   }
 }
 
-/** Decodes the difference of two sets from equally many symbols of each. Undefined if there are too few. */
+/**
+ * Decodes the difference of two sets from the common prefix of their symbols. Returns undefined if there are too few
+ * symbols.
+ */
 export function differenceOf(
   ours: readonly CodedSymbol[],
   theirs: readonly CodedSymbol[],
@@ -67,9 +70,9 @@ export function differenceOf(
   const onlyTheirs: SketchItem[] = [];
   const pure = symbols.filter(isPure);
   for (let symbol = pure.pop(); symbol !== undefined; symbol = pure.pop()) {
-    // It may have been emptied since it was found.
+    // Decoding another element may have emptied this symbol since it was queued.
     if (!isPure(symbol)) continue;
-    // No honest sketch of this length holds more elements.
+    // A valid sketch cannot yield more elements than it has symbols, so this one is forged.
     if (onlyOurs.length + onlyTheirs.length > symbols.length) return undefined;
     const { high, low, check, count } = symbol;
     const item = { high, low, check };
@@ -83,7 +86,7 @@ export function differenceOf(
   return isDecoded ? { ours: onlyOurs, theirs: onlyTheirs } : undefined;
 }
 
-/** Adds an element to symbols, or takes it out. */
+/** Adds an element to the symbols (`sign` 1) or removes it (`sign` -1). */
 function applyItem(symbols: readonly CodedSymbol[], item: SketchItem, sign: 1 | -1): void {
   eachSymbolOf(item, symbols, (symbol) => change(symbol, item, sign));
 }
@@ -116,7 +119,10 @@ function isPure({ high, low, check, count }: CodedSymbol): boolean {
   return (count === 1 || count === -1) && checkOf(high, low) === check;
 }
 
-/** The check of an element: a function of it, so that a sum of several does not pass for one. */
+/**
+ * An element's checksum. It is a nonlinear hash of the element, so that the sum of several elements is not mistaken for
+ * a single element.
+ */
 export function checkOf(high: number, low: number): number {
   let hash = Math.imul(high ^ 0x9e37_79b9, 0x85eb_ca6b);
   hash = Math.imul(hash ^ (hash >>> 15) ^ low, 0xc2b2_ae35);
@@ -125,8 +131,8 @@ export function checkOf(high: number, low: number): number {
 }
 
 /**
- * Runs `run` for each symbol that an element is mapped to: always the first one, and then ever more
- * rarely, so that a prefix of any length is a table of its own.
+ * Calls `run` for each symbol that an element maps to. That is always the first symbol, and later symbols with
+ * decreasing probability, so that a prefix of any length is a valid table.
  */
 function eachSymbolOf(
   { high, low }: SketchItem,

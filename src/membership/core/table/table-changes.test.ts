@@ -1,10 +1,10 @@
-// What a change of a member's record means for the links to it.
+// Tests how a change of a member's record affects the links to that member.
 
 import { expect, test } from "vitest";
 import { forged, GENERATION, LoneNode } from "../../../../test/support/lone-node.js";
 import { ALICE, framesOn, linkedMember, loneParts } from "../../../../test/support/lone-parts.js";
 
-test("a link is probed when its member restarts, and not when it only changes", () => {
+test("a link is probed when its member restarts, but not when only the member's version changes", () => {
   const parts = loneParts();
   const link = linkedMember(parts, ALICE);
   parts.table.merge(forged(ALICE, { version: 2 }));
@@ -15,13 +15,13 @@ test("a link is probed when its member restarts, and not when it only changes", 
   expect(framesOn(parts, link)).toMatchObject([{ type: "probe" }]);
 });
 
-test("a failed member that had answered is redialled, even without room for its tombstone", () => {
+test("a failed member that once answered is redialled, even if the tombstone limit evicts its record", () => {
   const lone = new LoneNode({ limits: { maxDeadMembers: 0 } });
   const member = lone.meets(ALICE);
   member.tells(forged(ALICE));
   lone.advance(60_000);
   member.tells(forged(ALICE, { status: "failed" }));
-  // The report takes effect once the member has not refuted it in time.
+  // The failure report takes effect because the member does not refute it in time.
   lone.advance(9_000);
   member.sends({ type: "goodbye", reason: "it ends" });
   expect(lone.record(ALICE)).toBeUndefined();

@@ -1,4 +1,4 @@
-// Keeps all that a peer derives from its table in step with it.
+// Keeps the state that a peer derives from its table up to date when the table changes.
 
 import type { FormerMembers } from "../discovery/former-members.js";
 import type { MemberRecord } from "./member-record.js";
@@ -7,14 +7,14 @@ import type { TableChange } from "./membership-table.js";
 import type { PeerStatistics } from "./peer-statistics.js";
 import type { WallClock } from "./wall-clock.js";
 
-/** What {@link noteChange} updates. */
+/** The state that {@link noteChange} updates. */
 export interface TableChangesContext {
   readonly former: FormerMembers;
   readonly peerStatistics: PeerStatistics;
   readonly wallClock: WallClock;
 }
 
-/** Updates a member's statistics, and its place among the former members. */
+/** Updates a member's statistics, and adds it to or removes it from the former members. */
 export function noteChange(context: TableChangesContext, change: TableChange, now: number): void {
   const { address, before, after } = change;
   if (after !== undefined) context.former.delete(address);
@@ -22,7 +22,10 @@ export function noteChange(context: TableChangesContext, change: TableChange, no
   context.peerStatistics.onChange(address, isMember(before), isMember(after), now);
 }
 
-/** We keep dialling a failed member that once answered us until it expires, however many others are dead. */
+/**
+ * Remembers an evicted failed member that once answered us, so that we keep dialling it until its tombstone would have
+ * expired, however many other members are dead.
+ */
 function onForgotten(context: TableChangesContext, record: MemberRecord, now: number): void {
   const { address, status, expiresAt } = record;
   const remainingMs = context.wallClock.untilMinuteMs(expiresAt, now);

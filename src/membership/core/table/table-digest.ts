@@ -1,5 +1,5 @@
-// The sums over all records that two peers compare: a fingerprint, and the first symbols of a sketch
-// by which a small difference is found. Both change in constant time with each record.
+// The digests of all records that two peers compare: a fingerprint, and the first symbols of a sketch from which a
+// small difference can be decoded. Both are updated in constant time for each record.
 
 import type { Fingerprint } from "../../../base/core/fingerprint.js";
 import type { MemberRecord } from "./member-record.js";
@@ -7,19 +7,19 @@ import { hashOf } from "./record-hash.js";
 import { Sketch } from "./sketch.js";
 
 /**
- * Symbols that are kept up to date: in 99 of 100 cases enough for a difference of twenty elements,
- * that is for ten records that changed, or for twenty that only one side has.
+ * The number of sketch symbols that are kept up to date. In 99% of cases they can decode a difference of twenty
+ * elements, which is ten changed records, or twenty records that only one side has.
  */
 export const KEPT_SYMBOLS = 64;
 
-/** The sum of a changing set of records. */
+/** The incrementally updated digest of a set of records. */
 export class TableDigest {
   readonly #lanes = new Uint32Array(4);
   readonly sketch = new Sketch(KEPT_SYMBOLS);
   #count = 0;
   /** The total payload size of all records. */
   payloadBytes = 0;
-  /** Asked for far more often than it changes; undefined after a change. */
+  /** Cached, because it is read far more often than it changes. Undefined after a change. */
   #fingerprint: Fingerprint | undefined;
 
   get fingerprint(): Fingerprint {
@@ -46,7 +46,7 @@ export class TableDigest {
     this.sketch.subtract(item);
   }
 
-  /** Adds all that another sum holds. */
+  /** Adds all records of another digest. */
   addSum(other: TableDigest): void {
     this.#combine(other.#lanes, 1);
     this.#count += other.#count;

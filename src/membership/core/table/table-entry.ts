@@ -3,27 +3,27 @@
 import type { MemberRecord } from "./member-record.js";
 import { type RingPositions, ringPositions } from "./rings.js";
 
-/** An entry of a table; only the table changes it. */
+/** One member's record plus this peer's local state for it. Only the table may modify an entry. */
 export interface TableEntry {
   readonly address: string;
   readonly positions: RingPositions;
   record: MemberRecord;
   /**
-   * The member was silent for too long and we could ask no watcher. We do not list it, and we tell no other
-   * peer, since we may be the one that is cut off.
+   * The member was silent for too long, and we could not ask any watcher about it. We unlist it locally but notify no
+   * other peer, because we may be the side that is cut off.
    */
   isUnreachable: boolean;
-  /** Under suspicion: not counted among the watchers of others meanwhile. */
+  /** We suspect the member. While we do, it does not count as a watcher of other members. */
   isSuspected: boolean;
-  /** The member is dead because nobody objected in time, not because its watchers agreed. */
+  /** The member is marked dead because nobody refuted the report in time, not because its watchers agreed. */
   isDoubted: boolean;
-  /** Others reported the member, but it has not answered us, so it may be invented. */
+  /** Other peers reported the member, but it has not answered us, so it may not exist. */
   isUnproven: boolean;
-  /** The metadata that a dead member had last. It stays local: tombstones travel without. */
+  /** A dead member's last metadata. It is kept only locally, because tombstones are sent without metadata. */
   lastMetadata: MemberRecord["metadata"] | undefined;
 }
 
-/** An entry of a record that was not held before. */
+/** Creates the entry for a member that is new to the table. */
 export function newEntry(record: MemberRecord): TableEntry {
   return {
     address: record.address,

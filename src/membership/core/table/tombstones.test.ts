@@ -15,7 +15,7 @@ function dead(address: string, expiresAt: number): MemberRecord {
   };
 }
 
-/** Their addresses, in eviction order. */
+/** Evicts all tombstones, and returns their addresses in eviction order. */
 function forgotten(tombstones: Tombstones): string[] {
   const addresses: string[] = [];
   for (let next = tombstones.first; next !== undefined; next = tombstones.first) {
@@ -42,7 +42,7 @@ test("tombstones are evicted in order of expiry, then of address", () => {
   expect(tombstones.size).toBe(0);
 });
 
-test("a tombstone replaces the previous one for its address", () => {
+test("a new tombstone replaces the previous tombstone for the same address", () => {
   const tombstones = new Tombstones();
   for (const expiresAt of [5, 9, 2]) tombstones.set(dead("a", expiresAt));
   tombstones.set(dead("b", 4));

@@ -1,5 +1,5 @@
-// The records of dead members, in the order of eviction. Each tombstone beyond the limit then costs one search,
-// not a scan of all.
+// Stores the records of dead members sorted by eviction order, so that evicting a tombstone costs one binary search
+// instead of a full scan.
 
 import type { MemberRecord } from "./member-record.js";
 
@@ -14,7 +14,7 @@ export class Tombstones {
     return this.#records.size;
   }
 
-  /** Their addresses, in insertion order. */
+  /** The tombstones' addresses, in insertion order. */
   get addresses(): Iterable<string> {
     return this.#records.keys();
   }

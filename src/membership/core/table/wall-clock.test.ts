@@ -1,4 +1,4 @@
-// A peer's time of day: which timestamps are too far ahead of it, and when it corrects itself.
+// Tests a peer's wall clock: which timestamps are rejected as too far ahead, and when the clock is corrected.
 
 import { describe, expect, test } from "vitest";
 import { nativeRecord } from "../../../../test/support/native-records.js";
@@ -36,7 +36,7 @@ describe("other members' clocks", () => {
       -3 * DAY_MS,
     ],
     ["one behind is adopted by a peer that is alone", [-3 * DAY_MS], true, -3 * DAY_MS],
-  ])("decide by majority: %s", (_, leadsMs, isAlone, expectedMs) => {
+  ])("are adopted only by majority: %s", (_, leadsMs, isAlone, expectedMs) => {
     const days = wallClock();
     days.compare(
       leadsMs.map((leadMs) => START + leadMs),
@@ -52,13 +52,16 @@ describe("other members' clocks", () => {
     ["one of two clocks agrees", 3, [0, 3], 0],
     ["two clocks disagree", 0, [3, 3], 0],
     ["there are no clocks", 3, [], 3],
-  ])("need no majority if they agree with the system clock: %s", (_, day, toldDays, expected) => {
-    const days = new WallClock(START + day * DAY_MS, START, DAY_MS, 0);
-    days.confirm(toldDays.map((told) => START + told * DAY_MS));
-    expect(days.wallMs(0)).toBe(START + expected * DAY_MS);
-  });
+  ])(
+    "correct our time without a quorum only if the system clock agrees with them: %s",
+    (_, day, toldDays, expected) => {
+      const days = new WallClock(START + day * DAY_MS, START, DAY_MS, 0);
+      days.confirm(toldDays.map((told) => START + told * DAY_MS));
+      expect(days.wallMs(0)).toBe(START + expected * DAY_MS);
+    },
+  );
 
-  test("undo a step of the system clock if one still shows our previous time", () => {
+  test("undo a jump of the system clock if one of them still shows our previous time", () => {
     const days = wallClock();
     days.step(2 * DAY_MS, false);
     expect(days.wallMs(0)).toBe(START + 2 * DAY_MS);
@@ -67,7 +70,7 @@ describe("other members' clocks", () => {
     expect(days.wallMs(0)).toBe(START);
   });
 
-  test("once adopted, make records acceptable that were too far in the future", () => {
+  test("once adopted, make a record valid that was rejected as too far in the future", () => {
     const days = wallClock();
     const record = nativeRecord("10.0.0.9:7946", { generation: START + 3 * DAY_MS });
     expect(days.faultOf(record, 0)).toBe("generation-out-of-range");
@@ -93,16 +96,26 @@ test("a claim about ourselves is checked against the majority's time if that is 
   expect(faultOf(DAY_MS + 6 * HOUR_MS + 1)).toBe("generation-out-of-range");
 });
 
-describe("a step of the system clock", () => {
+describe("a jump of the system clock", () => {
   test.each([
-    ["far ahead is followed", [25 * HOUR_MS], false, 25 * HOUR_MS],
-    ["by hours is ignored", [11 * HOUR_MS], false, 0],
-    ["by hours is followed once the steps add up", [8 * HOUR_MS, 8 * HOUR_MS], false, 16 * HOUR_MS],
+    ["of more than a day forwards is followed", [25 * HOUR_MS], false, 25 * HOUR_MS],
+    ["of eleven hours forwards is ignored", [11 * HOUR_MS], false, 0],
+    [
+      "of eight hours forwards is followed when a second such jump adds to it",
+      [8 * HOUR_MS, 8 * HOUR_MS],
+      false,
+      16 * HOUR_MS,
+    ],
     ["backwards is ignored", [-25 * HOUR_MS], false, 0],
     ["backwards is followed by a peer that is alone", [-25 * HOUR_MS], true, -25 * HOUR_MS],
-    ["ahead and back again changes nothing", [25 * HOUR_MS, -25 * HOUR_MS], false, 0],
     [
-      "ahead, and further back, is not followed back",
+      "forwards and then back by the same amount leaves the time unchanged",
+      [25 * HOUR_MS, -25 * HOUR_MS],
+      false,
+      0,
+    ],
+    [
+      "forwards is followed, but a later, larger jump backwards is not",
       [25 * HOUR_MS, -50 * HOUR_MS],
       false,
       25 * HOUR_MS,
@@ -119,17 +132,20 @@ describe("a step of the system clock", () => {
     ["steps of hours are followed once they add up", [8 * HOUR_MS, 8 * HOUR_MS], 16 * HOUR_MS],
     ["a step that corrects it is ignored", [-22 * HOUR_MS], 0],
     ["a large step after its correction is followed", [-22 * HOUR_MS, 16 * HOUR_MS], 16 * HOUR_MS],
-  ])("after other members showed the clock to be wrong: %s", (_, stepsMs, expectedMs) => {
-    const corrected = new WallClock(START + 22 * HOUR_MS, START + 22 * HOUR_MS, DAY_MS, 0);
-    corrected.compare([START], true);
-    const kept = new WallClock(START, START + 22 * HOUR_MS, DAY_MS, 0);
-    for (const days of [corrected, kept]) {
-      for (const byMs of stepsMs) days.step(byMs, false);
-      expect(days.wallMs(0)).toBe(START + expectedMs);
-    }
-  });
+  ])(
+    "after other members' clocks have shown the system clock to be wrong: %s",
+    (_, stepsMs, expectedMs) => {
+      const corrected = new WallClock(START + 22 * HOUR_MS, START + 22 * HOUR_MS, DAY_MS, 0);
+      corrected.compare([START], true);
+      const kept = new WallClock(START, START + 22 * HOUR_MS, DAY_MS, 0);
+      for (const days of [corrected, kept]) {
+        for (const byMs of stepsMs) days.step(byMs, false);
+        expect(days.wallMs(0)).toBe(START + expectedMs);
+      }
+    },
+  );
 
-  test("is undone if most members disagree, and the system clock is reported as wrong", () => {
+  test("is undone if most members' clocks disagree with it, and the system clock is reported as wrong", () => {
     const days = wallClock();
     expect(days.step(72 * HOUR_MS, false)).toBe(true);
     expect(days.systemFault).toBeUndefined();
@@ -141,7 +157,7 @@ describe("a step of the system clock", () => {
   });
 });
 
-test("the common time follows near clocks, and ignores far ones", () => {
+test("the common time is the median of the clocks near ours, and ignores clocks that are days away", () => {
   const clock = wallClock();
   clock.hear(
     [HOUR_MS, HOUR_MS, 3 * DAY_MS, 3 * DAY_MS, 3 * DAY_MS].map((leadMs) => START + leadMs),
@@ -149,7 +165,7 @@ test("the common time follows near clocks, and ignores far ones", () => {
   expect(clock.commonMs(0)).toBe(START + HOUR_MS);
 });
 
-test("a member that never answered is forgotten within an hour", () => {
+test("the tombstone of a member that never answered expires within an hour", () => {
   const clock = wallClock();
   expect(clock.untilMinuteMs(clock.expiry(0, true), 0)).toBeLessThan(HOUR_MS);
   expect(clock.untilMinuteMs(clock.expiry(0), 0)).toBeGreaterThanOrEqual(DAY_MS);

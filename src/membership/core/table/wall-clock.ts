@@ -1,7 +1,7 @@
-// A peer's wall clock: its start time plus the time elapsed. The peer checks others' timestamps against it,
-// since a number from the far future could never be superseded. It also checks this clock against the others':
-// if ours is behind, all their records seem to come from the far future, and if it is ahead, ours seem so to
-// them.
+// A peer's wall clock: its start time plus the elapsed time. The peer validates other peers' timestamps against it,
+// because a timestamp from the far future could never be superseded. The peer also checks this clock against other
+// peers' clocks. If ours is behind, all their records appear to come from the far future, and if ours is ahead, our
+// records appear that way to them.
 
 import { SAME_CLOCK_MS, UNPROVEN_RETENTION_MS } from "../../../base/core/native-timing.js";
 import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../../../base/core/own-record.js";
@@ -9,10 +9,10 @@ import type { RejectionReason } from "../../../base/core/rejection.js";
 import type { MemberRecord } from "./member-record.js";
 import { MAX_COUNTER } from "./own-member.js";
 
-/** Tombstones expire at multiples of this, so that peers forget together. */
+/** Tombstones expire at multiples of this many minutes, so that all peers forget them at the same time. */
 const EXPIRY_STEP_MINUTES = 10;
 const MINUTE_MS = 60_000;
-/** Minimum number of other clocks before a peer that is not alone believes them. */
+/** The minimum number of other clocks that a peer needs before it adopts their time, unless it is alone. */
 export const FEWEST_CLOCKS = 3;
 /** How far ahead of our clock a tombstone may expire. */
 const MAX_EXPIRY_LEAD_MINUTES = 60 * 24 * 60;
@@ -25,21 +25,27 @@ export function sharedExpiry(minutes: number): number {
 
 /** The time of day, in milliseconds and in minutes since 2024. */
 export class WallClock {
-  /** Our time of day at zero of the core's time. */
+  /** Our wall-clock time minus the core's monotonic time. */
   #offsetMs: number;
-  /** The same by this machine's clock, however wrong that is. */
+  /** The same offset according to this machine's clock, even if that clock is wrong. */
   #systemOffsetMs: number;
-  /** How far ahead the machine's clock was when we last adopted another time, so its known error; otherwise 0. */
+  /** The known error of the machine's clock: how far ahead it was when we last adopted another time, or 0. */
   #systemErrorMs: number;
   /** Our offset before we followed a forward jump of the machine's clock; undefined if we did not. */
   #beforeStepMs: number | undefined;
   /** The median of the other peers' offsets, as last reported; undefined while there are too few. */
   #othersOffsetMs: number | undefined;
-  /** The median of our offset and those near it; undefined if none was reported since ours changed. */
+  /**
+   * The median of our offset and the reported offsets near it. Undefined if none has been reported since our offset
+   * changed.
+   */
   #commonOffsetMs: number | undefined;
   readonly #deadRetentionMs: number;
 
-  /** Starts at `startMs`, which may come from an earlier boot. `systemMs` is the machine's own time. */
+  /**
+   * Starts at `startMs`, which may come from an earlier process instance's snapshot. `systemMs` is the machine's own
+   * time.
+   */
   constructor(startMs: number, systemMs: number, deadRetentionMs: number, now: number) {
     this.#offsetMs = startMs - now;
     this.#systemOffsetMs = systemMs - now;
@@ -65,8 +71,8 @@ export class WallClock {
   }
 
   /**
-   * The time by which we judge what others say. Clocks may be hours apart: peers that used their own would
-   * disagree for ever on which members are forgotten, and on which boots lie too far ahead.
+   * The time against which we validate other peers' records. Clocks may be hours apart, so peers that each used their
+   * own clock would disagree indefinitely about which tombstones have expired and which generations are too far ahead.
    */
   commonMs(now: number): number {
     return (this.#commonOffsetMs ?? this.#offsetMs) + now;
@@ -87,7 +93,10 @@ export class WallClock {
     this.#commonOffsetMs = medianOf([this.#offsetMs, ...near]);
   }
 
-  /** When a member that dies now will be forgotten; soon if it may never have existed. */
+  /**
+   * The minute at which the tombstone of a member that dies now expires. It expires sooner for an unproven member,
+   * which may never have existed.
+   */
   expiry(now: number, isUnproven = false): number {
     const retentionMs = isUnproven
       ? Math.min(this.#deadRetentionMs, UNPROVEN_RETENTION_MS)
@@ -96,10 +105,10 @@ export class WallClock {
   }
 
   /**
-   * Compares the clocks that others reported, each as an offset from the core's time. If most clocks, this
-   * machine's included, are far from our time, ours was set back or ahead, and we adopt theirs. A peer with no
-   * other members believes a single clock. `told` is the number of reporting members, where several share one
-   * clock. Returns whether our time changed.
+   * Compares the clocks that other peers reported, each as an offset from the core's time. If most clocks, including
+   * this machine's, are far from our time, then our time is wrong and we adopt their median. A peer with no other
+   * members trusts a single clock. `told` is the number of reporting members, which exceeds the number of clocks if
+   * several members share a host. Returns whether our time changed.
    */
   compare(offsetsMs: readonly number[], isAlone: boolean, told = offsetsMs.length): boolean {
     const isEnough = told >= FEWEST_CLOCKS && offsetsMs.length > 1;
@@ -111,13 +120,13 @@ export class WallClock {
     const away = clocks.filter(
       (each) => this.isFar(each) && Math.sign(each - this.#offsetMs) === way,
     );
-    // Half is not enough: two times would then replace each other for ever.
+    // Require a strict majority. With only half, the peer could alternate between two times indefinitely.
     return 2 * away.length > clocks.length && this.#take(median);
   }
 
   /**
-   * Like {@link compare}, for any number of untrusted clocks. The majority is believed only if the machine's clock
-   * agrees, or if we used that time before the machine's clock was set.
+   * Like {@link compare}, but for any number of untrusted clocks. The majority's time is adopted only if the machine's
+   * clock agrees with it, or if we used that time before the machine's clock was set.
    */
   confirm(offsetsMs: readonly number[]): boolean {
     if (offsetsMs.length === 0) return false;
@@ -145,10 +154,13 @@ export class WallClock {
   }
 
   /**
-   * The wall clock jumped by `byMs` against the monotonic clock: it was set, or the machine slept. We follow a large
-   * jump forward, since time passed while we slept. We follow a jump back only if it undoes one, or if we are alone,
-   * because existing records would then lie in the far future. The clock's known earlier error is not part of a jump,
-   * and is never followed forward. Returns whether our time changed.
+   * Handles a jump of the wall clock by `byMs` relative to the monotonic clock, which means that the clock was set or
+   * the machine slept. Returns whether our time changed.
+   *
+   * We follow a large jump forward, because time really passes during a sleep. We follow a jump back only if it undoes
+   * a jump forward or if we are alone, because existing records would otherwise appear to be in the far future. An
+   * error that the machine's clock was already known to have does not count towards a jump, and is never followed
+   * forward.
    */
   step(byMs: number, isAlone: boolean): boolean {
     this.#systemOffsetMs += byMs;
@@ -167,14 +179,14 @@ export class WallClock {
     return true;
   }
 
-  /** True when that generation is further ahead of the common time than anyone would believe. */
+  /** True if that generation is so far ahead of the common time that no peer would accept it. */
   isAhead(generation: number, now: number): boolean {
     return generation > this.commonMs(now) + MAX_GENERATION_LEAD_MS;
   }
 
   /**
-   * Like {@link faultOf}, for claims about this peer. It judges by the time of most others, which may be hours
-   * from ours: we refute what they would accept, and never what they would not.
+   * Like {@link faultOf}, but for claims about this peer. It validates against the time of most other peers, which may
+   * be hours from ours, so that we refute exactly the claims that they would accept.
    */
   ownFaultOf(record: MemberRecord, now: number): RejectionReason | undefined {
     const commonOffsetMs = this.commonMs(now) - now;
@@ -182,7 +194,10 @@ export class WallClock {
     return this.faultOf(record, now + leadMs);
   }
 
-  /** Why a record is rejected for numbers that lie too far ahead; undefined if they do not. */
+  /**
+   * The reason for rejecting a record whose counters are out of range or whose times are too far ahead. Undefined if
+   * the record is valid.
+   */
   faultOf(record: MemberRecord, now: number): RejectionReason | undefined {
     const { generation, incarnation, version, expiresAt } = record;
     if (incarnation > MAX_COUNTER || version > MAX_COUNTER) return "version-out-of-range";

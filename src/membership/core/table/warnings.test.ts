@@ -1,4 +1,4 @@
-// A warning is reported once, and stays visible while its cause lasts.
+// Tests that a warning is reported once, and stays visible while its cause lasts.
 
 import { expect, test } from "vitest";
 import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../../../base/core/native-timing.js";
@@ -33,7 +33,7 @@ test("a warning expires unless it recurs or is raised as permanent", () => {
   expect(warnings.messages(WARNING_LASTS_MS)).toEqual(["the clock"]);
 });
 
-test("a warning that may settle is reported after ten seconds, and again if it expires and recurs", () => {
+test("a may-settle warning is reported only after it has persisted for ten seconds, also when it recurs after expiring", () => {
   const { warnings, told } = newWarnings();
   const see = (now: number) => warnings.raise("other-cluster", "a", "of a", now, "may-settle");
   see(0);
@@ -50,7 +50,7 @@ test("a warning that may settle is reported after ten seconds, and again if it e
   expect(told).toHaveLength(2);
 });
 
-test("the oldest warnings are dropped over the limit", () => {
+test("evicts the oldest warning when the limit is exceeded", () => {
   const { warnings } = newWarnings();
   for (let index = 0; index <= MAX_WARNINGS; index += 1) {
     warnings.raise("other-cluster", `${index}`, `of ${index}`, 0);

@@ -1,5 +1,5 @@
-// Problems in this peer's surroundings that need an operator. The peer reports each once, and shows it in its
-// health while it lasts.
+// Tracks problems in this peer's environment that need an operator. The peer reports each problem once, and shows it in
+// its health while it lasts.
 
 import { setLatest } from "../../../base/core/latest-entries.js";
 import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../../../base/core/native-timing.js";
@@ -15,7 +15,10 @@ interface Warning {
   readonly isTold: boolean;
 }
 
-/** Whether a warning lasts until it is cleared, expires unless it recurs, or is reported only if it persists. */
+/**
+ * How a warning behaves. `stays` lasts until it is cleared, `passes` expires unless it recurs, and `may-settle` is
+ * reported only if it persists.
+ */
 type Course = "stays" | "passes" | "may-settle";
 
 /** The warnings of one peer. */

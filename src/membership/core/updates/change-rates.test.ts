@@ -1,4 +1,4 @@
-// How quickly a member may change long metadata.
+// Tests the rate limit on changes of large metadata.
 
 import { expect, test } from "vitest";
 import { nativeRecord } from "../../../../test/support/native-records.js";
@@ -31,7 +31,7 @@ test("short metadata may change at any rate", () => {
   for (let count = 0; count < 10_000; count += 1) expect(rates.allows(short, NOW)).toBe(true);
 });
 
-test("over the member limit, the budget of the least recently changed member is reset", () => {
+test("when too many members are tracked, the least recently changed member is evicted and gets a fresh budget", () => {
   const rates = new ChangeRates();
   const first = recordOf("10.0.0.2:7946", 260_000);
   for (const isAllowed of [true, true, false]) expect(rates.allows(first, NOW)).toBe(isAllowed);

@@ -1,5 +1,5 @@
-// Limits how fast a member may change long metadata, since every peer must hash and forward each change.
-// Changes that come too fast wait, and only the latest is applied.
+// Limits how fast a member may change large metadata, because every peer must hash and forward each change. Changes
+// above the rate are deferred, and only the latest is applied.
 
 import { setLatest } from "../../../base/core/latest-entries.js";
 import { RateLimit } from "../../../base/core/rate-limit.js";
@@ -8,16 +8,16 @@ import type { MemberRecord } from "../table/member-record.js";
 
 /** Records up to this size may change at any rate. */
 const SHORT_BYTES = 4_096;
-/** Per member. */
+/** The rate limit for each member. */
 const CHANGED_BYTES_PER_SECOND = 262_144;
-/** Maximum number of members tracked. The one that changed least recently is evicted first. */
+/** The maximum number of members tracked. The least recently changed member is evicted first. */
 const MAX_COUNTED = 256;
 
-/** What each member has changed lately. */
+/** Holds each member's rate limit for metadata changes. */
 export class ChangeRates {
   readonly #rates = new Map<string, RateLimit>();
 
-  /** Whether the member may make this change now. If so, charges for it. */
+  /** Returns whether the member may make this change now, and if so deducts it from the member's budget. */
   allows(record: MemberRecord, now: number): boolean {
     const bytes = mostBytesOf(record);
     if (bytes <= SHORT_BYTES) return true;

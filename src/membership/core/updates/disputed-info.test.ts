@@ -1,4 +1,4 @@
-// When a member's name or metadata counts as disputed.
+// Tests when a member's name or metadata counts as disputed.
 
 import { expect, test } from "vitest";
 import { nativeRecord } from "../../../../test/support/native-records.js";
@@ -10,7 +10,7 @@ const NOW = 123_456;
 const TRUE = { ...nativeRecord(MEMBER), name: "true" };
 const FALSE = { ...nativeRecord(MEMBER), name: "false" };
 
-/** Another name is claimed `times` times from `NOW` on, and refuted after `afterMs` each time. */
+/** Simulates `times` claims of a false name, starting at `NOW`. Each claim is reverted after `afterMs`. */
 function takenBack(times: number, afterMs: number): DisputedInfo {
   const disputed = new DisputedInfo();
   for (let turn = 0; turn < times; turn += 1) {
@@ -30,7 +30,7 @@ test.each([
   expect(takenBack(times, afterMs).has(MEMBER, end)).toBe(isDisputed);
 });
 
-test("a name that never reverts is not disputed", () => {
+test("a name that keeps changing without reverting is not disputed", () => {
   const disputed = new DisputedInfo();
   let before = TRUE;
   for (let turn = 0; turn < 10; turn += 1) {
@@ -41,7 +41,7 @@ test("a name that never reverts is not disputed", () => {
   expect(disputed.has(MEMBER, NOW + 10)).toBe(false);
 });
 
-test("a dispute expires", () => {
+test("a dispute expires DISPUTE_MS after its first revert", () => {
   const disputed = takenBack(3, 10);
   expect(disputed.has(MEMBER, NOW + 10 + DISPUTE_MS - 1)).toBe(true);
   expect(disputed.has(MEMBER, NOW + 10 + DISPUTE_MS)).toBe(false);
@@ -63,7 +63,7 @@ test.each([
   [255, true],
   [256, false],
 ])(
-  "after changes of %i other members, a change is still remembered: %s",
+  "after %i other members change their info, a member's last change is still remembered: %s",
   (others, isRemembered) => {
     const disputed = takenBack(2, 10);
     const atMs = NOW + 6_000;

@@ -7,7 +7,10 @@ import { RecentCounts } from "../../../base/core/recent-counts.js";
 import { compareContent } from "../table/info-order.js";
 import type { MemberRecord } from "../table/member-record.js";
 
-/** Info that is reverted this often within `DISPUTE_MS` is disputed. An application may revert it now and then. */
+/**
+ * Info that is reverted this many times within `DISPUTE_MS` counts as disputed. Fewer reverts may be the application's
+ * own doing.
+ */
 const OFTEN = 3;
 /** Maximum number of members whose last change, and whose reverts, are remembered. */
 const MAX_REMEMBERED = 256;
@@ -27,7 +30,7 @@ export class DisputedInfo {
     maxSubjects: MAX_REMEMBERED,
   });
 
-  /** A member's record changed, perhaps with other info. */
+  /** Records a change of a member's record, and counts it if it promptly reverts the previous change of the info. */
   onChanged(before: MemberRecord, after: MemberRecord, now: number): void {
     const { address } = after;
     if (compareContent(before, after) === 0) return;
@@ -37,7 +40,7 @@ export class DisputedInfo {
     if (compareContent(last.before, after) === 0) this.onTakenBack(address, now);
   }
 
-  /** The member contradicted another peer's claim about its info. */
+  /** Counts a revert: the member contradicted another peer's claim about its info. */
   onTakenBack(address: string, now: number): void {
     this.#takenBack.add(address, now);
   }

@@ -1,4 +1,4 @@
-// Declarations that wait for their subjects to refute them.
+// Tests failure reports, which wait for a grace period so that the accused member can refute them.
 
 import { expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
@@ -9,7 +9,7 @@ const GRACE_MS = 1_000;
 const LIMIT = 3;
 const FAILED = nativeRecord(addressOf(1), { status: "failed", incarnation: 3, expiresAt: 10 });
 
-test("a report waits for its grace period, and is taken once", () => {
+test("a failure report becomes due after its grace period, and takeDue returns it only once", () => {
   const failureReports = new FailureReports(GRACE_MS, LIMIT);
   expect(failureReports.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
   expect(
@@ -83,7 +83,7 @@ test("a stall of this process does not count towards the grace period", () => {
   expect(failureReports.takeDue(NOW + 30_000 + GRACE_MS)).toHaveLength(1);
 });
 
-test("pending reports are capped per reporter, and a slot is freed when one is taken", () => {
+test("pending reports are capped per reporter, and the slots are freed when the reports become due", () => {
   const failureReports = new FailureReports(GRACE_MS, LIMIT);
   const failed = (index: number) => ({ ...FAILED, address: addressOf(index) });
   const hold = (index: number, from: string | undefined, now: number) =>

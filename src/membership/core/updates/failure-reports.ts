@@ -1,7 +1,7 @@
-// Holds claims that their subject may still refute: declarations that most watchers have not confirmed or that
-// came by an exchange, and disputed names and metadata. A claim takes effect only after a grace period, in
-// which the member, which hears of it first, can answer. So one peer with a bad network removes nobody, and two
-// halves of a split keep their members when they meet again.
+// Holds claims that the member concerned may still refute: failure declarations that most watchers have not confirmed
+// or that arrived in an exchange, and disputed names and metadata. A claim takes effect only after a grace period, in
+// which the member is notified and can refute it. As a result, a single peer with a bad network cannot remove anybody,
+// and the two halves of a split keep their members when they reconnect.
 
 import type { MemberRecord } from "../table/member-record.js";
 import { compareInfo, compareLife } from "../table/merge.js";
@@ -11,9 +11,9 @@ export interface FailureReport {
   readonly record: MemberRecord;
   /** The reporter; undefined for our own declaration. */
   readonly from: string | undefined;
-  /** Whether it is a declaration that even its reporter calls unconfirmed by most watchers. */
+  /** Whether this is a declaration that, even according to its reporter, most watchers have not confirmed. */
   readonly isDoubted: boolean;
-  /** A readable reason. */
+  /** Why the member was reported, as human-readable text. */
   readonly reason: string;
   dueAtMs: number;
 }
@@ -39,8 +39,8 @@ export class FailureReports {
   }
 
   /**
-   * Holds a record, unless an equal or newer one is pending, or its reporter has too many. An equal report that is not
-   * doubted can shorten the pending one's grace period.
+   * Starts the grace period for a record, unless an equal or newer report is pending or the reporter has too many
+   * pending reports. An equal report that is not doubted can shorten the pending report's grace period.
    */
   hold(
     failureReport: Omit<FailureReport, "dueAtMs">,
@@ -56,7 +56,8 @@ export class FailureReports {
     }
     if (from !== undefined && (this.#counts.get(from) ?? 0) >= this.#limit) return "too-many";
     if (held !== undefined) this.#end(held);
-    // Info that changes all the time is applied once per grace period.
+    // Keep the earlier deadline for an info change, so that info that changes constantly is still applied once per
+    // grace period.
     const isWord = record.status === "live" && held?.record.status === "live";
     const dueAtMs = isWord ? held.dueAtMs : now + graceMs;
     this.#waiting.set(record.address, { ...failureReport, dueAtMs });
@@ -72,7 +73,10 @@ export class FailureReports {
     return due;
   }
 
-  /** The table now holds `record`. Removes and returns the pending record, unless that is newer. */
+  /**
+   * Called when the table has stored `record`. Removes and returns the member's pending record, unless the pending
+   * record is newer.
+   */
   settle(record: MemberRecord): MemberRecord | undefined {
     const waiting = this.#waiting.get(record.address);
     if (waiting === undefined || isNewer(waiting.record, record)) return undefined;
@@ -109,7 +113,10 @@ export class FailureReports {
   }
 }
 
-/** A different tombstone expiry alone does not restart the grace period. */
+/**
+ * Whether a report supersedes the pending report. A different tombstone expiry alone does not, so it does not restart
+ * the grace period.
+ */
 function isNewer(record: MemberRecord, held: MemberRecord): boolean {
   if (record.generation !== held.generation) return record.generation > held.generation;
   const life = compareLife(record, { ...held, expiresAt: record.expiresAt });

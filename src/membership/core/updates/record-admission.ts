@@ -1,4 +1,5 @@
-// Whether a record of another member may be merged: its times have to be plausible, and the table needs room for it.
+// Decides whether another member's record may be merged. Its times must be plausible, and the table must have capacity
+// for it.
 
 import { OWN_WORD_SLACK_MS } from "../../../base/core/native-timing.js";
 import type { RejectionReason } from "../../../base/core/rejection.js";
@@ -6,7 +7,6 @@ import type { ModuleContext } from "../links/module.js";
 import type { Newcomers } from "../overlay/newcomers.js";
 import type { MemberRecord } from "../table/member-record.js";
 
-/** The dependencies of {@link RecordAdmission}. */
 export interface RecordAdmissionContext
   extends ModuleContext<"table" | "wallClock" | "history" | "warnings"> {
   readonly newcomers: Newcomers;
@@ -23,7 +23,8 @@ export class RecordAdmission {
   admits(record: MemberRecord, from: string, now: number): boolean {
     const { table, newcomers, rejections, wallClock } = this.#context;
     const { address } = record;
-    // Be a little more lenient with a member's own record, so that we accept any generation that it rises to.
+    // Allow some extra clock slack for a record from the member itself, so that we accept any generation that it adopts
+    // to refute a claim.
     let fault = wallClock.faultOf(record, now + (from === address ? OWN_WORD_SLACK_MS : 0));
     if (fault === undefined) {
       if (record.status !== "live" && record.expiresAt <= wallClock.minutes(now)) return false;
@@ -37,13 +38,17 @@ export class RecordAdmission {
     return false;
   }
 
-  /** We rejected a record of a member. `explain` shows why, and we warn if only an operator can help. */
+  /**
+   * Records a rejection in the member's history, where `explain` shows it, and raises a warning if only an operator can
+   * fix the cause.
+   */
   #onRefused(record: MemberRecord, fault: RejectionReason, from: string, now: number): void {
     const { address, status } = record;
     if (status !== "live") return;
     const reason = this.#rejectionOf(record, fault, now);
     const isFirstHand = from === address;
-    // A third-party record may be invented, but its size is a fact.
+    // A third party's record may be invented, so keep it out of the history, unless it is a listed member's record that
+    // exceeded the metadata budget.
     const isKept =
       isFirstHand || (fault === "metadata-full" && this.#context.table.live(address) !== undefined);
     if (isKept && this.#context.history.of(address).at(-1)?.type !== "rejected") {
@@ -53,7 +58,7 @@ export class RecordAdmission {
       const message = `${reason}: members that exceed their share are not listed, and changes that need more are rejected`;
       this.#context.warnings.raise("metadata-full", "", message, now);
     }
-    // Warn only of a member's own record. If a third party relayed it, that peer gets the warning.
+    // Warn only if the record came from the member itself. If a third party relayed it, that peer raises the warning.
     if (fault !== "generation-out-of-range" || !isFirstHand) return;
     const message = `${address} is not listed, since ${reason}`;
     this.#context.warnings.raise("clock-wrong", address, message, now);

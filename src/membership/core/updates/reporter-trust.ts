@@ -1,14 +1,14 @@
-// Decides whether to believe a reporter's declarations at once. Records are unsigned, so an invented
-// declaration looks like one that most watchers confirmed. But a live member refutes it, so we judge each
-// reporter by how often its declarations were refuted. A late refutation does not count: the member was really out of
-// reach, as in a split, and waiting for it would have changed nothing.
+// Decides whether to apply a reporter's failure declarations immediately. Records are unsigned, so an invented
+// declaration looks like one that most watchers confirmed. A live member refutes it, however, so we judge each reporter
+// by how often its declarations were refuted. A late refutation does not count against the reporter: the member really
+// was unreachable, as in a split, and a grace period would have changed nothing.
 
 import { setLatest } from "../../../base/core/latest-entries.js";
 import { type NativeTiming, REPORTER_TRUST_MEMORY_MS } from "../../../base/core/native-timing.js";
 import { RecentCounts } from "../../../base/core/recent-counts.js";
 import type { MemberRecord } from "../table/member-record.js";
 
-/** Maximum number of believed declarations, and of wrong reporters, to remember. */
+/** The maximum number of applied declarations, and of mistaken reporters, to remember. */
 const MAX_REMEMBERED = 1_024;
 
 type TrustTiming = Pick<NativeTiming, "graceMs" | "maxSuspicionMs">;
@@ -20,16 +20,18 @@ interface Believed {
   readonly atMs: number;
 }
 
-/** The reporters of declarations that were refuted. */
+/** Tracks which reporters made declarations that were later refuted. */
 export class ReporterTrust {
-  /** By the member that was declared dead. */
+  /** The declarations that we applied immediately, by the address of the member that was declared dead. */
   readonly #believed = new Map<string, Believed>();
-  /** Refuted declarations, by reporter, and by reporter and member. */
+  /** Counts of refuted declarations, both per reporter and per pair of reporter and member. */
   readonly #wrong: RecentCounts;
   readonly #timing: TrustTiming;
   #missedAtMs = Number.NEGATIVE_INFINITY;
 
-  /** Once `limit` of a reporter's declarations were refuted promptly, it is no longer believed at once. */
+  /**
+   * After `limit` of a reporter's declarations were refuted promptly, its declarations stop being applied immediately.
+   */
   constructor(limit: number, timing: TrustTiming) {
     this.#timing = timing;
     this.#wrong = new RecentCounts({
@@ -44,12 +46,15 @@ export class ReporterTrust {
     this.#missedAtMs = now;
   }
 
-  /** A declaration was believed at once. */
+  /** Records a declaration from `from` that we applied immediately. */
   onBelieved({ address, generation, incarnation }: MemberRecord, from: string, atMs: number): void {
     setLatest(this.#believed, address, { from, generation, incarnation, atMs }, MAX_REMEMBERED);
   }
 
-  /** A member says that it is live, so the reporter that declared this boot dead was wrong. */
+  /**
+   * Handles a live record. If it promptly refutes a declaration that we applied, that counts against the declaration's
+   * reporter.
+   */
   onLive({ address, generation, incarnation }: MemberRecord, now: number): void {
     const believed = this.#believed.get(address);
     if (believed === undefined) return;
@@ -58,7 +63,8 @@ export class ReporterTrust {
     this.#believed.delete(address);
     if (!isSameBoot || now - believed.atMs > this.#timing.graceMs) return;
     this.#wrong.add(`${believed.from} ${address}`, now);
-    // If we missed acks too, a split may just have healed. Then the reporter keeps our trust for other members.
+    // If we missed acks recently too, a split may just have healed. In that case we keep trusting the reporter about
+    // other members.
     if (now - this.#missedAtMs > this.#timing.maxSuspicionMs) this.#wrong.add(believed.from, now);
   }
 

@@ -1,4 +1,4 @@
-// Which updates are merged at once, which wait, and which are refused.
+// Tests which updates are merged immediately, which are deferred, and which are rejected.
 
 import { expect, test } from "vitest";
 import { forged, GENERATION_MINUTES, LoneNode } from "../../../../test/support/lone-node.js";
@@ -19,7 +19,7 @@ function rumorOf(told: MemberRecord, unconfirmed = false): Rumors {
   return { type: "rumors", records: [wholeRecord(told)], first: false, unconfirmed };
 }
 
-test("a peer confirms its own record only to one that asks about it", () => {
+test("a peer replies with its own record only to a rumor about it that is marked as unconfirmed", () => {
   const parts = loneParts();
   const link = linkedMember(parts, ALICE);
   parts.dispatcher.onFrame(link, rumorOf(parts.table.own), 0);
@@ -38,7 +38,7 @@ test("a reported leave takes effect as soon as the member's link ends", () => {
   expect(parts.table.get(BOB)?.record.status).toBe("left");
 });
 
-test("a reported leave waits briefly for the member's own word before it is passed on", () => {
+test("a leave reported by a third party is forwarded after a short delay, or immediately once the member itself announces it", () => {
   const parts = loneParts();
   const [alice, bob] = [linkedMember(parts, ALICE), linkedMember(parts, BOB)];
   const leave = rumorOf(forged(BOB, { status: "left" }));
@@ -48,7 +48,7 @@ test("a reported leave waits briefly for the member's own word before it is pass
   expect(parts.rumors.flushAtMs).toBe(1);
 });
 
-test("in the largest full mesh, a name from a third party is held back, and its member is asked once", () => {
+test("in the largest full mesh, a name change reported by a third party is deferred, and the member is asked once to confirm it", () => {
   const parts = loneParts();
   const alice = linkedMember(parts, ALICE);
   const bob = linkedMember(parts, BOB);
@@ -61,7 +61,7 @@ test("in the largest full mesh, a name from a third party is held back, and its 
   ]);
 });
 
-test("a tombstone is learnt only until it expires", () => {
+test("an unknown member's tombstone is accepted only if it has not expired", () => {
   const lone = new LoneNode();
   const alice = lone.meets(ALICE);
   alice.tells(forged(ALICE), forged(BOB, { status: "left", expiresAt: GENERATION_MINUTES }));
@@ -70,7 +70,7 @@ test("a tombstone is learnt only until it expires", () => {
   expect(lone.record(BOB)?.status).toBe("left");
 });
 
-test("a silent neighbour gets the newest rumor of each member in one frame, once it answers", () => {
+test("when a silent neighbour answers again, it receives the newest rumor about each member in a single frame", () => {
   const parts = loneParts();
   const [alice, bob] = [ALICE, BOB].map((address) => linkedMember(parts, address));
   const others = [addressOf(8), addressOf(9)];
@@ -90,7 +90,7 @@ test("a silent neighbour gets the newest rumor of each member in one frame, once
   ]);
 });
 
-test("a peer believes a failure that has waited through its stall, and does not forward it", () => {
+test("a peer applies a failure rumor that was queued during its own stall, but does not forward it", () => {
   const parts = loneParts();
   linkedMember(parts, addressOf(9));
   const alice = linkedMember(parts, ALICE);

@@ -1,4 +1,4 @@
-// Handles incoming member records: merges those that are newer than ours, and passes them on.
+// Handles incoming member records: merges the records that are newer than ours, and forwards them.
 
 import { Histogram } from "../../../base/core/histogram.js";
 import type { Detector } from "../detection/detector.js";
@@ -25,12 +25,14 @@ import { FailureReports } from "./failure-reports.js";
 import type { RecordAdmission } from "./record-admission.js";
 import { ReporterTrust } from "./reporter-trust.js";
 
-/** The longest path of a rumor among thousands of members. */
+/** The maximum number of hops that a rumor travels in a cluster of thousands of members. */
 const OVERLAY_HOPS = 6;
-/** A report of a leave is passed on after this time, because the member's own word usually replaces it by then. */
+/**
+ * The delay before forwarding a third party's report of a leave. The member's own announcement usually replaces the
+ * report by then.
+ */
 const OWN_WORD_MS = 10;
 
-/** The dependencies of {@link Updates}. */
 export interface UpdatesContext
   extends ModuleContext<"table" | "wallClock" | "history" | "peerStatistics" | "rumors" | "links"> {
   readonly control: LinkControl;
@@ -43,17 +45,17 @@ export interface UpdatesContext
   readonly admission: RecordAdmission;
 }
 
-/** How an update came. */
+/** Where an update came from, and how to treat it. */
 interface Source {
   readonly from: string;
-  /** Whether we must pass it on. */
+  /** Whether we must forward the update. */
   readonly passOn: boolean;
   readonly claimKind: ClaimKind;
 }
 
-/** Merges updates, and passes them on. */
+/** Merges incoming updates, and forwards them as rumors. */
 export class Updates implements Module {
-  /** The age of updates when they arrived as rumors. */
+  /** A histogram of how old updates were when they arrived as rumors. */
   readonly arrivals = new Histogram();
   readonly #context: UpdatesContext;
   readonly #failureReports: FailureReports;
@@ -117,10 +119,12 @@ export class Updates implements Module {
     this.#noteOwnWord(sent, link);
     const record = completedRecord(sent, table.get(sent.address)?.record);
     if (record === undefined) return exchanges.compareOver(link, from, now);
-    // In a full mesh the origin tells all peers. But a peer without a link to a leaving member, as right after
-    // its own start, would declare it failed before the next exchange.
+    // In a full mesh the origin sends the rumor to all peers, so it needs no forwarding. Leaves are forwarded anyway. A
+    // peer that has no link to the leaving member, for example just after its own start, would otherwise declare it
+    // failed before the next exchange.
     const isToldToAll = table.liveCount <= FULL_MESH_MEMBERS && first && record.status !== "left";
-    // A failure that has waited through our stall has reached the others long ago, and may be refuted by now.
+    // A failure rumor that was queued during our stall reached the other peers long ago, and may have been refuted by
+    // now.
     const isOld = record.status === "failed" && control.congestion.isCatchingUp(now);
     const passOn = !isToldToAll && !isOld;
     const claimKind = unconfirmed ? "reported" : "passed";
@@ -134,7 +138,7 @@ export class Updates implements Module {
     if (passOn) this.#context.rumors.noteAge(record.address, ageMs);
   }
 
-  /** An exchange brought a record. We cannot know which watchers confirmed a declaration in it. */
+  /** Handles a record received in an exchange. If it is a declaration, we cannot know which watchers confirmed it. */
   #onExchanged(record: MemberRecord, link: LinkState, now: number): void {
     const { address: from } = link;
     if (from === undefined) return;
@@ -154,14 +158,15 @@ export class Updates implements Module {
       const merged = table.merge(record, reason, isDoubted);
       if (merged === undefined) continue;
       this.#note(merged, from ?? table.own.address, now);
-      // A declaration was passed on when it came.
+      // Forward only deferred info changes here. A declaration was already forwarded when it arrived.
       if (record.status === "live") rumors.add(wholeRecord(merged), from, false, now);
     }
   }
 
   /**
-   * The last link to a member ended. If others reported that it left or restarted, and only its answers spoke against
-   * that, the report takes effect now. The end of the link then implies nothing else.
+   * Called when the last link to a member has ended. If another peer reported that the member left or restarted, and
+   * the report was deferred only because the member still answered us, it takes effect now. The report then explains
+   * the lost link, so no failure is inferred.
    */
   #onPeerLost(address: string, now: number): void {
     const waiting = this.#failureReports.of(address);
@@ -175,7 +180,10 @@ export class Updates implements Module {
     this.onTimeout(now);
   }
 
-  /** The member no longer answers us, so a report of its failure waits no longer here than where nobody watches it. */
+  /**
+   * Called when a member misses our probe. A pending report of its failure then loses the longer grace period that a
+   * member gets while it answers us.
+   */
   #onMissed(address: string, sentAtMs: number, now: number): void {
     this.#reporterTrust.onMissed(now);
     const report = this.#failureReports.of(address);
@@ -187,8 +195,9 @@ export class Updates implements Module {
   }
 
   /**
-   * The time that a member gets to refute an unconfirmed failure. When a zone is lost, its watchers cannot rule out that
-   * they are deaf, so all its failures come as reports. Once one of them stands, the others are likely to.
+   * The time that a member gets to refute an unconfirmed failure. It is shorter right after another member has failed.
+   * When a whole zone is lost, the watchers cannot rule out that they are cut off themselves, so all the zone's
+   * failures arrive as unconfirmed reports. Once one report has taken effect, the rest probably will too.
    */
   #doubtedGraceMs(address: string, now: number): number {
     const { table, timing, control } = this.#context;
@@ -198,7 +207,7 @@ export class Updates implements Module {
     return Math.max(graceMs, control.congestion.patienceWith(address));
   }
 
-  /** The time in which a report reaches a running member, and its refutation comes back. */
+  /** An estimate of the time for a report to reach a running member, and for its refutation to come back. */
   #refutationMs(): number {
     const { table, timing, peerStatistics } = this.#context;
     const tripsMs = [...table.neighbours()].map((each) => peerStatistics.of(each).roundTripMs ?? 0);
@@ -209,7 +218,9 @@ export class Updates implements Module {
     return this.#failureReports.nextAtMs();
   }
 
-  /** Merges another peer's record of a member, and passes it on if it is new. Returns whether it was. */
+  /**
+   * Validates and merges another peer's record of a member, and forwards it if it is new. Returns whether it was new.
+   */
   #learn(told: MemberRecord, sent: SentRecord, source: Source, now: number): boolean {
     const { from, claimKind } = source;
     const record = this.#lasting(told, now);
@@ -219,13 +230,14 @@ export class Updates implements Module {
     }
     if (!this.#context.admission.admits(record, from, now)) return false;
     const listed = this.#listedUnder(record);
-    // A member holds the declaration of others until it refutes it, so only its leave is its own word.
+    // Treat this as a third-party declaration even if the member itself sent it as `failed`. A member stores other
+    // peers' declarations about it until it refutes them, so only a leave originates with the member.
     if (listed !== undefined && (from !== record.address || record.status === "failed")) {
       if (record.status === "failed" && this.#isCutOff(from)) return false;
       if (claimKind !== "passed" || this.#isDoubtful(record, listed, from, now)) {
         return this.#reportFailure(record, source, removalReason(record, from), now);
       }
-      // A reporter is not to blame for a member that we suspect too.
+      // If we suspect the member too, a later refutation must not count against the reporter.
       if (this.#context.detector.isTrusted(record.address))
         this.#reporterTrust.onBelieved(record, from, now);
     } else if (record.status === "live") {
@@ -235,7 +247,10 @@ export class Updates implements Module {
     return this.#merge(record, record === told ? sent : undefined, source, now);
   }
 
-  /** Merges a record and passes it on, in the form `sent` if that is given. Returns whether anything was newer. */
+  /**
+   * Merges a record and forwards it, using the delta `sent` if possible. Returns whether the record contained anything
+   * newer.
+   */
   #merge(
     record: MemberRecord,
     sent: SentRecord | undefined,
@@ -260,23 +275,24 @@ export class Updates implements Module {
     this.#note(merged, from, now);
     const isJoin = isUnheard && merged.status === "live";
     if (isJoin) massJoin.onNewMember(merged, from, now);
-    // A newcomer with a single link has nobody to pass it on to.
+    // A newcomer with a single link has nobody to forward the record to.
     if (!passOn || !links.hasReadyBeside(from)) return true;
     const isAsSent = waiting === undefined && merged.version === sent?.version;
     const pauseMs = isJoin ? massJoin.pauseMs(now) : undefined;
-    // Others may list a member that we do not, so we call its failure confirmed only if we were told so.
+    // Other peers may list a member that we do not, so we forward its failure as confirmed only if we received it as
+    // confirmed.
     const isToldConfirmed = record.status === "failed" && claimKind === "passed";
     const isUnconfirmed = merged.status === "failed" && !isToldConfirmed;
     rumors.add(isAsSent ? sent : wholeRecord(merged), from, isUnconfirmed, now, pauseMs);
-    // A joining peer hears of newcomers later than the member that it joins through.
+    // The member that we are joining through receives newcomers before we do, so do not send them back to it.
     const seed = isUnheard ? this.#context.newcomers.joiningThrough(now) : undefined;
     if (seed !== undefined) rumors.noteKnown(record.address, seed);
     return true;
   }
 
   /**
-   * A reporter's clock may be so far off that its tombstone for a listed member has already expired. We then
-   * keep the tombstone from now on, by our clock.
+   * Renews the expiry of a listed member's tombstone that arrives already expired, which happens if the reporter's
+   * clock is far off. The retention time then starts now, by our clock.
    */
   #lasting(told: MemberRecord, now: number): MemberRecord {
     const { wallClock } = this.#context;
@@ -285,7 +301,10 @@ export class Updates implements Module {
     return { ...told, expiresAt: wallClock.expiry(now) };
   }
 
-  /** The listed record of the member that `record` declares dead; undefined if it declares no such thing. */
+  /**
+   * If `record` declares a listed member dead and is newer than our record, returns our listed record. Otherwise
+   * returns undefined.
+   */
   #listedUnder(record: MemberRecord): MemberRecord | undefined {
     const listed = this.#context.table.live(record.address)?.record;
     if (listed === undefined || record.status === "live") return undefined;
@@ -297,8 +316,9 @@ export class Updates implements Module {
   }
 
   /**
-   * True if a change of name or metadata must wait: the member changes it too quickly, or a third party reports it
-   * while the info is disputed, or in a full mesh, where the member tells us itself.
+   * Whether a change of name or metadata must be deferred. It must be if the member changes its info too quickly. A
+   * change from a third party must also be deferred while the info is disputed, or in a full mesh, where the member
+   * sends us its changes itself.
    */
   #mustWait(record: MemberRecord, from: string, now: number): boolean {
     const { table } = this.#context;
@@ -313,7 +333,10 @@ export class Updates implements Module {
     return table.liveCount <= FULL_MESH_MEMBERS && this.#isAnswering(address, now);
   }
 
-  /** The change takes effect after the grace period, unless the member, which is told of it, refutes it. */
+  /**
+   * Defers an info change. The member is notified, and the change takes effect after the grace period unless the member
+   * refutes it.
+   */
   #holdChange(
     record: MemberRecord,
     sent: SentRecord,
@@ -328,7 +351,10 @@ export class Updates implements Module {
     return false;
   }
 
-  /** True when we do not believe at once that a listed member is dead. */
+  /**
+   * Whether a declaration that a listed member is dead must wait for a grace period, instead of being applied
+   * immediately.
+   */
   #isDoubtful(record: MemberRecord, listed: MemberRecord, from: string, now: number): boolean {
     if (record.status === "forgotten" || record.generation !== listed.generation) return true;
     if (this.#isAnswering(record.address, now) || !this.#isReporter(from, record)) return true;
@@ -337,7 +363,10 @@ export class Updates implements Module {
     return isSpent;
   }
 
-  /** True when we watch a member, or heard it just now: then we know better than a peer that calls it dead. */
+  /**
+   * True if the member's link works and we either watch the member or just received a frame from it. Our own evidence
+   * then outweighs another peer's claim that it is dead.
+   */
   #isAnswering(address: string, now: number): boolean {
     const { links, detector, timing, table } = this.#context;
     const link = links.readyTo(address);
@@ -346,20 +375,29 @@ export class Updates implements Module {
     return isRecent || table.neighbours().has(address);
   }
 
-  /** A reporter that is itself held as failed may be cut off from all the members that it holds as failed. */
+  /**
+   * Whether we consider the reporter itself dead. Such a reporter may just be cut off from all the members that it
+   * reports as failed.
+   */
   #isCutOff(reporter: string): boolean {
     const record = this.#context.table.get(reporter)?.record;
     return record !== undefined && record.status !== "live";
   }
 
-  /** We believe members about others. We also believe a leaving peer about other leaves: no other peer may have heard. */
+  /**
+   * Whether `from` may report this death. Listed members may. A peer that has left may report other members' leaves,
+   * because no other peer may have received them.
+   */
   #isReporter(from: string, { status }: MemberRecord): boolean {
     const { table } = this.#context;
     if (table.live(from) !== undefined) return true;
     return status === "left" && table.get(from)?.record.status === "left";
   }
 
-  /** Returns whether it was new. */
+  /**
+   * Holds a declaration for its grace period, notifies the accused member, and forwards the report. Returns whether the
+   * report was new.
+   */
   #reportFailure(
     record: MemberRecord,
     { from, passOn, claimKind }: Omit<Source, "from"> & { from: string | undefined },
@@ -370,14 +408,14 @@ export class Updates implements Module {
     const isDoubted = claimKind !== "passed";
     const isUnconfirmed = isDoubted && record.status === "failed";
     const usualMs = isUnconfirmed ? this.#doubtedGraceMs(record.address, now) : timing.graceMs;
-    // Against a member that answers us, such a claim is worth no more than a suspicion that nobody confirms.
+    // If the member still answers us, an unconfirmed claim is no stronger than a suspicion that nobody confirms.
     const isWeak = isUnconfirmed && from !== undefined && this.#isAnswering(record.address, now);
     const graceMs = isWeak ? Math.max(usualMs, timing.maxSuspicionMs) : usualMs;
     const held = this.#failureReports.hold({ record, from, isDoubted, reason }, now, graceMs);
     if (held === "too-many") rejections.add("too-many-failure-reports", from ?? record.address);
     if (held !== "held") return false;
     if (from !== undefined) this.#tellSubject(record);
-    // Its latest ack may be many turns old.
+    // Probe the member now, because its latest ack may be several probe intervals old.
     if (isWeak) this.#context.prober.probe(record.address, now);
     const known = table.get(record.address)?.record ?? record;
     const atMs = record.status === "left" ? now + OWN_WORD_MS : now;
@@ -385,13 +423,16 @@ export class Updates implements Module {
     return true;
   }
 
-  /** The origin may have told all peers except the subject, which can refute the claim. */
+  /**
+   * Sends a claim to the member that it concerns, so that the member can refute it. The origin may have notified every
+   * peer except that member.
+   */
   #tellSubject(record: MemberRecord): void {
     const subject = this.#context.links.readyTo(record.address);
     if (subject !== undefined) this.#context.control.sendRecord(subject, record, true);
   }
 
-  /** A peer that sent us our current record need not be sent it. */
+  /** If a peer sent us the record that we already hold, there is no need to send that record back to it. */
   #onDuplicate(record: MemberRecord, from: string): void {
     const { table, rumors } = this.#context;
     const held = table.get(record.address)?.record;
