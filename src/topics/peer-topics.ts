@@ -1,4 +1,4 @@
-// The topics of one peer's application, from its first message to its leave.
+// Connects the application's topic calls to the topics core, and flushes published messages when the peer leaves.
 
 import { onAbort } from "../base/abort-listeners.js";
 import { knownOptions } from "../base/call-options.js";
@@ -37,18 +37,17 @@ export interface PatternOptions<
 > extends ValueOptions<Schema, Value>,
     SubscriptionOptions {}
 
-/** What the topics need from their peer. */
 export interface PeerTopicsContext extends FeatureContext {
   readonly registry: PeerRegistry;
-  /** Whether its data directory names members. */
+  /** Whether the peer's data directory lists members from an earlier run. */
   readonly hasFormerMembers: boolean;
   readonly hasFixedPort: boolean;
   members(): MemberMap;
 }
 
-/** The queues of topics. */
+/** The names of the bounded queues that topics report. */
 export type TopicQueue =
-  /** Topics with held messages. Topics that the application opened may take this above the limit. */
+  /** The number of topics with retained logs. Topics that the application itself uses may push it above the limit. */
   | "topics"
   /** The size of all held messages, in bytes. */
   | "retainedBytes";
@@ -94,7 +93,8 @@ export class PeerTopics implements Feature {
     const { mesh, join, registry, limits, environment, logger } = context;
     const counters = new TopicCounters(limits.maxTopics);
     const now = environment.now();
-    // Members may come without a seed: those that it saved, or those that remember its address.
+    // Even without seeds, this peer may yet meet other members: those saved in its data directory, or those that
+    // remember its address.
     const foundWithinMs = context.hasFixedPort ? FOUND_WITHIN_MS : 0;
     const aloneAtMs = now + (context.hasFormerMembers ? HEAD_KEPT_MS : foundWithinMs);
     const onRoom = (): void => this.publisher.onRoom();
@@ -128,7 +128,8 @@ export class PeerTopics implements Feature {
     name: string,
     options: TopicOptions<Schema, Value>,
   ): Topic<Schema, Value> {
-    // During a leave, handlers that are still running may publish.
+    // `#isLeaving` is set only in the last stage of a leave. Until then, handlers that are still running may open
+    // topics and publish.
     if (this.#isLeaving || this.#isStopped) throw stopped();
     return new Topic(this.#parts, name, options);
   }
@@ -160,7 +161,8 @@ export class PeerTopics implements Feature {
     };
     this.publisher.release();
     const cancel = this.#context.mesh.run((now) => {
-      // A signal may stand for any timeout.
+      // Wait at most half the timeout for other members to find this peer. With a signal, do not wait at all, since its
+      // timeout is unknown.
       const { signal, timeoutMs = Infinity } = options;
       this.core.queue.listenAtMostUntil(signal === undefined ? now + timeoutMs / 2 : now);
       return this.core.queue.flush("all", onDone);
@@ -227,7 +229,7 @@ export class PeerTopics implements Feature {
     return subscription;
   }
 
-  /** Commits the messages of this turn, so that they show in the logs. Returns the time. */
+  /** Commits the staged messages, so that they appear in the logs. Returns the current time. */
   #commit(): number {
     return this.#context.mesh.run((now) => {
       this.core.commit(now);

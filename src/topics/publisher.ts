@@ -1,4 +1,4 @@
-// Hands the application's messages to the core: `publish` refuses when the queue is full, and `send` waits.
+// Passes the application's messages to the topics core. When the queue is full, `publish` throws and `send` waits.
 
 import { onAbort } from "../base/abort-listeners.js";
 import { endOfTurn } from "../base/clock.js";
@@ -15,19 +15,25 @@ import type { Topics } from "./core/topics.js";
 import { messageId } from "./topic-events.js";
 import type { TopicCounters } from "./topic-stats.js";
 
-/** A loop that awaits `send` would never let the event loop run. It pauses after this long. */
+/**
+ * `send` yields to the event loop after this much time in one iteration. Otherwise a loop that awaits `send` would
+ * starve the event loop.
+ */
 const TURN_MS = 20;
-/** It also pauses after about as much as a link writes in one turn. Subscribers would idle otherwise. */
+/**
+ * `send` also yields after this many bytes, about what a link writes in one event-loop iteration. Otherwise subscribers
+ * would sit idle.
+ */
 const TURN_BYTES = 110_000;
 
-/** A call of `send` that waits. */
+/** A call of `send` that is waiting for queue space or for the rate limit. */
 interface WaitingSend {
   readonly isDirect: boolean;
   publish(now: number): void;
   fail(error: unknown): void;
 }
 
-/** A turn of the event loop in which messages were published. */
+/** An event-loop iteration in which messages were published. */
 interface Turn {
   readonly startedAtMs: number;
   readonly ended: Promise<void>;
@@ -36,16 +42,18 @@ interface Turn {
 
 /** Publishes for all topics of one peer. */
 export class Publisher {
-  /** Called before a flush or a leave, so that adapters hand over the messages that they have gathered. */
+  /**
+   * Callbacks that run before a flush or a leave, so that adapters can publish the messages that they have buffered.
+   */
   readonly beforeRelease = new Set<() => void>();
   readonly #context: FeatureContext;
   readonly #counters: TopicCounters;
   readonly #topics: Topics;
-  /** Only if the application has set a limit. */
+  /** Undefined unless the application has lowered `limits.maxPublishedPerSecond`. */
   readonly #rate: RateLimit | undefined;
-  /** By topic, in the order in which the topics get their turns. */
+  /** The waiting `send` calls by topic. The map's order is the round-robin order in which topics are served. */
   readonly #waiting = new Map<string, Set<WaitingSend>>();
-  /** The current turn of the event loop; undefined until it has a message. */
+  /** The current event-loop iteration. Undefined until a message is published in it. */
   #turn: Turn | undefined;
   #cancelWake: (() => void) | undefined;
   #isClosed = false;
@@ -64,7 +72,7 @@ export class Publisher {
   publish(topic: string, content: MessageContent, retention: Retention | undefined): string {
     const { limits } = this.#context;
     const now = this.#admit(topic);
-    // An update frees the messages that no member has to confirm.
+    // Before rejecting the message, run an update: it frees the queued messages that need no member's confirmation.
     if (this.#isFull(topic, content, retention === undefined)) this.#topics.update(now);
     if (this.#isFull(topic, content, retention === undefined)) {
       throw tooMany(
@@ -106,8 +114,8 @@ export class Publisher {
   }
 
   /**
-   * Sends each payload on each of these topics without retention. The payloads must not change, because the topics that
-   * wait share them. Returns what the caller should wait for, if anything.
+   * Sends each payload on each of the topics, without retention. The caller must not modify the payloads, because
+   * waiting sends share them without copying. Returns a promise if the caller should wait before sending more.
    */
   sendToEach(
     topics: readonly string[],
@@ -129,7 +137,7 @@ export class Publisher {
     return waits.length > 0 ? Promise.all(waits) : this.#pauseAt(now);
   }
 
-  /** Publishes the messages that wait, beyond the queue's bound, so that a flush covers them. */
+  /** Publishes all waiting messages, even beyond the queue's limit, so that a flush covers them. */
   release(): void {
     for (const handOver of this.beforeRelease) handOver();
     for (const waiting of this.#allWaiting) this.#context.mesh.run(waiting.publish);
@@ -139,14 +147,14 @@ export class Publisher {
     this.#wakeIn(0);
   }
 
-  /** Refuses all further messages, and those that wait. */
+  /** Rejects all waiting messages, and any later ones, with STOPPED. */
   close(): void {
     this.#isClosed = true;
     this.#cancelWake?.();
     for (const waiting of this.#allWaiting) waiting.fail(stopped());
   }
 
-  /** Returns the time. */
+  /** Throws if the publisher is closed or a topic would exceed `limits.maxTopics`. Returns the current time. */
   #admit(...topics: string[]): number {
     const { limits, mesh } = this.#context;
     if (this.#isClosed) throw stopped();
@@ -155,13 +163,16 @@ export class Publisher {
     return now;
   }
 
-  /** Whether a `send` may go at once. If so, it is charged to the rate, which all topics share. */
+  /** Whether a `send` can proceed without waiting. If so, it is charged to the rate limit, which all topics share. */
   #tryPass(topic: string, isDirect: boolean, now: number): boolean {
     const isFirst = this.#rate === undefined ? !this.#waiting.has(topic) : this.#waiting.size === 0;
     return isFirst && !this.#isPressed(topic, isDirect) && this.#rate?.take(now) !== false;
   }
 
-  /** The end of this turn of the event loop, if the turn has published enough. */
+  /**
+   * Returns a promise for the end of this event-loop iteration if its time or byte budget is used up, and undefined
+   * otherwise.
+   */
   #pauseAt(now: number): Promise<void> | undefined {
     const { startedAtMs, bytes, ended } = this.#turnAt(now);
     return bytes >= TURN_BYTES || now - startedAtMs >= TURN_MS ? ended : undefined;
@@ -251,7 +262,7 @@ export class Publisher {
           if (this.#isPressed(topic, waiting.isDirect)) break;
           if (this.#rate?.take(now) === false) return this.#wakeIn(this.#rate.nextAtMs(now) - now);
           this.#context.mesh.run(waiting.publish);
-          // A topic that was served goes behind the others.
+          // Round-robin: move the topic that was just served to the back.
           if (this.#waiting.delete(topic)) this.#waiting.set(topic, line);
         }
       }

@@ -1,4 +1,5 @@
-// One subscriber, as it reads: decodes and validates each message when the application asks for it.
+// The async iterator through which one subscriber reads. It decodes and validates each message only when the
+// application reads it.
 
 import type { AsyncItems } from "../base/async-items.js";
 import { thrownText } from "../base/core/thrown.js";
@@ -24,24 +25,26 @@ export interface Confirmation {
   readonly unsupported: readonly string[];
 }
 
-/** The events of one subscriber, in their order. */
+/** An async iterator over the messages and gaps of one subscriber, in order. */
 export interface Subscription<Value> extends AsyncItems<TopicEvent<Value>> {
-  /** The position after the last event that was read; before the first, where the subscription began. */
+  /**
+   * The position after the last event that was read. Before any event has been read, it is the position at which the
+   * subscription began.
+   */
   readonly cursor: string;
   /**
-   * Resolves once all live members know of this subscription, so that it gets whatever they publish from then on.
-   * It does not wait for members that fail or leave.
+   * Resolves once all live members know of this subscription, so that it receives everything that they publish from
+   * then on. It does not wait for members that fail or leave.
    *
    * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
    */
   ready(options?: WaitOptions): Promise<Confirmation>;
 }
 
-/** The dependencies of a {@link TopicSubscription}. */
 export interface SubscriptionParts {
   readonly schema: StandardSchema | undefined;
   readonly codec: Codec | undefined;
-  /** Opens the queue, which calls back whenever it grows. */
+  /** Opens the subscriber's queue. `onItem` is called whenever the queue grows. */
   open(onItem: () => void): SubscriberQueue;
   onRead(item: ReaderItem): void;
   onEnd(reader: SubscriberQueue): void;
@@ -55,7 +58,7 @@ const DONE = { value: undefined, done: true } as const;
 /** Reads a subscriber's queue. */
 export class TopicSubscription implements Subscription<unknown> {
   readonly #parts: SubscriptionParts;
-  /** Only its cursor is left once the application has stopped reading. */
+  /** The subscriber's queue. It is released when the application stops reading, and only `#finalCursor` is kept. */
   #reader: SubscriberQueue | undefined;
   #finalCursor: Cursor | undefined;
   readonly #waiting: ((result: Result | Promise<Result>) => void)[] = [];
@@ -89,7 +92,7 @@ export class TopicSubscription implements Subscription<unknown> {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** The application has stopped reading, as by `break`. */
+  /** Called when the application stops reading, for example by `break`. Discards the queued events. */
   return(): Promise<Result> {
     this.end();
     this.#finalCursor ??= this.#reader?.cursor;
@@ -101,7 +104,7 @@ export class TopicSubscription implements Subscription<unknown> {
     return this;
   }
 
-  /** Later, so that a codec or schema never runs inside a step of the core. */
+  /** Resolves pending `next` calls in a microtask, so that a codec or schema never runs inside a step of the core. */
   #wakeSoon(): void {
     if (this.#isWaking || this.#waiting.length === 0) return;
     this.#isWaking = true;
@@ -134,7 +137,8 @@ export class TopicSubscription implements Subscription<unknown> {
     const { encoding, end } = message;
     if (codec === undefined && schema !== undefined && encoding === "json")
       return jsonIn(batch.bytes, end - message.payloadLength, end);
-    // The batch is shared, so the application gets a copy. Programs of release 070bc21 may take `value.buffer` for it.
+    // The batch is shared, so the application gets a copy. Raw bytes of a retained topic get their own buffer, because
+    // programs written for release 070bc21 may assume that `value.buffer` contains only the value.
     const mayBeView = codec !== undefined || log.isDirect === true;
     const data = mayBeView ? message.viewOfCopy() : message.copyPayload();
     const isRaw = schema === undefined && codec === undefined;

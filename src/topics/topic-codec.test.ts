@@ -222,7 +222,7 @@ it("a head whose base is beyond its next sequence number is rejected", () => {
   expect(rejections.take()).toMatchObject([{ reason: "sequence-out-of-range", count: 1 }]);
 });
 
-it("an excessive age is capped at the largest one that can be relayed", () => {
+it("caps an excessive age when decoding, so that a relay can still add to it and encode it", () => {
   const ageMs = Number.MAX_SAFE_INTEGER;
   const run = {
     ...{ topic: "t", origin: "10.0.0.1:7946", generation: 1, first: 1, base: 1, isSpare: false },
@@ -236,7 +236,7 @@ it("an excessive age is capped at the largest one that can be relayed", () => {
   });
 });
 
-it("messages are written separately and without headers for release 070bc21, and packed again when read", () => {
+it("encodes messages one by one and without headers for release 070bc21, and decodes that format into batches", () => {
   const sent = {
     ageMs: 0,
     encoding: "json",
@@ -278,7 +278,7 @@ it("a batch whose last message is truncated is refused", () => {
   expect(rejections.take()).toMatchObject([{ reason: "undecodable" }]);
 });
 
-it("at most 1,024 logs of a frame are read", () => {
+it("decodes at most 1,024 logs from one frame, and reports the excess as a rejection", () => {
   const rejections = new RejectionCounter();
   const bytes = encodeMessage({
     type: "topic-prune",

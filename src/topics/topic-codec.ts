@@ -1,5 +1,5 @@
-// Decodes and validates the frames of topics, as proto/gossip/v1/gossip.proto defines them. Code behind this file
-// trusts a frame to be well-formed.
+// Decodes and validates topic frames, as proto/gossip/v1/gossip.proto defines them. The code that receives a decoded
+// frame assumes that it is well-formed.
 
 import { type AddressLimits, addressRejection } from "../base/core/address-limits.js";
 import { MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
@@ -21,16 +21,16 @@ import type {
 import * as tags from "./topic-tags.js";
 import { writeTopicFrame } from "./topic-writer.js";
 
-/** Logs that one frame names. */
+/** The maximum number of logs that are read from one frame. */
 const MAX_LOGS = 1_024;
-/** Ages are capped here. Each relay adds to them, and must still be able to write the sum. */
+/** Received ages are capped at this value, so that a relay can add its own delay and still encode the sum. */
 const MAX_AGE_MS = 2 ** 40;
-/** Batches or unpacked messages of one run. */
+/** The maximum number of batches, or of unpacked messages, in one run. */
 const MAX_RUN_PARTS = 16_384;
-/** Addresses that are remembered as valid. */
+/** The size of the cache of publisher addresses that have passed validation. */
 const MAX_CHECKED_ORIGINS = 1_024;
 
-/** Reads what a frame says about one log; a reason instead if that is malformed. */
+/** Decodes a frame's entry for one log. Returns a rejection reason if the entry is malformed. */
 type ReadLog<About> = (id: LogId, fields: NativeFields) => About | RejectionReason;
 
 export function topicCodec(limits: AddressLimits): FrameCodec<TopicFrame> {
@@ -42,7 +42,7 @@ export function topicCodec(limits: AddressLimits): FrameCodec<TopicFrame> {
   };
 }
 
-/** Reads the frames of topics under one set of limits. */
+/** Decodes topic frames, and validates their addresses against the given limits. */
 class TopicFrameReader {
   readonly #limits: AddressLimits;
   readonly #checkedOrigins = new Set<string>();
@@ -52,8 +52,8 @@ class TopicFrameReader {
   }
 
   /**
-   * Reads a frame of that kind up to `end`. Malformed parts are left out and added to `rejections`. Throws if the
-   * bytes are no protobuf.
+   * Decodes a frame of the given type, up to offset `end`. Malformed parts are omitted and counted in `rejections`.
+   * Throws if the bytes are not valid protobuf.
    */
   read(
     type: TopicFrame["type"],
@@ -101,7 +101,7 @@ class TopicFrameReader {
     }
   }
 
-  /** All kinds of frames list their logs in their first field. */
+  /** Decodes a frame's list of logs. Every frame type has that list in its first field, so one tag serves for all. */
   #logs<About extends object>(
     frame: NativeFields,
     hasOrigin: boolean,
@@ -130,7 +130,10 @@ class TopicFrameReader {
     return logs;
   }
 
-  /** Parsing an address costs more than the rest of a head. */
+  /**
+   * Validates a publisher's address. Valid addresses are cached, because parsing one costs more than decoding the rest
+   * of a head.
+   */
   #originFault(origin: string): RejectionReason | undefined {
     if (this.#checkedOrigins.has(origin)) return undefined;
     const fault = addressRejection(origin, this.#limits);
@@ -208,7 +211,7 @@ function readTexts(fields: NativeFields, tag: number): string[] {
   return texts;
 }
 
-/** The entries are views of the frame: the core compacts those that are new. */
+/** Decodes a run's batches as views of the frame's bytes. The core later copies those that it keeps. */
 function readBatches(run: NativeFields, tag: number): SentBatch[] {
   const batches: SentBatch[] = [];
   run.each(tag, (reader, end) => {
@@ -224,7 +227,10 @@ function readBatches(run: NativeFields, tag: number): SentBatch[] {
   return batches;
 }
 
-/** Packs the separate messages of release 070bc21: consecutive ones of one age share a batch. */
+/**
+ * Converts the individually encoded messages of release 070bc21 to batches. Consecutive messages of the same age share
+ * a batch.
+ */
 function readUnpacked(run: NativeFields): SentBatch[] | RejectionReason {
   const batches: SentBatch[] = [];
   const writer = new BatchWriter();
@@ -239,7 +245,8 @@ function readUnpacked(run: NativeFields): SentBatch[] | RejectionReason {
       fields.safeInteger(tags.TOPIC_MESSAGE.clock),
       ageOf(fields, tags.TOPIC_MESSAGE.ageMs),
     ];
-    // The fixed limit, not ours: peers with different limits must agree on a log.
+    // Use the protocol's fixed limit, not our configured limit, so that peers with different limits accept the same
+    // messages.
     if (content.payload.length > MAX_PAYLOAD_BYTES) fault = "payload-too-long";
     if (++count > MAX_RUN_PARTS) fault = "too-many-records";
     if (fault !== undefined) return false;
@@ -264,7 +271,7 @@ function readHead(
 ): TopicHead | RejectionReason {
   const base = Math.max(1, fields.safeInteger(tags.TOPIC_HEAD.base));
   const head = fields.safeInteger(tags.TOPIC_HEAD.head);
-  // Everything below such a base would count as lost.
+  // Reject a base beyond the head, because all messages below the base would be treated as lost.
   if (base > head + 1) return "sequence-out-of-range";
   const lostAgeMs = ageOf(fields, tags.TOPIC_HEAD.lostAgeMs);
   return {

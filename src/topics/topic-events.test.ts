@@ -18,6 +18,9 @@ test("headersLost is set only on a message whose headers an older relay dropped"
   expect(lost).toEqual([true, undefined]);
 });
 
-test.each([1, 99, 100, 105, 1_000, 2 ** 53 - 1])("an id ends in its number %d", (sequence) => {
-  expect(messageId({ origin: "a:1", generation: 36 }, sequence)).toBe(`a:1/10/${sequence}`);
-});
+test.each([1, 99, 100, 105, 1_000, 2 ** 53 - 1])(
+  "a message ID ends with its sequence number, for the number %d",
+  (sequence) => {
+    expect(messageId({ origin: "a:1", generation: 36 }, sequence)).toBe(`a:1/10/${sequence}`);
+  },
+);

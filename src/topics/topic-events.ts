@@ -1,25 +1,34 @@
-// The events that a subscriber reads: messages with their values, and what it has to know instead of them.
+// The events that a subscriber reads: messages, invalid messages and gaps.
 
 import type { MessageHeaders } from "../base/values/headers.js";
 import type { Cursor } from "./core/cursor-trail.js";
 import type { GapItem, GapReason, MessagesItem } from "./core/subscriber-queue.js";
 import type { LogId } from "./core/topic-frames.js";
 
-/** What all events have. */
+/** The fields that all topic events have. */
 interface EventHead {
   /** The name of the topic. */
   readonly topic: string;
   /** The address of the publisher. It is not authenticated: a hostile member can forge it, also with TLS. */
   readonly from: string;
-  /** The position after this event, for {@link SubscriptionOptions.from} of a later subscription at any peer. */
+  /**
+   * The position after this event. To resume from it, pass it as {@link SubscriptionOptions.from} to a later
+   * subscription at any peer.
+   */
   readonly cursor: string;
 }
 
-/** What a message has, whether its value could be read or not. */
+/** The fields that valid and invalid messages both have. */
 interface MessageHead extends EventHead {
-  /** Unique within the topic. It names the publisher, one of its logs, and the message's number there. */
+  /**
+   * The message's ID, unique within the topic. It consists of the publisher's address, its log, and the message's
+   * sequence number in that log.
+   */
   readonly id: string;
-  /** A hybrid logical clock for sorting across publishers: a peer that has seen a message writes a later one. */
+  /**
+   * A hybrid logical timestamp for sorting the messages of different publishers. After a peer has seen a message, its
+   * own messages get later timestamps.
+   */
   readonly clock: number;
   /** The headers, if the message was published with any. */
   readonly headers?: MessageHeaders;
@@ -29,52 +38,51 @@ interface MessageHead extends EventHead {
 
 /** A message of a topic. */
 export interface ReceivedMessage<Value> extends MessageHead {
-  /** The tag of the union. */
   readonly type: "message";
-  /** What was published, as the topic's codec and schema make it. */
+  /** The published value, after the topic's codec has decoded it and its schema has validated it. */
   readonly value: Value;
 }
 
-/** A message whose value the topic's codec or schema refuses. */
+/** A message whose value the topic's codec could not decode, or its schema rejected. */
 export interface UnreadableMessage extends MessageHead {
-  /** The tag of the union. */
   readonly type: "invalid";
-  /** What is wrong with it. */
+  /** Why the value could not be decoded or validated. */
   readonly reason: string;
-  /** Absent. */
   readonly value?: undefined;
 }
 
-/** Messages that this subscriber will not get. */
+/** A notice that this subscriber has missed messages, and will not receive them. */
 export interface TopicGap extends EventHead {
-  /** The tag of the union. */
   readonly type: "gap";
-  /** The number of messages that are known to be missed. */
+  /** The number of messages that are known to have been missed. */
   readonly missed: number;
-  /** True if more may be missed, for example after the publisher's crash or once its log has been forgotten. */
+  /**
+   * True if more messages than `missed` may have been missed, for example after the publisher crashed or its log was
+   * forgotten.
+   */
   readonly countUnknown: boolean;
-  /** Why they are missed. */
+  /** Why the messages were missed. */
   readonly reason: GapReason;
-  /** Absent. */
   readonly value?: undefined;
-  /** Absent. */
   readonly id?: undefined;
-  /** Absent. */
   readonly headers?: undefined;
 }
 
-/** What a subscriber of a topic gets. */
+/** An event that a subscriber reads: a message, an invalid message or a gap. Check `type` to tell them apart. */
 export type TopicEvent<Value> = ReceivedMessage<Value> | UnreadableMessage | TopicGap;
 
-/** The generations whose text is remembered: writing one in base 36 costs more than the rest of a delivery. */
+/** The size of the cache of generations formatted in base 36. Formatting one costs more than the rest of a delivery. */
 const MAX_GENERATION_TEXTS = 1_024;
 const GENERATION_TEXTS = new Map<number, string>();
 let latestLog: LogId | undefined;
 let latestPrefix = "";
-/** V8 caches the text of each number, so that it survives a collection. Ids take their last digits from here. */
+/**
+ * The last two digits of message IDs, formatted in advance. V8 caches the string of each number that it formats, so
+ * formatting every sequence number would create strings that survive garbage collection.
+ */
 const LAST_DIGITS = Array.from({ length: 100 }, (_, number) => String(number).padStart(2, "0"));
 
-/** The id of a message. */
+/** Formats a message ID from the publisher's address, the log's generation and the sequence number. */
 export function messageId(log: LogId, sequence: number): string {
   if (log !== latestLog) {
     if (GENERATION_TEXTS.size >= MAX_GENERATION_TEXTS) GENERATION_TEXTS.clear();
@@ -88,7 +96,10 @@ export function messageId(log: LogId, sequence: number): string {
 }
 
 const PLACE = Symbol("place");
-/** All events share one getter: with a closure each, V8 would keep every event as a dictionary. */
+/**
+ * The `cursor` getter that all events share. With a separate closure for each event, V8 would store events in slow
+ * dictionary mode.
+ */
 const LAZY_CURSOR = {
   enumerable: true,
   get(this: { readonly [PLACE]: Cursor }): string {
@@ -96,13 +107,16 @@ const LAZY_CURSOR = {
   },
 };
 
-/** A cursor names all publishers, so it is written on demand. It is an own property, so that copies have it. */
+/**
+ * Adds a `cursor` property that is serialized on demand, since a cursor lists all publishers. It is an own property, so
+ * that copies of the event include it.
+ */
 function withCursor<Event>(event: object, place: Cursor): Event {
   Object.defineProperty(event, PLACE, { value: place });
   return Object.defineProperty(event, "cursor", LAZY_CURSOR) as Event;
 }
 
-/** A message whose value and headers are yet to be set. */
+/** A message event under construction, whose value and headers are not set yet. */
 export interface OpenMessage {
   type: "message" | "invalid";
   readonly topic: string;
@@ -116,7 +130,7 @@ export interface OpenMessage {
   headersLost?: true;
 }
 
-/** The event of the message that was just taken, without its value and headers. */
+/** Creates the event for the message that was just taken from the queue, without its value and headers. */
 export function openMessage(
   { log, batch, message }: MessagesItem,
   place: Cursor | string,
@@ -133,7 +147,7 @@ export function openMessage(
   return event;
 }
 
-/** The event of a gap. */
+/** Creates the event for a gap that was taken from the queue. */
 export function gapEvent({ log, missed, countUnknown, reason }: GapItem, place: Cursor): TopicGap {
   const { topic, origin: from } = log;
   return withCursor({ type: "gap", topic, from, missed, countUnknown, reason }, place);

@@ -1,19 +1,26 @@
-// Figures by topic: what the application published and read, and what the peer holds. Reading them changes nothing.
+// Statistics by topic: what the application has published and read, and what the peer retains. Reading them has no side
+// effects.
 
 import type { HeldLog } from "./core/log-table.js";
 import { BatchReader } from "./core/message-batch.js";
 import type { ReaderItem } from "./core/subscriber-queue.js";
 import { messageId } from "./topic-events.js";
 
-/** Messages that {@link Topic.inspect} returns. */
+/** The maximum number of messages that {@link Topic.inspect} returns. */
 const LATEST_MESSAGES = 20;
-/** Topics with counts of their own. Counts are never dropped, so names that come and go must not add up. */
+/**
+ * The limit on topics that are counted separately. Counters are never removed, so short-lived topic names would
+ * otherwise accumulate.
+ */
 const MAX_COUNTED_TOPICS = 1_024;
-/** `gossip/pubsub` has a topic for each member, and each deploy may bring new addresses. */
+/**
+ * The prefix of the per-member topics of `gossip/pubsub`. They are counted together, because each deployment may bring
+ * new addresses.
+ */
 export const INBOX_PREFIX = "gossip/pubsub/";
 const ALL_INBOXES = `${INBOX_PREFIX}all`;
 
-/** The figures of one topic at one peer; see {@link Peer.topicStats}. */
+/** The statistics of one topic at one peer; see {@link Peer.topicStats}. */
 export interface TopicStats {
   /**
    * The topic. A peer counts separately for the first 1,024 topics that it publishes on or reads from. It adds
@@ -23,15 +30,21 @@ export interface TopicStats {
   readonly name: string;
   /** Messages that this peer published. */
   readonly published: number;
-  /** Messages that this peer's subscribers read, invalid ones included. Each subscriber counts. */
+  /**
+   * Messages that this peer's subscribers have read, including invalid messages. A message counts once for each
+   * subscriber.
+   */
   readonly delivered: number;
   /** Gaps that this peer's subscribers read. */
   readonly gaps: number;
-  /** Messages that those gaps stand for. */
+  /** The total number of missed messages that those gaps reported. */
   readonly missed: number;
   /** Members that this peer remembers as publishers. */
   readonly publishers: number;
-  /** Messages that they published, as far as this peer knows. It falls when the peer forgets a publisher. */
+  /**
+   * Messages published by all known publishers, as far as this peer knows. The number falls when the peer forgets a
+   * publisher.
+   */
   readonly messages: number;
   /** Messages that this peer retains for later subscribers. */
   readonly retainedMessages: number;
@@ -43,9 +56,9 @@ export interface TopicStats {
 export interface TopicPublisher {
   /** The address of the member. */
   readonly address: string;
-  /** Messages that it published, as far as this peer knows. */
+  /** The number of messages that the member has published, as far as this peer knows. */
   readonly messages: number;
-  /** How many of them this peer retains. */
+  /** The number of the member's messages that this peer retains. */
   readonly retainedMessages: number;
 }
 
@@ -53,9 +66,9 @@ export interface TopicPublisher {
 export interface RetainedMessage {
   /** The address of the publisher. */
   readonly from: string;
-  /** The id that subscribers get. */
+  /** The message's ID, as subscribers see it. */
   readonly id: string;
-  /** The time since it was published. */
+  /** The time since the message was published, in milliseconds. */
   readonly ageMs: number;
   /** True when `data` is JSON text. */
   readonly isJson: boolean;
@@ -63,9 +76,9 @@ export interface RetainedMessage {
   readonly data: Uint8Array;
 }
 
-/** What a peer holds of one topic; see {@link Topic.inspect}. */
+/** A topic's publishers and latest retained messages at one peer; see {@link Topic.inspect}. */
 export interface TopicDetail {
-  /** The publisher with the most messages comes first. */
+  /** The known publishers, sorted by their number of messages, highest first. */
   readonly publishers: readonly TopicPublisher[];
   /** Up to 20 retained messages, newest first. */
   readonly latest: readonly RetainedMessage[];
@@ -75,7 +88,9 @@ type Counts = Record<"published" | "delivered" | "gaps" | "missed", number>;
 
 const NO_COUNTS: Readonly<Counts> = { published: 0, delivered: 0, gaps: 0, missed: 0 };
 
-/** Counts by topic. No count ever falls, so metrics can use them as counters. */
+/**
+ * Counts published and delivered messages by topic. The counts never decrease, so metrics can expose them as counters.
+ */
 export class TopicCounters {
   readonly #maxTopics: number;
   readonly #counts = new Map<string, Counts>();
@@ -98,7 +113,7 @@ export class TopicCounters {
     }
   }
 
-  /** All topics that have counts or logs, sorted by name. */
+  /** Returns the statistics of all topics that have counts or logs, sorted by name. */
   stats(all: readonly HeldLog[], now: number): TopicStats[] {
     const byTopic = new Map<string, HeldLog[]>();
     for (const held of all) {
@@ -144,7 +159,7 @@ export function topicDetail(logs: readonly HeldLog[], now: number): TopicDetail 
   return { publishers: publishersOf(logs, now), latest };
 }
 
-/** A publisher has one log for each of its generations. */
+/** Sums the logs by publisher, since a publisher has one log for each of its generations. */
 function publishersOf(logs: readonly HeldLog[], now: number): TopicPublisher[] {
   const publishers = new Map<string, TopicPublisher>();
   for (const held of logs) {
@@ -159,7 +174,7 @@ function publishersOf(logs: readonly HeldLog[], now: number): TopicPublisher[] {
   return [...publishers.values()].sort((a, b) => b.messages - a.messages);
 }
 
-/** The latest retained messages of a log. Their `data` are views. */
+/** Returns the latest retained messages of a log. Their `data` fields are views of the log's batches, not copies. */
 function tailOf({ id, log }: HeldLog, now: number): { clock: number; message: RetainedMessage }[] {
   const tail: ReturnType<typeof tailOf> = [];
   for (const batch of log.from(Math.max(log.retainedFirst(now), log.head - LATEST_MESSAGES + 1))) {

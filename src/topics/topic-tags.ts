@@ -1,7 +1,7 @@
 // The tags of the topic frames in proto/gossip/v1/gossip.proto; see native-tags.ts. The tests compare them with the
 // generated code.
 
-/** The kinds of messages about topics. */
+/** The tag of each type of topic frame. */
 export const TOPIC_KIND = {
   "topic-messages": 0x42,
   "topic-heads": 0x4a,
@@ -43,7 +43,7 @@ export const TOPIC_DIRECT = {
   isFarewell: 0x18,
   unconfirmed: 0x22,
 } as const;
-/** The topic, origin and generation as in a log's id. */
+/** The fields of a direct run. Its topic, origin and generation use the tags in `LOG_ID`. */
 export const DIRECT_RUN = {
   first: 0x20,
   missed: 0x28,

@@ -104,7 +104,7 @@ function writeBatch(writer: ByteWriter, tag: number, { entries, ageMs }: SentBat
   writer.close(start);
 }
 
-/** For release 070bc21, which has neither batches nor headers. */
+/** Writes a batch's messages one by one, for release 070bc21, which supports neither batches nor headers. */
 function writeUnpacked(writer: ByteWriter, { entries: { bytes, clock }, ageMs }: SentBatch): void {
   const message = new BatchReader({ bytes, clock, first: 1 });
   while (message.advance()) {

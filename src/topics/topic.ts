@@ -1,4 +1,4 @@
-// Topics as an application holds them: their options, and the checks of names and values.
+// The `Topic` class that applications use, with its options and the validation of names and values.
 
 import { isUint8Array } from "node:util/types";
 import { knownOptions } from "../base/call-options.js";
@@ -39,8 +39,8 @@ export interface TopicOptions<
   Value = Uint8Array,
 > extends ValueOptions<Schema, Value> {
   /**
-   * How much of this peer's messages every member keeps for subscribers that come later or were away. Default 256
-   * messages, 1 MiB and 60 s; members drop what exceeds any of the three. With `false`, messages travel only to
+   * How many of this peer's messages every member keeps for subscribers that start later or were disconnected. Default
+   * 256 messages, 1 MiB and 60 s; members drop what exceeds any of the three. With `false`, messages are sent only to
    * the members that have a subscriber, and nothing is kept.
    */
   readonly retain?: Partial<Retention> | boolean | undefined;
@@ -49,21 +49,21 @@ export interface TopicOptions<
 /** Options of {@link Topic.subscribe}. */
 export interface SubscriptionOptions {
   /**
-   * Where to begin: `now`, the default, with what is published from now on; `retained` with all retained messages;
-   * a `cursor` of the same topic or pattern, after the event that had it.
+   * Where to start reading. `now`, the default, starts with messages published from now on. `retained` starts with all
+   * retained messages. The `cursor` of an event from the same topic or pattern starts after that event.
    */
   readonly from?: "now" | "retained" | (string & {}) | undefined;
-  /** Ends the subscription when it is aborted. */
+  /** Aborting this signal ends the subscription. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /** Options of {@link Topic.publish}. */
 export interface PublishOptions {
-  /** Text that travels beside the value. */
+  /** Text headers that are delivered with the value. */
   readonly headers?: MessageHeaders | undefined;
 }
 
-/** Options of {@link Topic.send}. A message whose wait ends early is not published. */
+/** Options of {@link Topic.send}. If the call times out or is aborted while it waits, the message is not published. */
 export interface SendOptions extends PublishOptions, WaitOptions {}
 
 /** All options of one subscription. */
@@ -88,7 +88,7 @@ const NO_OPTIONS = {};
 
 /** One topic, as {@link Peer.topic} returns it. It holds no resources, and need not be closed. */
 export class Topic<Schema extends StandardSchema | undefined = undefined, Value = Uint8Array> {
-  /** Its name. */
+  /** The name of the topic. */
   readonly name: string;
   readonly #parts: TopicParts;
   readonly #schema: StandardSchema | undefined;
@@ -113,12 +113,12 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /**
-   * Queues a value for all subscribers, those of this peer included, and returns the id of the message. Without a
+   * Queues a value for all subscribers, including those of this peer, and returns the ID of the message. Without a
    * codec, bytes are sent as they are and other values as JSON.
    *
-   * @throws {@link GossipError} INVALID_VALUE for a value that the schema refuses, that cannot be encoded, or that is
-   * longer than `limits.maxPayloadBytes`; INVALID_OPTION for bad headers; TOO_MANY_MESSAGES when the publish queue
-   * is full, which {@link Topic.send} waits for instead; STOPPED.
+   * @throws {@link GossipError} INVALID_VALUE for a value that the schema rejects, that cannot be encoded, or that is
+   * longer than `limits.maxPayloadBytes`; INVALID_OPTION for bad headers; TOO_MANY_MESSAGES when the publish queue is
+   * full (use {@link Topic.send} to wait instead); STOPPED.
    */
   publish(value: PublishedValue<Schema, Value>, options: PublishOptions = NO_OPTIONS): string {
     knownOptions("publish", options, PUBLISH_OPTIONS, this.#parts.logger);
@@ -144,12 +144,12 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /**
-   * The messages of all members, this peer included, until the reader stops, the signal is aborted or the peer
-   * stops. Each call returns a reader of its own. Without retention, await {@link Subscription.ready} before
-   * relying on messages of other members.
+   * Subscribes to the messages that any member publishes on this topic, including this peer. The subscription ends when
+   * you stop iterating, the signal is aborted or the peer stops. Each call returns an independent subscription. On a
+   * topic without retention, await {@link Subscription.ready} before you rely on messages from other members.
    *
-   * @throws {@link GossipError} INVALID_OPTION for a cursor that is malformed or of another topic; REGISTRY_FULL;
-   * STOPPED.
+   * @throws {@link GossipError} INVALID_OPTION for a cursor that is malformed or belongs to another topic;
+   * REGISTRY_FULL; STOPPED.
    */
   subscribe(options: SubscriptionOptions = {}): Subscription<ReceivedValue<Schema, Value>> {
     const settings = {
@@ -161,7 +161,10 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
     return subscription as Subscription<ReceivedValue<Schema, Value>>;
   }
 
-  /** The publishers and the latest retained messages, for diagnosis. It does not subscribe, and counts no delivery. */
+  /**
+   * Returns the topic's publishers and its latest retained messages, for diagnostics. It does not subscribe, and the
+   * messages do not count as delivered.
+   */
   inspect(): TopicDetail {
     return this.#parts.inspect(this.name);
   }
@@ -184,7 +187,9 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
     );
   }
 
-  /** The payload may be the application's own array. */
+  /**
+   * Validates and encodes a value and its headers. The returned payload may be the application's own array, not a copy.
+   */
   #contentOf(value: unknown, options: PublishOptions): MessageContent {
     const { maxPayloadBytes } = this.#parts;
     const headers = encodeHeaders(options.headers);
@@ -195,7 +200,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
       if (value.length <= maxPayloadBytes) return { encoding: "bytes", payload: value, headers };
     }
     const sent = borrowedPayloadOf(value, maxPayloadBytes, this.#codec, this.#use);
-    // The schema checks what subscribers will get: JSON turns a date into a string.
+    // Validate the value as subscribers will receive it. For example, JSON turns a date into a string.
     if (this.#schema !== undefined) checkValue(sentValue(sent, this.#codec), this.#schema);
     return { encoding: sent.encoding, payload: sent.data, headers };
   }
@@ -239,7 +244,10 @@ function invalidValue(message: string): GossipError {
   return new GossipError("INVALID_VALUE", message);
 }
 
-/** Such a name is valid, but its subscribers probably expect the messages of other topics. */
+/**
+ * Warns if a topic name looks like a pattern. The name is valid, but its subscribers probably expect it to match other
+ * topics.
+ */
 function warnOfWildcard(logger: Logger, name: string): void {
   if (!name.includes("*") && name !== ">" && !name.endsWith(".>")) return;
   const message = `topic(${JSON.stringify(name)}) is the one topic of exactly that name, and expands no wildcard: to read many topics, call peer.subscribe with a pattern such as "room.*"`;

@@ -14,7 +14,7 @@ export function callError(address: string, cause: GrpcStatus): GossipError {
   return new GossipError(callErrorCode(cause), `${address}: ${reason}`, { cause });
 }
 
-/** The end of a link that ended with a gRPC status other than OK. */
+/** Converts a gRPC status other than OK into the reason why a link ended. */
 export function linkEnd(address: string, cause: GrpcStatus): LinkEnd {
   // A web server's 404 also maps to UNIMPLEMENTED, but such a server is not a peer of any kind.
   if (cause.code === STATUS.UNIMPLEMENTED && cause.isOfHttp !== true) return { type: "unserved" };
@@ -46,7 +46,10 @@ function shortReason(address: string, details: string): string {
   return `${reason.slice(0, MAX_REASON_LENGTH).toWellFormed()}…`;
 }
 
-/** The message already starts with the address. Node writes it without brackets. */
+/**
+ * Strips a trailing address from Node's error text, because our message already starts with it. Node writes an IPv6
+ * address without brackets.
+ */
 function withoutAddress(text: string, address: string): string {
   const parts = parseAddress(address);
   if (parts === undefined) return text;
@@ -60,7 +63,7 @@ export function expiredError(from: string): GossipError {
   return new GossipError("CALL_UNREACHABLE", message);
 }
 
-/** The error of a port that could not be listened on. */
+/** Creates the error for a failure to listen on an address. */
 export function listenError(address: string, cause: NodeJS.ErrnoException): GossipError {
   if (cause.code === "EADDRINUSE") {
     const message = `${address} is in use: stop the process that listens there, or choose another port (0 is any free one)`;

@@ -1,15 +1,18 @@
-// How long a link that we opened waits for its first frame. Real and simulated links share it.
+// The timeout for the first frame (the hello) of a link that we opened. Real and simulated links both use it.
 
 import { waitInSteps } from "../base/stepped-wait.js";
 import type { LinkRequest } from "./transport.js";
 
-/** A stall restarts the timeout, or a slow process would time out its links faster than it can open them. */
+/**
+ * A stall of this process restarts the timeout, up to this many times. Otherwise a slow process would time out its
+ * links faster than it can open them.
+ */
 const MAX_STALLS = 4;
 
-/** The link that waits, and its clock. */
+/** The clock and callbacks of a link that is waiting for its first frame. */
 export interface HelloWaiter {
   now(): number;
-  /** Calls back after the delay, once the input that waits by then has been read. */
+  /** Calls `onTimeout` after the delay, but only once all input that has arrived by then has been read. */
   setTimer(onTimeout: () => void, delayMs: number): () => void;
   /** Whether TCP has connected. */
   isConnected(): boolean;
@@ -17,7 +20,7 @@ export interface HelloWaiter {
   onTimeout(waitedMs: number): void;
 }
 
-/** Starts the wait, and returns a function that ends it. */
+/** Starts the timeout for a link's first frame. Returns a function that cancels it. */
 export function awaitHello({ timeoutMs, graceMs }: LinkRequest, waiter: HelloWaiter): () => void {
   let cancel = waitInSteps(waiter, timeoutMs, (steps, hasStalled) => {
     if (graceMs !== undefined && waiter.isConnected()) {

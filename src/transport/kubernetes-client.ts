@@ -16,7 +16,7 @@ const DEFAULT_TIMEOUT_MS = 10_000;
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 const MAX_QUOTED_CHARACTERS = 500;
 const TOO_MANY_REQUESTS = 429;
-/** A longer `Retry-After` is taken for a mistake. */
+/** The cap on `Retry-After`, in seconds. A longer value is assumed to be a mistake. */
 const MAX_RETRY_AFTER_S = 300;
 const NAMESPACE = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 
@@ -37,34 +37,34 @@ export const KUBERNETES_OPTIONS: readonly string[] = ["namespace", "server", "se
 export interface KubernetesCall {
   /** Default GET. */
   readonly method?: "GET" | "POST" | "PUT";
-  /** Such as `api/v1` or `apis/coordination.k8s.io/v1`. */
+  /** The API's path prefix, such as `api/v1` or `apis/coordination.k8s.io/v1`. */
   readonly api: string;
-  /** What follows the namespace, already escaped: `leases/billing` or `pods?labelSelector=app`. */
+  /** The part of the URL after the namespace, already escaped: `leases/billing` or `pods?labelSelector=app`. */
   readonly resource: string;
   readonly body?: object;
   /** The Accept header. Default `application/json`. */
   readonly accept?: string;
-  /** What the Role must allow, for the error of a 403: `"list" on pods`. */
+  /** The permission that the call needs, such as `"list" on pods`. It is quoted in the error message for a 403. */
   readonly permission: string;
-  /** A status that is an answer, such as 404. The call then resolves with undefined. */
+  /** An HTTP status that is not treated as an error, such as 404. The call then resolves with undefined. */
   readonly expectedStatus?: number;
   readonly signal?: AbortSignal | undefined;
-  /** Covers the whole call. Default 10,000. */
+  /** The timeout of the whole call, including retries. Default 10,000. */
   readonly timeoutMs?: number;
 }
 
 type Answer = { readonly status: number; readonly text: string };
 
-/** A client that authenticates as the pod's service account. Its idle connections keep no process alive. */
+/** A client that authenticates as the pod's service account. Its idle connections do not keep the process alive. */
 export class KubernetesClient {
   readonly #server: URL;
   readonly #directory: string;
   readonly #namespace: string | undefined;
   readonly #agent = new Agent({ keepAlive: true, maxFreeSockets: 2 });
-  /** The server has asked for no calls before this time. */
+  /** The time before which the server has asked us to make no calls, and the HTTP status of that response. */
   #quiet = { untilMs: 0, status: 0 };
 
-  /** @throws GossipError INVALID_OPTION, also outside a pod without `server` */
+  /** @throws GossipError INVALID_OPTION if an option is invalid, or if `server` is omitted outside a pod. */
   constructor({ server, namespace, serviceAccountDir = SERVICE_ACCOUNT_DIR }: KubernetesOptions) {
     if (namespace !== undefined && !(typeof namespace === "string" && NAMESPACE.test(namespace)))
       throw new GossipError(
@@ -125,7 +125,10 @@ export class KubernetesClient {
     }
   }
 
-  /** Waits as long as the server has asked, and repeats a call that it has refused as one too many. */
+  /**
+   * Sends the request after any pause that the server has asked for, and retries it after a 429 (Too Many Requests)
+   * until the timeout.
+   */
   async #exchangePolitely(call: KubernetesCall, options: RequestOptions): Promise<Answer> {
     const endMs = monotonicMs() + (call.timeoutMs ?? DEFAULT_TIMEOUT_MS);
     while (this.#quiet.untilMs < endMs) {

@@ -1,8 +1,8 @@
-// What the peer needs of a network: calls that carry messages of bytes each way.
+// The network interface that a peer needs: calls, links and port probes, which all carry plain bytes.
 
 import { GossipError } from "../base/core/errors.js";
 
-/** One call to make. */
+/** The parameters of an outbound call. */
 export interface CallRequest {
   /** The `host:port` to call. */
   readonly address: string;
@@ -61,9 +61,9 @@ export interface ListenOptions {
   readonly receiveTimeoutMs: number;
   /** How long a caller may take to read the answer. Then its connection is closed. */
   readonly sendTimeoutMs: number;
-  /** Called when a caller is cut off for exceeding its call rate. */
+  /** Called when a caller is cut off for exceeding the rate limit on calls. */
   readonly onTooFast?: ((from: string) => void) | undefined;
-  /** The system could not accept a connection, or too many were open. */
+  /** Called when the system could not accept a connection, or the limit on open connections was reached. */
   readonly onNotAccepted?: ((reason: string) => void) | undefined;
   /** The service that accepts links. Without it, links are not served. */
   readonly links?: LinkService | undefined;
@@ -88,7 +88,7 @@ export interface StreamService {
 /** Why a call of a {@link StreamService} ends with an error. */
 export interface StreamRefusal {
   readonly type: "malformed" | "not-found" | "refused";
-  /** Human-readable. */
+  /** A human-readable explanation for the caller. */
   readonly reason: string;
 }
 
@@ -116,25 +116,23 @@ export type LinkEnd =
 export interface Link {
   /** Sends a frame, in order. Do not modify the frame afterwards. Does nothing once the link has ended. */
   send(frame: Uint8Array): void;
-  /** Bytes of frames that wait for the network, or for a slow reader. */
+  /** The size of the frames that are still queued because the network or the reader is slow. */
   readonly unsentBytes: number;
   /** The identity in the other side's certificate, once a frame has arrived; undefined without TLS. */
   readonly holder?: CertificateHolder | undefined;
-  /** The account that is charged for this link. Set only on a real network. */
+  /** The name under which this link's resource use is accounted. Set only on a real network. */
   readonly caller?: string | undefined;
   /** The remote IP address, once a frame has arrived. Set only on a real network. */
   readonly remoteIp?: string | undefined;
-  /**
-   * Ends it once all frames were handed to the network, or after a second; `onEnd` is not called.
-   */
+  /** Closes the link once all frames have been handed to the network, or after a second. `onEnd` is not called. */
   close(): void;
   /** Refuses an inbound link and sends the reason to the other side; `onEnd` is not called. */
   refuse(reason: string): void;
 }
 
-/** The holder of a certificate that was checked. */
+/** The identity in a verified certificate. */
 export interface CertificateHolder {
-  /** The advertised addresses that it names in full; none where it names only hosts. */
+  /** The peer addresses (`host:port`) that the certificate names. Empty if it names only hosts. */
   readonly peerIds: readonly string[];
   /** Why the holder may not act as the peer at this address; undefined if it may. */
   claimFault(address: string): string | undefined;
@@ -145,9 +143,12 @@ export interface LinkListener {
   onFrame(frame: Uint8Array): void;
   /** Called each time the network takes frames from the queue. */
   onDrained(): void;
-  /** The link has begun to use its {@link LinkRequest.graceMs}. */
+  /**
+   * Called when the first frame has not arrived in time, and the link starts waiting its extra
+   * {@link LinkRequest.graceMs}.
+   */
   onOverdue?(): void;
-  /** Called once, and nothing after it. */
+  /** Called once when the link ends. No other callback follows it. */
   onEnd(end: LinkEnd): void;
 }
 
@@ -161,7 +162,7 @@ export interface LinkRequest {
   readonly method: string;
   /** How long to wait for the other side's first frame. */
   readonly timeoutMs: number;
-  /** How much longer to wait if TCP has connected by then. */
+  /** How much longer to wait for the first frame if TCP has connected when `timeoutMs` expires. */
   readonly graceMs?: number | undefined;
 }
 

@@ -1,4 +1,5 @@
-// The topics of one peer: what its application publishes and reads, and what it holds and relays for others.
+// The topics core of one peer. It handles the messages that the application publishes and reads, and those that the
+// peer retains and relays for other members.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../../base/core/own-record.js";
@@ -38,14 +39,19 @@ export interface MessageId {
   readonly sequence: number;
 }
 
-/** Messages of the current turn that are not in their log yet. */
+/**
+ * A staging buffer for messages that the application has just published, and that are not yet committed to their log.
+ */
 interface Stage<Log = HeldLog | DirectLog> {
   readonly target: Log;
   readonly writer: BatchWriter;
   head: number;
 }
 
-/** Writers are kept until the next sweep, so that the batches of a burst need not grow their buffers anew. */
+/**
+ * The limit on idle batch writers that are kept until the next sweep, so that each batch of a burst need not grow a new
+ * buffer.
+ */
 const MAX_SPARE_WRITERS = 64;
 
 /** All topics of a peer. */
@@ -63,15 +69,18 @@ export class Topics implements Service<TopicFrame> {
   readonly #checks: DeliveryChecks;
   readonly #groups: ArrivingGroups;
   readonly #clock = new HybridClock();
-  /** By topic: the stages of retained logs, and of those without retention. */
+  /** The staging buffers by topic, for retained logs and for logs without retention. */
   readonly #retainedStages = new Map<string, Stage<HeldLog>>();
   readonly #directStages = new Map<string, Stage<DirectLog>>();
-  /** The full batches without retention that wait for the stages of other topics. */
+  /** Full batches without retention. They wait to be committed together with the staged messages of other topics. */
   readonly #fullBatches: LogBatch[] = [];
   readonly #spareWriters: BatchWriter[] = [];
   #joinedAtMs = Number.POSITIVE_INFINITY;
   #sweepAtMs = Number.POSITIVE_INFINITY;
-  /** The time of day minus `now`, at the latest step. */
+  /**
+   * The wall clock minus the monotonic clock `now` at the latest step. A decrease means that the wall clock was set
+   * back.
+   */
   #dayOffsetMs = Number.NEGATIVE_INFINITY;
   #olderMembers: { readonly among: unknown; readonly exist: boolean } | undefined;
 
@@ -89,7 +98,8 @@ export class Topics implements Service<TopicFrame> {
       for (const run of runs) {
         const origin = run.origin ?? address;
         if (origin === address) this.#onDirect(linkId, origin, backdated(run), now);
-        // A leaving member has already told us the positions that it inherited.
+        // In a farewell, do not deliver other publishers' positions: the leaving member has already sent us those that
+        // it inherited.
         else if (farewell === undefined) this.#onDirect(linkId, origin, run, now);
         if (farewell !== undefined) this.positions.inherit(run, origin, farewell.unconfirmed, now);
       }
@@ -97,7 +107,8 @@ export class Topics implements Service<TopicFrame> {
       for (const topic of queries) this.#answerQuery(address, topic, now);
     }),
     "topic-check": this.#handler(({ linkId, address }, frame, now) => {
-      // A publisher that has given us up sends no more of its group.
+      // Deliver any incomplete group. A publisher that has marked us as lagging sends a check instead of the rest of
+      // the group.
       this.#groups.end(linkId, now);
       this.#checks.onCheck(linkId, address, frame, now);
     }),
@@ -127,7 +138,7 @@ export class Topics implements Service<TopicFrame> {
       if (status === "failed") this.#local.onMemberFailed(address);
     },
     "clock-stepped": ({ byMs }, now) => {
-      // No clock is wrong by this much, so the machine slept.
+      // A forward jump this large cannot be a clock correction, so the machine was suspended.
       if (byMs > MAX_CLOCK_ERROR_MS) this.table.onSlept(byMs, now);
     },
   };
@@ -185,7 +196,7 @@ export class Topics implements Service<TopicFrame> {
 
   // Calls from the application.
 
-  /** Whether the application may use that topic within `limits.maxTopics`. */
+  /** Whether the application may use the topic without exceeding `limits.maxTopics`. */
   admits(topic: string, now: number): boolean {
     const isWithin = (): boolean =>
       this.#own.size + this.#local.index.exactCount < this.#context.limits.maxTopics;
@@ -194,7 +205,10 @@ export class Topics implements Service<TopicFrame> {
     return this.#own.countInUse(this.#local.index, now) < this.#context.limits.maxTopics;
   }
 
-  /** Adds a message to the current turn's batch, which {@link update} commits. Without a retention it is direct. */
+  /**
+   * Stages a message, which the next {@link update} commits. Without a `retention`, the message is sent directly to
+   * subscribers and not retained.
+   */
   publish(
     topic: string,
     content: MessageContent,
@@ -226,7 +240,7 @@ export class Topics implements Service<TopicFrame> {
     this.#local.delete(reader, now);
   }
 
-  /** Moves the messages of this turn into their logs, and on to subscribers and links. */
+  /** Moves the staged messages into their logs, delivers them to local subscribers, and queues them for sending. */
   commit(now: number): void {
     if (this.#retainedStages.size + this.#directStages.size === 0) return;
     for (const stage of this.#retainedStages.values()) this.#commitRetained(stage, now);
@@ -263,7 +277,7 @@ export class Topics implements Service<TopicFrame> {
     if (this.#remote.hasAbsent || this.positions.size > 0) this.#scheduleSweep(now);
   }
 
-  /** Frames find the messages of this turn in their logs. */
+  /** Wraps a frame handler so that staged messages are committed to their logs before the frame is handled. */
   #handler<Frame>(handle: (link: ReadyLink, frame: Frame, now: number) => void) {
     return (link: ReadyLink, frame: Frame, now: number): void => {
       this.commit(now);
@@ -271,7 +285,7 @@ export class Topics implements Service<TopicFrame> {
     };
   }
 
-  /** The stage that takes this message. */
+  /** Returns a staging buffer that can accept the message. A full buffer is committed and replaced. */
   #retainedStage(topic: string, content: MessageContent, retention: Retention, now: number): Stage {
     let stage = this.#retainedStages.get(topic);
     if (stage?.writer.fits(content, this.#clock.maxNext) !== true) {
@@ -325,7 +339,10 @@ export class Topics implements Service<TopicFrame> {
     if (this.#local.size > 0 || this.#spareWriters.length > 1) this.#scheduleSweep(now);
   }
 
-  /** Commits all topics together, so that no message overtakes one of another topic. */
+  /**
+   * Commits the staged messages of all topics without retention together, so that their order across topics is
+   * preserved.
+   */
   #commitDirect(now: number): void {
     if (this.#directStages.size === 0) return;
     const batches = this.#fullBatches.splice(0);
@@ -401,7 +418,10 @@ export class Topics implements Service<TopicFrame> {
     } else this.queue.addFor(address, positionOf(own), now);
   }
 
-  /** A subscriber would take a reopened log for a restart. Older releases do not say what they subscribe to. */
+  /**
+   * Whether a log's head must be kept, because a subscriber would mistake a reopened log for a restart of its
+   * publisher. Members of older releases do not announce their subscriptions, so they are assumed to subscribe.
+   */
   #isFollowed({ id, isOwn, publisher }: HeldLog): boolean {
     if (isOwn) return this.#remote.isNamed(id.topic) || this.#hasOlderMembers();
     if (!this.#local.index.hasExact(id.topic) || publisher.logs.get(id.topic)?.id !== id)
@@ -427,14 +447,20 @@ export class Topics implements Service<TopicFrame> {
     if (held.isOwn) this.#own.close(held);
   }
 
-  /** Logs from what is now the far future would be refused by others, and would sort after all new ones. */
+  /**
+   * Called when the wall clock is set back. Drops the logs whose generations lie in the far future, because other peers
+   * would reject them and they would sort after all new logs.
+   */
   #onClockBack(now: number): void {
     this.#own.followRecord();
     this.table.dropWhere((id) => id.generation > this.#latestGeneration(id.origin, now));
     this.#local.onClockBack(now);
   }
 
-  /** A listed member is believed even if its clock is ahead of ours. */
+  /**
+   * The highest plausible generation of a publisher's log. A known member's own generation is trusted even if its clock
+   * is ahead of ours.
+   */
   #latestGeneration(origin: string, now: number): number {
     const { membership } = this.#context;
     return (

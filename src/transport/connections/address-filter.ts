@@ -1,15 +1,15 @@
-// The IP addresses that a peer may talk to: only those may connect, and only those are dialled.
+// The allowlist of IP addresses for a peer. It applies to both inbound connections and outbound dials.
 
 import { BlockList, isIP, isIPv6 } from "node:net";
 import { bareIp, parseAddress } from "../../base/core/address.js";
 
-/** A list of addresses and networks. */
+/** An allowlist of IP addresses and networks. */
 export class AddressFilter {
   /** Called with the remote address of each refused connection. */
   readonly onRefused: (from: string) => void;
   readonly #allowed = new BlockList();
 
-  /** `allowed` holds IP addresses and networks as {@link networkOf} reads them. */
+  /** `allowed` lists IP addresses and networks in the format that {@link networkOf} parses. */
   constructor(allowed: readonly string[], onRefused: (from: string) => void) {
     this.onRefused = onRefused;
     for (const text of allowed) {
@@ -19,7 +19,6 @@ export class AddressFilter {
     }
   }
 
-  /** Whether the IP address is allowed. */
   allows(ip: string): boolean {
     const bare = bareIp(ip);
     return isIP(bare) !== 0 && this.#allowed.check(bare, familyOf(bare));
@@ -49,7 +48,7 @@ export function networkOf(text: string): Network | undefined {
   return prefix > most ? undefined : { ip, prefix, family };
 }
 
-/** Why an address is not dialled. */
+/** The error message for a dial that the allowlist forbids. */
 export const NOT_ALLOWED = "the host has no address within allowedAddresses";
 
 function familyOf(ip: string): "ipv4" | "ipv6" {

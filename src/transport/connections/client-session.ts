@@ -15,7 +15,7 @@ import { forgetOnceClosed } from "./session-end.js";
 const ORIGIN = "http://peer";
 const SETTINGS = {
   settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },
-  // The senders count and limit their own queued data.
+  // Disable Node's session memory limit, because the senders limit their own queued data.
   maxSessionMemory: Number.MAX_SAFE_INTEGER,
 } as const;
 
@@ -93,12 +93,14 @@ export class ClientSession {
     return this.#socket.remoteAddress;
   }
 
-  /** See {@link TlsDial.tellEnded}. */
+  /** Reports that the other side closed the connection before sending anything. See {@link TlsDial.tellEnded}. */
   tellEnded(): string | undefined {
     return this.#secure?.dial.tellEnded();
   }
 
-  /** Destroys the socket at once. If streams were ended first, the other side would see a clean close. */
+  /**
+   * Destroys the socket immediately, without ending the streams first, which the other side would see as a clean close.
+   */
   destroy(): void {
     this.#socket.destroy();
   }

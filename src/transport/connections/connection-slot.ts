@@ -1,4 +1,4 @@
-// The slot that an inbound connection takes within the limit on connections.
+// Accounts for one inbound connection within the limit on connections.
 
 import type { Socket } from "node:net";
 import { callerAt } from "../../base/core/caller-accounts.js";
@@ -20,7 +20,10 @@ export class ConnectionSlot implements Holder {
     socket.once("close", () => places.hold(this, this.#caller, 0));
   }
 
-  /** An idle connection must not keep out a caller that has work to do, and it can reconnect. */
+  /**
+   * Whether the connection may be closed to free its slot. An idle connection must not lock out a caller that has work
+   * to do, and its own caller can reconnect.
+   */
   get isSpare(): boolean {
     return this.#connection?.isBusy !== true;
   }

@@ -4,13 +4,13 @@ import { DialBudget } from "./dial-budget.js";
 const PER_SECOND = 100;
 const VICTIM = "192.0.2.1";
 
-/** A budget with its own clock. */
+/** Creates a budget with a manual clock. */
 function budget() {
   const clock = { ms: 1_000 };
   return { clock, dials: new DialBudget(() => clock.ms) };
 }
 
-/** The number of these endpoints that may be dialled now. */
+/** Tries to dial `count` different ports, and returns how many dials the budget allows. */
 function taken(dials: DialBudget, count: number, hostOf: (index: number) => string): number {
   const endpoints = Array.from({ length: count }, (_, index) => ({
     host: hostOf(index),
@@ -20,7 +20,7 @@ function taken(dials: DialBudget, count: number, hostOf: (index: number) => stri
 }
 
 describe("unanswered dials", () => {
-  test("are bounded in total", () => {
+  test("are rate-limited across all addresses", () => {
     const { clock, dials } = budget();
     const hostOf = (index: number) => `192.0.2.${index}`;
     expect(taken(dials, 250, hostOf)).toBe(PER_SECOND);
@@ -29,13 +29,13 @@ describe("unanswered dials", () => {
     expect(taken(dials, 250, hostOf)).toBe(PER_SECOND);
   });
 
-  test("to one IP address get half of the budget, whatever the port", () => {
+  test("to one IP address may use only half of the total budget, even on different ports", () => {
     const { dials } = budget();
     expect(taken(dials, 250, () => VICTIM)).toBe(PER_SECOND / 2);
     expect(taken(dials, 250, () => "192.0.2.2")).toBe(PER_SECOND / 2);
   });
 
-  test("to one port back off", () => {
+  test("to the same port are retried with increasing backoff", () => {
     const { clock, dials } = budget();
     const madeIn = (seconds: number): number => {
       let made = 0;
@@ -51,7 +51,7 @@ describe("unanswered dials", () => {
   });
 });
 
-test("answered dials cost nothing", () => {
+test("answered dials do not use up the budget", () => {
   const { dials } = budget();
   for (let count = 0; count < 10 * PER_SECOND; count += 1) {
     const endpoint = { host: VICTIM, port: count % 3 };
@@ -61,7 +61,7 @@ test("answered dials cost nothing", () => {
   expect(taken(dials, 250, () => VICTIM)).toBe(PER_SECOND / 2);
 });
 
-test("dials to a host that linked to us are still bounded, however many ports it has", () => {
+test("dials to a host that has linked to us get a larger burst, but are still rate-limited across its ports", () => {
   const { clock, dials } = budget();
   dials.onLinkFrom(VICTIM);
   const ports = Array.from({ length: 5_000 }, (_, index) => ({ host: VICTIM, port: 1 + index }));
@@ -73,7 +73,7 @@ test("dials to a host that linked to us are still bounded, however many ports it
 });
 
 test.each(["we had linked to", "had linked to us"])(
-  "after a host dies, its peers that %s may be redialled often, but not for ever",
+  "after a host dies, its peers (which %s) may be redialled many times before backoff starts",
   (who) => {
     const { clock, dials } = budget();
     const others = Array.from({ length: 100 }, (_, index) => ({ host: VICTIM, port: 1 + index }));

@@ -1,5 +1,6 @@
 // Limits dials that no peer answers: their rate, in total and per IP address, and how soon a port is retried. Peers
-// dial the addresses that they hear of, so without this a malicious member could aim them at a third party.
+// dial the addresses that other members announce, so without these limits a malicious member could make the cluster
+// flood a third party.
 
 import type { HostAndPort } from "../../base/core/address.js";
 import { callerAt } from "../../base/core/caller-accounts.js";
@@ -12,23 +13,26 @@ type Endpoint = Pick<HostAndPort, "host" | "port">;
 /** Rate and burst of unanswered dials: in total, and per IP address. */
 const IN_VAIN_PER_SECOND = 100;
 const TO_ONE_IP_PER_SECOND = 50;
-/** The burst for a machine from which a peer has linked to us: a hundred more peers may have died with it. */
+/**
+ * The burst of dials allowed to a machine from which a peer has linked to us. It is large because a hundred peers on
+ * that machine may have died together.
+ */
 const TO_LINKER_AT_ONCE = 2_000;
 /** Consecutive attempts at a port before backoff starts. */
 const FREE_ATTEMPTS = 8;
 /**
- * The same for a port that had a peer before, or is on a machine from which a peer has linked to us. These attempts are
- * not charged to the general rates: the survivor of a host failure must check the other peers there repeatedly before
- * it may give up on them.
+ * Replaces `FREE_ATTEMPTS` for a port at which a peer has answered before, or on a machine from which a peer has linked
+ * to us. These attempts are not charged to the general rate limits, because after a host fails, a survivor must check
+ * each of its peers repeatedly before it may declare them failed.
  */
 const FREE_ATTEMPTS_AT_PEER = 48;
 const FIRST_REST_MS = 250;
-/** Failed members may come back, so they are retried at least this often. */
+/** The maximum backoff. Failed members may come back, so they are retried at least this often. */
 const LONGEST_REST_MS = 5_000;
 /** Maximum number of IP addresses, and of ports, to remember. */
 const MAX_REMEMBERED = 4_096;
 
-/** Why a port is not dialled. */
+/** The error message for a dial that the budget forbids. */
 export const TOO_OFTEN = "too many dials went unanswered";
 
 interface Attempts {
@@ -37,7 +41,7 @@ interface Attempts {
   readonly charged: number;
   /** The end of the port's backoff. */
   readonly untilMs: number;
-  /** Whether it ever led to a peer. */
+  /** Whether a peer has ever answered at this endpoint. */
   readonly isPeer: boolean;
 }
 
@@ -50,7 +54,7 @@ export class DialBudget {
   readonly #ofHosts = new Map<string, RateLimit>();
   /** Attempts since the last answer, by IP address and port. */
   readonly #attempts = new Map<string, Attempts>();
-  /** Machines from which others have linked to us. */
+  /** A separate rate limit for each machine from which a peer has linked to us. */
   readonly #linkers = new Map<string, RateLimit>();
 
   constructor(now: () => number) {
@@ -77,7 +81,9 @@ export class DialBudget {
     return true;
   }
 
-  /** Records an inbound link from this IP address, which cannot be spoofed. */
+  /**
+   * Records an inbound link from this IP address. Unlike an announced address, the source of a link cannot be spoofed.
+   */
   onLinkFrom(ip: string): void {
     const now = this.#now();
     setLatest(this.#linkers, callerAt(ip), this.#linkerRate(ip, now), MAX_REMEMBERED);

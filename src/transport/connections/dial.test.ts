@@ -53,7 +53,7 @@ class TestDial {
   }
 }
 
-/** Listens at that port of another loopback address. */
+/** Listens on the given port of a second loopback address, and returns the set of open sockets. */
 async function listenAtPort(port: number): Promise<Set<Socket>> {
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {
@@ -73,7 +73,7 @@ describe("a dial", () => {
     expect(names.lookups).toEqual([]);
   });
 
-  test("skips an address that refuses", async () => {
+  test("falls back to a name's next address when the first refuses the connection", async () => {
     const port = portOf(await unusedAddress());
     await listenAtPort(port);
     const names = new TestNames({ peer: ["127.0.0.1", ANOTHER_LOOPBACK] });
@@ -99,7 +99,7 @@ describe("a dial", () => {
     expect(await dial.connectedTo()).toBe("127.0.0.1");
   });
 
-  test("fails when all addresses have failed, with each error", async () => {
+  test("fails once all addresses have failed, and reports the error of each", async () => {
     const port = portOf(await unusedAddress());
     const names = new TestNames({ peer: ["127.0.0.1", ANOTHER_LOOPBACK] });
     const dial = new TestDial(`peer:${port}`, { names: names.resolver });
@@ -116,7 +116,7 @@ describe("a dial", () => {
     expect(await dial.messages()).toEqual([expect.stringContaining("ENOTFOUND")]);
   });
 
-  test("connects to no address that is not allowed", async () => {
+  test("does not connect to an address outside the allowlist", async () => {
     const filter = new AddressFilter(["10.0.0.0/8"], () => {});
     const names = new TestNames({ peer: ["127.0.0.1"] });
     const { address } = await startSilentHost();
@@ -132,7 +132,7 @@ describe("a dial", () => {
       (_, index) => `127.0.1.${index + 1}`,
     );
     const names = new TestNames({ peer: addresses });
-    // Not every system has these addresses.
+    // Connect to 127.0.0.1 instead, because not every system has the 127.0.1.x addresses.
     const connect = (to, connecting) => connectSocket({ ...to, host: "127.0.0.1" }, connecting);
     const dial = new TestDial(
       `peer:${portOf(await unusedAddress())}`,
@@ -142,7 +142,7 @@ describe("a dial", () => {
     expect(await dial.messages()).toHaveLength(MAX_ATTEMPTS);
   });
 
-  test("that is cancelled makes no connection and reports nothing", async () => {
+  test("makes no connection and reports no result after it is cancelled", async () => {
     const names = new TestNames();
     const lookedUp = new TestDial("peer:1", { names: names.resolver });
     lookedUp.cancel();

@@ -1,6 +1,6 @@
-// Opens a TCP connection to a host that may have several addresses. Attempts start staggered, and none is
-// abandoned before the deadline (RFC 8305). Node's own method gives each address a quarter of a second, and
-// never returns to it.
+// Opens a TCP connection to a host that may have several addresses. Attempts start staggered, and all stay open until
+// the deadline (RFC 8305). Node's built-in `autoSelectFamily` instead abandons each address after a quarter of a
+// second, and never retries it.
 
 import { connect, isIP, type Socket } from "node:net";
 import type { HostAndPort } from "../../base/core/address.js";
@@ -20,9 +20,9 @@ const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 
 /** What a dial needs to make connections. */
 export interface DialSetup {
   readonly names: Pick<NameResolver, "lookup">;
-  /** Without it all addresses are allowed. */
+  /** If undefined, all addresses are allowed. */
   readonly filter?: AddressFilter | undefined;
-  /** Without it dials are not rate limited. */
+  /** If undefined, dials are not rate-limited. */
   readonly budget?: DialBudget | undefined;
 }
 
@@ -52,7 +52,7 @@ export function openSocket(to: Endpoint, { filter, budget }: Omit<DialSetup, "na
   return socket;
 }
 
-/** Connects by TCP alone. */
+/** Opens a plain TCP connection, without TLS or HTTP/2. */
 export function connectSocket(
   to: Endpoint,
   { onConnected, onFailed }: Connecting,
@@ -60,7 +60,7 @@ export function connectSocket(
 ): Socket {
   const socket = openSocket(to, setup);
   socket.once("connect", onConnected);
-  // Stays attached, because an error may come after the attempt has ended.
+  // Keep this listener attached, because an error may be emitted after the attempt has ended.
   socket.on("error", onFailed);
   return socket;
 }

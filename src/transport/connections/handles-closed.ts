@@ -1,10 +1,10 @@
-// Waits until handles are closed: Node closes a socket or a server a little after it is told to.
+// Waits until handles are closed. Node releases a socket or a server shortly after `close` is called, not immediately.
 
 import { nextTurn } from "../../base/platform-timers.js";
 
 /**
- * Resolves once the event loop has released the handles closed so far. It does that at the end of a turn, after the
- * turn's immediates, so our first immediate may run too early but the second cannot.
+ * Resolves once the event loop has released the handles closed so far. It releases them at the end of an iteration,
+ * after that iteration's immediates. So the first immediate may run too early, and we wait for a second.
  */
 export async function handlesClosed(): Promise<void> {
   for (let turn = 0; turn < 2; turn += 1) await nextTurn();

@@ -17,8 +17,8 @@ export interface ConnectionSetup extends DialSetup {
   readonly tls?: TransportTls | undefined;
   readonly keys?: TransportKeys | undefined;
   /**
-   * True if the connection carries several streams, which then wait for the other side's stream limit. Otherwise its
-   * only stream starts with the connection.
+   * True if the connection carries several streams, which must then wait until the other side has announced its stream
+   * limit. Otherwise the only stream starts without waiting.
    */
   readonly isShared: boolean;
 }
@@ -30,7 +30,7 @@ export interface StreamWaiter {
   onFailure(failure: Error): void;
 }
 
-/** An attempt at one IP address. Each shared key that it offers takes a new session. */
+/** An attempt to connect to one IP address. Each shared key is offered on a new session. */
 interface Attempt {
   session: ClientSession;
   destroy(): void;
@@ -38,13 +38,13 @@ interface Attempt {
 
 /** An outbound connection. */
 export class Http2Connection {
-  /** True once TCP has connected, which needs only the other side's kernel. */
+  /** True once TCP has connected. That proves only that the other side's kernel responds, not its process. */
   isConnected = false;
   readonly #target: TlsTarget;
   readonly #setup: ConnectionSetup;
   readonly #dial: Dial<Attempt> | undefined;
   #attempt: Attempt | undefined;
-  /** Where the latest attempt went. */
+  /** The IP address and port of the latest attempt. */
   #endpoint: Endpoint | undefined;
   /** True once streams may begin on the session. */
   #isReady = false;
@@ -73,7 +73,7 @@ export class Http2Connection {
         onConnected: () => this.#begin(),
         onFailed: (error) => this.#fail(error),
       });
-      // With keys, a stream waits until one is accepted.
+      // Start the only stream immediately, unless shared keys are in use: then it must wait until a key is accepted.
       if (!setup.isShared && setup.keys === undefined) this.#begin();
     }
   }
@@ -112,13 +112,13 @@ export class Http2Connection {
     if (this.#isReady) this.#begin();
   }
 
-  /** Records that the other side answered in gRPC. */
+  /** Records that the other side answered as a gRPC server, which refunds the dial to the budget. */
   onAnswered(): void {
     if (this.#endpoint !== undefined) this.#setup.budget?.onAnswered(this.#endpoint);
     this.#endpoint = undefined;
   }
 
-  /** See `TlsDial.tellEnded`. */
+  /** Reports that the other side closed the connection before sending anything. See `TlsDial.tellEnded`. */
   tellEnded(): string | undefined {
     return this.#session?.tellEnded();
   }
@@ -144,7 +144,7 @@ export class Http2Connection {
       if (key !== undefined) offered.add(key.id);
       const onSessionFailed = (error: Error): void => {
         const isRetried = error instanceof KeyRefusedError && left.length > 1 && !isDestroyed;
-        // The dial budget has paid for this address already.
+        // Retry with the next key. Omit the dial budget, which has already been charged for this address.
         if (isRetried) attempt.session = open({ filter });
         else onFailed(error);
       };

@@ -1,4 +1,4 @@
-// An inbound connection: counts its calls under way, and decides when to close it. It ends in bounded time,
+// An inbound connection: counts its calls in progress, and decides when to close it. Closing takes a bounded time,
 // whatever the other side does.
 
 import type { ServerHttp2Session } from "node:http2";
@@ -10,28 +10,33 @@ import type { TlsIdentity } from "../tls/tls-identity.js";
 import type { TransportTls } from "../tls/transport-tls.js";
 import { forgetOnceClosed } from "./session-end.js";
 
-/** A call that is reset at once still costs its setup and teardown, and evades the limit on concurrent calls. */
+/**
+ * Guards against rapid resets: a call that is reset at once still costs its setup and teardown, and evades the limit on
+ * concurrent calls.
+ */
 const MAX_RESETS_PER_SECOND = 200;
 
 /** The timeouts and limits of an inbound connection. */
 export interface InboundPatience {
-  /** How long a new connection may be without a call. */
+  /** How long a new connection may stay open before its first call. */
   readonly firstCallTimeoutMs: number;
-  /** How long it may be without a call after that. */
+  /** How long the connection may stay idle between calls. */
   readonly idleTimeoutMs: number;
   /** How long running calls may take to finish once the connection starts draining. */
   readonly drainTimeoutMs: number;
-  /** How many calls it may begin in a second. */
+  /** How many calls the caller may start per second on this connection. */
   readonly maxCallsPerSecond: number;
   /** Reports when the other side's certificate stops being valid. */
   readonly tls: TransportTls | undefined;
-  /** The connection exceeded its rate of calls or resets, and was cut. */
+  /** Called when the connection is cut for exceeding the rate limit on calls or resets. */
   onTooFast(from: string): void;
-  /** The handshake succeeded but no call followed: the other side may have refused our certificate. */
+  /**
+   * Called when the TLS handshake succeeded but the connection closed without a call. The other side may have rejected
+   * our certificate.
+   */
   onUnused(from: string): void;
 }
 
-/** An inbound connection. */
 export class InboundConnection {
   readonly #socket: Socket;
   readonly #patience: InboundPatience;
@@ -44,9 +49,12 @@ export class InboundConnection {
   readonly remoteIp: string | undefined;
   /** The identity in the other side's certificate; undefined without one. */
   readonly holder: TlsIdentity | undefined;
-  /** The account that is charged for this connection. */
+  /**
+   * The name under which this connection's resource use is accounted: the certificate's name, or else the caller's IP
+   * address.
+   */
   readonly caller: string;
-  /** Runs while there is no call, and while it drains. */
+  /** The idle timeout while there is no call, or the drain timeout while the connection drains. */
   #timer: NodeJS.Timeout | undefined;
 
   constructor(socket: Socket, patience: InboundPatience, holder?: TlsIdentity) {
@@ -74,17 +82,16 @@ export class InboundConnection {
   /** Attaches the HTTP/2 session. */
   onSession(session: ServerHttp2Session): void {
     this.#session = session;
-    // Nor do protocol errors, which end the connection.
+    // Protocol errors need no handling either, because they end the connection.
     session.on("error", () => {});
     forgetOnceClosed(session);
   }
 
-  /** Whether a call is under way on it. */
+  /** Whether a call is in progress on this connection. */
   get isBusy(): boolean {
     return this.#calls > 0;
   }
 
-  /** Whether the socket has been destroyed. */
   get isCut(): boolean {
     return this.#socket.destroyed;
   }
@@ -101,13 +108,15 @@ export class InboundConnection {
     if (!this.#rate.take(monotonicMs())) this.#onTooFast();
   }
 
-  /** The caller reset a call. */
+  /** Called when the caller resets a call. Cuts the connection if resets exceed their rate limit. */
   onCallReset(): void {
     this.#resets ??= new RateLimit(MAX_RESETS_PER_SECOND, monotonicMs());
     if (!this.#resets.take(monotonicMs())) this.#onTooFast();
   }
 
-  /** If the connection broke, this is called after it has closed. */
+  /**
+   * Starts the idle timeout when the last call has ended. If the connection broke, this is called after it has closed.
+   */
   onCallEnded(): void {
     this.#calls -= 1;
     if (this.#calls > 0 || this.#state !== "open") return;
@@ -115,8 +124,8 @@ export class InboundConnection {
   }
 
   /**
-   * Tells the other side to make no more calls here (it makes them on a new connection, so none fails). Closes once the
-   * running calls have ended or timed out.
+   * Closes gracefully. The other side is told to make further calls on a new connection, so that none fails. This
+   * connection closes once its running calls have ended or timed out.
    */
   drain(): void {
     if (this.#state !== "open") return;
@@ -133,7 +142,10 @@ export class InboundConnection {
     this.#socket.destroy();
   }
 
-  /** Also discards calls that were already sent: a call costs us far more than it costs the caller. */
+  /**
+   * Cuts the connection rather than draining it, so that calls already sent are discarded too. A call costs us far more
+   * than it costs the caller.
+   */
   #onTooFast(): void {
     if (this.isCut) return;
     this.#patience.onTooFast(this.name);

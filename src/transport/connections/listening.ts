@@ -8,20 +8,20 @@ import { listenError } from "../grpc-errors.js";
 import { stoppedError } from "../transport.js";
 
 /**
- * The accept backlog, as large as the connection limit. Node's 511 is too small for a cluster that starts all at once
- * through one seed: a caller that finds it full retries only after a second.
+ * The accept backlog, as large as the connection limit. Node's default of 511 is too small for a cluster whose members
+ * all start at once through one seed: a caller that finds the backlog full retries only after a second.
  */
 const BACKLOG = 4_096;
 
 /** A pending `listen`. */
 export interface Listening {
-  /** The port. Rejects with INVALID_ADDRESS, ADDRESS_IN_USE, LISTEN_FAILED, or STOPPED. */
+  /** Resolves with the bound port. Rejects with INVALID_ADDRESS, ADDRESS_IN_USE, LISTEN_FAILED, or STOPPED. */
   readonly port: Promise<number>;
   /** Cancels the attempt if it is still pending. */
   cancel(): void;
 }
 
-/** Begins to listen. */
+/** Starts listening on the address, after resolving it if it is a name. */
 export function listenAt(
   server: Server,
   address: string,

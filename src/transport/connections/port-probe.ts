@@ -12,7 +12,7 @@ import {
 import type { PortProbeOutcome } from "../transport.js";
 import { connectSocket, Dial, type DialEnd, type DialSetup } from "./dial.js";
 
-/** One port probe. */
+/** Probes one port, and reports once whether it accepted the connection, refused it or stayed silent. */
 export class PortProbe {
   readonly #onEnd: (outcome: PortProbeOutcome) => void;
   #timer: NodeJS.Timeout | undefined;
@@ -46,7 +46,8 @@ export class PortProbe {
         this.#timer = setTimeout(() => this.#end("accepted"), holdMs);
       },
     );
-    // After a stall of this process, timers fire before a waiting answer is read. Read it first.
+    // After a stall of this process, timers fire before pending I/O is read. Defer the timeout by one immediate, so
+    // that an answer that has arrived is seen first.
     this.#timer = setTimeout(() => setImmediate(() => this.#end("silent")), timeoutMs);
   }
 
@@ -66,7 +67,10 @@ export class PortProbe {
   }
 }
 
-/** A name may have several addresses. It counts as refused if one refused and none timed out. */
+/**
+ * Classifies the result of a dial. If a name has several addresses, it counts as refused if at least one refused and
+ * none timed out.
+ */
 function outcomeOf(end: DialEnd<Socket>): PortProbeOutcome {
   if (end.type === "connected") return "accepted";
   const codes = end.errors.map(thrownCode);

@@ -8,9 +8,9 @@ import type { AddressFilter } from "./address-filter.js";
 /** By default all addresses are allowed, in plain text. */
 export interface TransportSecurity {
   readonly tls?: TransportTls | undefined;
-  /** In place of `tls`. */
+  /** Shared keys, as an alternative to `tls`. */
   readonly keys?: TransportKeys | undefined;
   readonly filter?: AddressFilter | undefined;
-  /** By default the transport has its own. */
+  /** Tracks each caller's resource use. By default the transport creates its own. */
   readonly accounts?: CallerAccounts | undefined;
 }

@@ -4,15 +4,18 @@ import { isIP } from "node:net";
 import { thrownCode, thrownText } from "../../base/core/thrown.js";
 import type { NameSources } from "./name-resolver.js";
 
-/** Resolves a host name to IP addresses. For an unknown name it returns none, or rejects with the reason. */
+/**
+ * Resolves a host name to IP addresses. For an unknown name it resolves with an empty array, or rejects with the
+ * reason.
+ */
 export type Lookup = (name: string) => Promise<readonly string[]>;
 
 type OnEnd = (addresses: readonly string[], code: string | undefined) => void;
 
-/** The sources of a resolver that asks the lookup of the application. @internal */
+/** Adapts the application's `lookup` function for use by a `NameResolver`. @internal */
 export function sourcesOf(lookup: Lookup): NameSources {
   return {
-    // The application may know a full name only without its final dot.
+    // Also try a fully qualified name without its final dot, which may be the only form that the application knows.
     files: {
       addressesOf: () => [],
       candidatesOf: (name) => [...new Set([name, name.replace(/\.$/, "")])],
@@ -30,7 +33,7 @@ export function sourcesOf(lookup: Lookup): NameSources {
         if (!isOver) onEnd(found, code);
       };
       return {
-        // It gives the addresses of both families at once.
+        // `lookup` returns both address families at once, so call it only for the IPv4 query.
         query: (name, family, onEnd) => {
           if (family === 4) void ask(name, onEnd);
           else onEnd([], undefined);

@@ -16,7 +16,7 @@ beforeEach(() => {
 });
 
 describe("the hosts file", () => {
-  test("gives the addresses of a name in file order, however the name is spelt", () => {
+  test("returns the addresses of a name in file order, ignoring case and a final dot", () => {
     writeFileSync(
       hosts,
       [
@@ -34,7 +34,7 @@ describe("the hosts file", () => {
     expect(files.addressesOf("first")).toEqual([]);
   });
 
-  test("is read again once it has changed, and may be missing", () => {
+  test("is reread when it changes, and counts as empty if it is missing", () => {
     expect(files.addressesOf("one")).toEqual([]);
     writeFileSync(hosts, "10.0.0.1 one\n");
     expect(files.addressesOf("one")).toEqual(["10.0.0.1"]);
@@ -46,19 +46,19 @@ describe("the hosts file", () => {
   });
 });
 
-test("a pipe in place of a file does not block, and counts as empty", () => {
+test("a named pipe in place of the hosts file or resolv.conf counts as empty, and does not block the process", () => {
   makePipe(hosts);
   makePipe(resolvConf);
   expect(files.addressesOf("one")).toEqual([]);
   expect(files.candidatesOf("one")).toEqual(["one"]);
 });
 
-describe("the names that are queried in DNS", () => {
-  test("are only the name itself without a search list", () => {
+describe("the choice of DNS queries for a name", () => {
+  test("uses only the name itself if there is no search list", () => {
     expect(files.candidatesOf("one")).toEqual(["one"]);
   });
 
-  test("are those of the search list first for a name with few dots", () => {
+  test("tries the search domains first if the name has fewer dots than ndots, and last otherwise", () => {
     writeFileSync(
       resolvConf,
       "domain old.example\nsearch pods.example. example\noptions timeout:1 ndots:2\n",
@@ -81,14 +81,17 @@ describe("the names that are queried in DNS", () => {
     ["search a\noptions ndots:5", { RES_OPTIONS: "ndots:0" }, "host", ["one", "one.a"]],
     ["search a\noptions no-tld-query", {}, "host", ["one.a"]],
     ["options no-tld-query", {}, "host", ["one"]],
-  ])("follow the C library for %j with %j on %s", (text, env, name, expected) => {
-    writeFileSync(resolvConf, text);
-    expect(
-      new NameFiles({ hosts, resolvConf }, { env, hostname: () => name }).candidatesOf("one"),
-    ).toEqual(expected);
-  });
+  ])(
+    "matches the C library for the resolv.conf %j, the environment %j and the host name %s",
+    (text, env, name, expected) => {
+      writeFileSync(resolvConf, text);
+      expect(
+        new NameFiles({ hosts, resolvConf }, { env, hostname: () => name }).candidatesOf("one"),
+      ).toEqual(expected);
+    },
+  );
 
-  test("are the alias that the file in HOSTALIASES gives", () => {
+  test("uses the name's alias from the HOSTALIASES file", () => {
     writeFileSync(hosts, "ONE one.example\none other.example\n");
     const system = { env: { HOSTALIASES: hosts }, hostname: () => "host" };
     expect(new NameFiles({ hosts, resolvConf }, system).candidatesOf("one")).toEqual([
@@ -96,13 +99,13 @@ describe("the names that are queried in DNS", () => {
     ]);
   });
 
-  test("are queried without IPv6 under the option no-aaaa", () => {
+  test("omits IPv6 queries if resolv.conf has the option no-aaaa", () => {
     expect(files.families).toEqual([4, 6]);
     writeFileSync(resolvConf, "options no-aaaa\n");
     expect(files.families).toEqual([4]);
   });
 
-  test("are only the name itself if it ends with a dot", () => {
+  test("ignores the search list if the name ends with a dot", () => {
     writeFileSync(resolvConf, "search example\n");
     expect(files.candidatesOf("one.")).toEqual(["one."]);
   });

@@ -6,13 +6,12 @@ import { isIP } from "node:net";
 import { hostname } from "node:os";
 import { thrownCode } from "../../base/core/thrown.js";
 
-/** Larger than any realistic file of this kind. */
+/** The size limit of a resolver configuration file. It is larger than any realistic file. */
 const MAX_FILE_BYTES = 16 * 1_024 * 1_024;
-/** The C library's default. */
+/** The C library's default for the `ndots` option. */
 const DEFAULT_MIN_DOTS = 1;
 const MAX_MIN_DOTS = 15;
 
-/** Where the files are. */
 export interface NameFilePaths {
   readonly hosts: string;
   readonly resolvConf: string;
@@ -35,8 +34,8 @@ interface ResolvConf {
 }
 
 /**
- * Reads the files, and rereads each only when it changes. Reads are synchronous: the files are small and local, and the
- * application may be occupying the thread pool.
+ * Reads the resolver configuration files, and rereads each only when it changes. Reads are synchronous, because the
+ * files are small and local, and the application may be occupying the thread pool.
  */
 export class NameFiles {
   readonly #hosts: WatchedFile<ReadonlyMap<string, readonly string[]>>;
@@ -60,7 +59,7 @@ export class NameFiles {
     this.#resolvConf = new WatchedFile(paths.resolvConf, readResolvConf);
   }
 
-  /** Why one of the files is permanently unreadable, if it is. */
+  /** An error message if Node's permission model forbids reading the hosts file or resolv.conf. */
   get fault(): string | undefined {
     return this.#hosts.fault ?? this.#resolvConf.fault;
   }
@@ -103,7 +102,7 @@ export class NameFiles {
     return [...this.#resolvConf.read().options, ...wordsOf(this.#system.env["RES_OPTIONS"] ?? "")];
   }
 
-  /** Without a search list, the domain of this machine's own name is searched. */
+  /** The search domains. Without a search list, this is the domain of this machine's host name. */
   get #domains(): readonly string[] {
     const { env, hostname } = this.#system;
     if (env["LOCALDOMAIN"] !== undefined) return wordsOf(env["LOCALDOMAIN"]);
@@ -119,7 +118,10 @@ class WatchedFile<T> {
   readonly #parse: (text: string) => T;
   #version = "";
   #content: T;
-  /** Node's permissions do not change while it runs. */
+  /**
+   * Set if Node's permission model denies reading the file. It is never cleared, because permissions do not change
+   * while the process runs.
+   */
   fault: string | undefined;
 
   constructor(path: string, parse: (text: string) => T) {
@@ -135,7 +137,7 @@ class WatchedFile<T> {
       const { ino, size, mtimeMs, ctimeMs } = stats ?? NO_FILE;
       const version = [ino, size, mtimeMs, ctimeMs].join();
       if (version === this.#version) return this.#content;
-      // Reading a pipe would block the whole process.
+      // Read only regular files, because reading a pipe would block the whole process.
       const isRead = stats?.isFile() === true && size <= MAX_FILE_BYTES;
       this.#content = this.#parse(isRead ? readFileSync(this.#path, "utf8") : "");
       this.#version = version;
@@ -166,7 +168,7 @@ function readHosts(text: string): ReadonlyMap<string, readonly string[]> {
 function readResolvConf(text: string): ResolvConf {
   let domains: string[] | undefined;
   const options: string[] = [];
-  // As in the C library, a keyword begins its line, and there are no comments after it.
+  // As in the C library, a keyword must start its line, and trailing comments are not recognised.
   for (const [, keyword, rest = ""] of text.matchAll(/^(\w+)[ \t]+(\S.*)/gm)) {
     if (keyword === "search") domains = wordsOf(rest);
     if (keyword === "domain") domains = wordsOf(rest).slice(0, 1);
@@ -175,7 +177,10 @@ function readResolvConf(text: string): ResolvConf {
   return { domains, options };
 }
 
-/** The file of hostname(7): an alias and a full name on each line. The first line of an alias counts. */
+/**
+ * Parses the HOSTALIASES file of hostname(7), which has an alias and a full name on each line. If an alias is repeated,
+ * its first line wins.
+ */
 function readAliases(text: string): ReadonlyMap<string, string> {
   const lines = Array.from(text.matchAll(/^(\S+)[ \t]+(\S+)/gm));
   return new Map(lines.reverse().map(([, alias = "", name = ""]) => [canonical(alias), name]));

@@ -40,7 +40,7 @@ test.each([
   ["ESERVFAIL", 2],
   ["ENOTIMP", 4],
   ["EREFUSED", 5],
-])("after %s the next name servers are asked", async (code, number) => {
+])("tries the other name servers when one answers with %s", async (code, number) => {
   const declining = [await decliningServer(number), await decliningServer(number)];
   const last = await startDnsServer((name, family) =>
     name === "one" && family === 4 ? ["10.0.0.1"] : [],
@@ -61,11 +61,14 @@ describe("a name", () => {
     expect(names.lookups).toEqual([]);
   });
 
-  test.each(["localhost", "LOCALHOST.", "a.localhost"])("%s is this machine", async (name) => {
-    const names = new TestNames();
-    const addresses = ["127.0.0.1", "::1"];
-    expect(await answerOf(names.resolver, name)).toEqual({ type: "found", addresses });
-  });
+  test.each(["localhost", "LOCALHOST.", "a.localhost"])(
+    "%s resolves to the loopback addresses",
+    async (name) => {
+      const names = new TestNames();
+      const addresses = ["127.0.0.1", "::1"];
+      expect(await answerOf(names.resolver, name)).toEqual({ type: "found", addresses });
+    },
+  );
 
   test("resolves to the addresses of both families, interleaved", async () => {
     const addresses = { 4: ["10.0.0.1", "10.0.0.2"], 6: ["fd00::1"] };
@@ -89,7 +92,7 @@ describe("a name", () => {
     expect([...asked]).toEqual(["one.a", "one.b"]);
   });
 
-  test("that does not exist is not found", async () => {
+  test("that does not exist fails with ENOTFOUND", async () => {
     const server = await startDnsServer(() => []);
     const answer = await answerOf(resolverAt(server), "one");
     expect(answer).toMatchObject({ type: "failed", error: { code: "ENOTFOUND" } });
@@ -113,7 +116,7 @@ describe("a name", () => {
 });
 
 describe("a look-up", () => {
-  test("that times out fails, and is cancelled", () => {
+  test("fails with ETIMEOUT after 10 seconds, and cancels its queries", () => {
     useFakeTimers();
     const names = new TestNames();
     const onEnd = vi.fn();
@@ -128,7 +131,7 @@ describe("a look-up", () => {
     expect(names.lookups[0]?.isCancelled).toBe(true);
   });
 
-  test("waits 500 ms for the other family", () => {
+  test("waits 500 ms for the second address family after the first has answered", () => {
     useFakeTimers();
     const names = new TestNames();
     const onEnd = vi.fn();
@@ -140,7 +143,7 @@ describe("a look-up", () => {
     expect(onEnd).toHaveBeenCalledWith({ type: "found", addresses: ["fd00::1"] });
   });
 
-  test("that is cancelled reports nothing, whenever its answer comes", async () => {
+  test("never calls back after it is cancelled, even if an answer arrives", async () => {
     const names = new TestNames({ two: ["10.0.0.2"] });
     const onEnd = vi.fn();
     const cancel = names.resolver.lookup("one", onEnd);
@@ -152,7 +155,7 @@ describe("a look-up", () => {
     expect(onEnd).not.toHaveBeenCalled();
   });
 
-  test("waits at the concurrency limit, unless the hosts file answers it", async () => {
+  test("is queued when the concurrency limit is reached, unless the name is in the hosts file", async () => {
     const names = new TestNames({ local: ["10.0.0.1"] });
     const ended: string[] = [];
     for (let count = 0; count <= MAX_LOOKUPS; count += 1) {

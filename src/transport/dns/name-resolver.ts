@@ -1,6 +1,6 @@
-// Resolves names by the hosts file and DNS, as the C library would, but without it. The C library blocks one of
-// the process's four shared threads while DNS does not answer, cannot be cancelled, and delays the exit. Its
-// other sources (mDNS, NIS) are not consulted.
+// Resolves names from the hosts file and DNS, following the C library's rules without calling it. The C library blocks
+// one of the process's four pool threads while DNS does not answer, cannot be cancelled, and delays the exit. Its other
+// sources (mDNS, NIS) are not consulted.
 
 import { Resolver } from "node:dns";
 import { clearTimeout, queueMicrotask, setTimeout } from "../../base/platform-timers.js";
@@ -15,7 +15,7 @@ const LOOKUP_TIMEOUT_MS = 10_000;
  * is dead, the second one still answers within an exchange's timeout (`exchangeTimeoutMs`).
  */
 const QUERY = { timeout: 1_000, tries: 3 };
-/** The same for one server alone, after another has declined. */
+/** The query settings for asking a single fallback server, after another server has declined to answer. */
 const FALLBACK_QUERY = { ...QUERY, tries: 2 };
 /** How long to wait for the second address family once the first has answered. */
 const OTHER_FAMILY_WAIT_MS = 500;
@@ -42,11 +42,11 @@ export interface NameSources {
   newQueries(): NameQueries;
 }
 
-/** Looks names up for one peer, or one command. */
+/** Resolves host names for one peer or one command, with a limit on concurrent look-ups. */
 export class NameResolver {
   readonly #sources: NameSources;
   readonly #running = new Set<Lookup>();
-  /** Oldest first. */
+  /** The look-ups that wait for a free slot, oldest first. */
   readonly #waiting = new Set<Lookup>();
 
   constructor(
@@ -112,7 +112,7 @@ class Lookup {
     this.#local = localAddresses(name, sources.files.addressesOf(name));
   }
 
-  /** Whether DNS need not be asked. */
+  /** Whether the name is in the hosts file or is `localhost`, so that no DNS query is needed. */
   get isLocal(): boolean {
     return this.#local.length > 0;
   }
@@ -133,7 +133,7 @@ class Lookup {
     this.#queries?.cancel();
   }
 
-  /** Queries the candidates in order until one has an address. `code` is why the earlier ones had none. */
+  /** Queries the candidates in order until one has an address. `code` is the error to report if none has. */
   #ask([candidate, ...rest]: readonly string[], code: string): void {
     if (this.#isEnded) return;
     if (candidate === undefined) return this.#fail(code);
@@ -191,9 +191,12 @@ const REASONS: Readonly<Record<string, string>> = {
   EREFUSED: "the name server refuses to answer (EREFUSED)",
 };
 
-/** With these codes a name server declines to answer. Node's resolver then gives up; the C library asks the next one. */
+/**
+ * The error codes with which a name server declines to answer. Node's resolver then gives up, whereas the C library
+ * asks the next server.
+ */
 const DECLINED: ReadonlySet<string | undefined> = new Set(["ESERVFAIL", "EREFUSED", "ENOTIMP"]);
-/** With these codes DNS has answered that the name has no address. */
+/** The error codes that mean that the name has no address. */
 const ABSENT: ReadonlySet<string | undefined> = new Set(["ENOTFOUND", "ENODATA", "EBADNAME"]);
 
 /** Real DNS queries, sent to the given name servers or else to the system's current ones. @internal */
@@ -216,7 +219,7 @@ export class DnsQueries implements NameQueries {
     );
   }
 
-  /** Runs a query of any type. If a name server declines it, each server is asked on its own. */
+  /** Runs a DNS query of any type. If a name server declines it, retries with each server individually. */
   ask<Found>(
     run: (
       resolver: Resolver,
@@ -243,7 +246,10 @@ export class DnsQueries implements NameQueries {
     for (const resolver of this.#resolvers.splice(0)) resolver.cancel();
   }
 
-  /** The first server comes last: it is usually the one that declined, but not with `options rotate`. */
+  /**
+   * The servers to retry, in order. The first configured server is tried last, because it is usually the one that
+   * declined. It is not skipped, since with `options rotate` another may have declined.
+   */
   #fallbacks(): string[] {
     const servers = this.#first.getServers();
     return servers.length < 2 ? [] : [...servers.slice(1), ...servers.slice(0, 1)];
@@ -257,8 +263,8 @@ function localAddresses(name: string, listed: readonly string[]): readonly strin
 }
 
 /**
- * Alternates the families, so that a broken family costs one attempt. IPv4 comes first, because half-working IPv6 is
- * far more common than the reverse.
+ * Interleaves IPv4 and IPv6 addresses, so that a broken family wastes only one attempt. IPv4 comes first, because
+ * partly broken IPv6 is far more common than partly broken IPv4.
  */
 function inOrder(addresses: readonly string[]): readonly string[] {
   const v4 = addresses.filter((ip) => !ip.includes(":"));

@@ -1,6 +1,9 @@
 // Collects the incoming messages of one call, up to a count and a size, and counts the rest.
 
-/** Bytes kept per call: far more than a whole member list needs, but a bound on the memory a caller can use. */
+/**
+ * The limit on bytes kept per call. It is far more than a whole member list needs, but bounds the memory that a caller
+ * can use.
+ */
 const MAX_CALL_BYTES = 64 * 1_024 * 1_024;
 /** Approximate overhead per message, so that empty messages count too. */
 const MESSAGE_COST_BYTES = 256;

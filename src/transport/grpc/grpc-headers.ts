@@ -12,7 +12,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   n: 0.000_001,
 };
 
-/** The gRPC status for a plain HTTP response. */
+/** Maps the HTTP status of a response without `grpc-status` to a gRPC status. */
 const STATUS_OF_HTTP: Readonly<Record<number, StatusCode>> = {
   400: STATUS.INTERNAL,
   401: STATUS.UNAUTHENTICATED,
@@ -40,7 +40,7 @@ export function deadlineHeader(timeoutMs: number | undefined): Record<string, st
 
 /** Encodes status details for a header: every byte but printable ASCII is percent-encoded. */
 export function encodeDetails(details: string): string {
-  // A lone surrogate would throw.
+  // Replace lone surrogates first, because they have no UTF-8 encoding.
   return details
     .toWellFormed()
     .replace(/[^\x20-\x24\x26-\x7e]+/gu, (text) =>

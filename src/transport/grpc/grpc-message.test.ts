@@ -62,7 +62,7 @@ test("an oversized message is refused by its header, even if the header is split
   expect(answers.at(-1)).toMatchObject(fault);
 });
 
-test("only the supported encoding names are known", () => {
+test("recognises gzip, deflate and identity as encodings, but not other names such as Object.prototype's keys", () => {
   expect(["gzip", "deflate", "identity", undefined].map(isKnownEncoding)).toEqual(
     Array(4).fill(true),
   );
@@ -100,6 +100,6 @@ test("messages are decompressed only within the budget, and their inflated size 
   };
   expect(read(true, "identity")).toEqual({ fault: STATUS.INTERNAL, inflated: [] });
   expect(read(false)).toEqual({ fault: STATUS.RESOURCE_EXHAUSTED, inflated: [] });
-  // Even the smallest message is charged this minimum.
+  // A decompression is charged at least 16 KiB, however small the message.
   expect(read(true)).toEqual({ fault: undefined, inflated: [16_384] });
 });

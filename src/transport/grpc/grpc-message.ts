@@ -8,14 +8,17 @@ import { thrownCode } from "../../base/core/thrown.js";
 import { type GrpcStatus, STATUS } from "../grpc-status.js";
 
 const HEADER_BYTES = 5;
-/** From this size on, a second write costs less than a copy. */
+/**
+ * A message of this size or more is written separately from its header, because a second write then costs less than
+ * copying it.
+ */
 const MIN_UNCOPIED_BYTES = 16_384;
 const NOTHING: Buffer = Buffer.alloc(0);
 /** Size limit of a link's first message, which comes before the caller is known. The largest hello fits. */
 export const MAX_HELLO_BYTES = 32_768;
 /**
- * A message may arrive in this many pieces of any size. Beyond that, pieces must average `SHORT_PIECE_BYTES`, because
- * each costs as much as a whole message.
+ * A message may arrive in this many pieces of any size. With more pieces, their average size must be at least
+ * `SHORT_PIECE_BYTES`, because handling a piece costs as much as handling a whole message.
  */
 const MAX_SHORT_PIECES = 1_000;
 const SHORT_PIECE_BYTES = 64;
@@ -73,13 +76,12 @@ export function framed(messages: readonly Uint8Array[]): Buffer {
   return bytes;
 }
 
-/** The options of a {@link MessageReader}. */
 export interface MessageReaderOptions {
   /** Size limit of a message after decompression. */
   readonly maxBytes: number;
   /** A lower size limit for the first message. */
   readonly maxFirstBytes?: number | undefined;
-  /** By default anything may be decompressed. */
+  /** The budget for decompression. By default there is no limit. */
   readonly inflation?: Inflation | undefined;
   /** The encoding of compressed messages. */
   readonly encoding: string | undefined;
@@ -94,7 +96,7 @@ export class MessageReader {
   #maxBytes: number;
   /** The number of chunks in the incomplete message so far. */
   #pieces = 0;
-  /** The length of that message with its header; 0 while that is not known. */
+  /** The total length of the incomplete message, including its header; 0 while that is not known. */
   #wanted = 0;
 
   constructor(options: MessageReaderOptions) {
@@ -117,7 +119,7 @@ export class MessageReader {
     if (this.isBetween) return this.#read(chunk);
     const missing = this.#wanted - this.#unfinished.byteLength;
     if (missing > 0 && missing < chunk.byteLength) {
-      // The messages that follow are read in place.
+      // Buffer only the rest of the incomplete message, so that the messages after it are read without copying.
       return this.push(chunk.subarray(0, missing)) ?? this.push(chunk.subarray(missing));
     }
     this.#unfinished.append(chunk, this.#wanted);
@@ -184,7 +186,7 @@ export class MessageReader {
       decompressed = decode(message, { maxOutputLength: maxBytes });
     } catch (error) {
       const isTooLong = thrownCode(error) === "ERR_BUFFER_TOO_LARGE";
-      // An oversized message costs as much work as one of the maximum size.
+      // Charge an oversized message the maximum size, since that much was decompressed before it failed.
       inflation.onInflated(isTooLong ? maxBytes : message.byteLength);
       return isTooLong
         ? {
@@ -212,7 +214,10 @@ class GrowingBuffer {
     return this.#memory.subarray(0, this.byteLength);
   }
 
-  /** `expected` is the announced total length. It is trusted only up to four times the bytes received. */
+  /**
+   * Appends a piece. `expected` is the total length that the sender announced. It is untrusted, so at most four times
+   * the bytes received so far are allocated.
+   */
   append(piece: Buffer, expected: number): void {
     const needed = this.byteLength + piece.byteLength;
     if (needed > this.#memory.byteLength) {

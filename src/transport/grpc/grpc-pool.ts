@@ -1,5 +1,5 @@
-// A bounded pool of gRPC connections, one for each address: the least recently used idle one makes
-// room for a new one, and a call that finds all of them busy waits.
+// A bounded pool of gRPC connections, one for each address. When the pool is full, the least recently used idle
+// connection is closed. If all connections are busy, a call waits.
 
 import type { Limits } from "../../base/core/limits.js";
 import { type ConnectionSetup, Http2Connection } from "../connections/http2-connection.js";
@@ -8,14 +8,17 @@ import { type ConnectionSetup, Http2Connection } from "../connections/http2-conn
 export interface PooledConnection {
   readonly address: string;
   readonly connection: Http2Connection;
-  /** True when an earlier call on it was answered: what fails now may be a stale connection. */
+  /**
+   * True if an earlier call on this connection was answered. A failure may then just mean that the connection has gone
+   * stale.
+   */
   readonly hasAnswered: boolean;
 }
 
 interface Entry extends PooledConnection {
   hasAnswered: boolean;
   calls: number;
-  /** No longer in the pool: closed when its last call ends. */
+  /** True if the connection is not lent to further calls. It is closed when its last call ends. */
   isRetired: boolean;
 }
 
@@ -32,7 +35,7 @@ export class GrpcPool {
   readonly maxMessageBytes: number;
   readonly #maxConnections: number;
   readonly #setup: ConnectionSetup;
-  /** In the order of their last use. */
+  /** The connections by address, least recently used first. */
   readonly #entries = new Map<string, Entry>();
   readonly #retired = new Set<Entry>();
   readonly #waiters = new Set<Waiter>();
@@ -54,8 +57,8 @@ export class GrpcPool {
   }
 
   /**
-   * Lends the connection to `address`: at once, or when one of the others becomes idle. Returns a
-   * function that ends the wait.
+   * Lends a connection to `address`: immediately, or if the pool is full, when another connection becomes idle. Returns
+   * a function that cancels the wait.
    */
   borrow(address: string, onConnection: (pooled: PooledConnection) => void): () => void {
     const waiter = { address, onConnection };

@@ -1,6 +1,7 @@
-// The gRPC server. Every method is served as a stream of bytes, since a unary call is one on the wire too. We own the
-// sockets, so that stopping leaves nothing behind and a misbehaving caller can be cut off. It uses node:http2 directly:
-// the grpc-js server doubles the cost of each frame of a link, and triples that of each link.
+// The gRPC server. Every method is served as a stream of bytes, since a unary call is also a stream on the wire. The
+// server owns its sockets, so that stopping leaves nothing open and a misbehaving caller can be cut off. It uses
+// node:http2 directly, because the grpc-js server doubles the cost of each frame of a link, and triples the cost of
+// each link.
 
 import {
   createServer as createHttp2Server,
@@ -38,28 +39,30 @@ import {
 import { ReadingTurns } from "./reading-turns.js";
 import { MAX_TOOL_REQUEST_BYTES, ToolCalls } from "./tool-calls.js";
 
-/** A connection that makes no call only takes a slot from others. */
+/** A new connection is closed if it makes no call within this time, because it only occupies a slot. */
 const FIRST_CALL_TIMEOUT_MS = 60_000;
-/** In a large cluster a caller calls rarely, and keeps its connection in between. */
+/** The idle timeout is long because in a large cluster each caller calls rarely, and reuses its connection. */
 const IDLE_TIMEOUT_MS = 60 * 60 * 1_000;
 /** TCP keepalive finds connections whose other side has vanished. */
 const TCP_KEEPALIVE_MS = 60_000;
-/** A session takes many times the memory of a socket. Beyond this many connections, a silent one gets none. */
+/**
+ * Beyond this many connections, a plain-text connection gets its HTTP/2 session only when it first sends data. A
+ * session uses many times the memory of a socket.
+ */
 export const EAGER_SESSIONS = 1_024;
 
-/** The options of a {@link GrpcServer}. */
 export interface GrpcServerOptions {
   readonly listen: ListenOptions;
   /** The resource limits shared by all callers. */
   readonly accounts: CallerAccounts;
-  /** Per connection. */
+  /** The rate limit on new calls, for each connection. */
   readonly maxCallsPerSecond: number;
-  /** Concurrent calls. */
+  /** The limit on concurrent calls on one connection. */
   readonly maxCallsPerConnection: number;
   readonly maxMessageBytes: number;
   /** The size limit of a message on a link. */
   readonly maxLinkMessageBytes: number;
-  /** Without it and `keys`, connections are in plain text. */
+  /** If neither `tls` nor `keys` is set, connections are in plain text. */
   readonly tls?: TransportTls | undefined;
   readonly keys?: TransportKeys | undefined;
   readonly maxHandshakes: number;
@@ -72,7 +75,10 @@ export interface GrpcServerOptions {
 
 /** Serves one call of one method. */
 interface Service {
-  /** Links carry their own compression, within frames, and have to begin with a hello. */
+  /**
+   * Selects how the stream is read. A link does not use gRPC's compression, because its frames have their own, and it
+   * must begin with a small hello.
+   */
   readonly kind: "call" | "link" | "tool";
   serve(stream: InboundStream, connection: InboundConnection, timeoutMs: number | undefined): void;
 }
@@ -145,7 +151,10 @@ export class GrpcServer {
     return listening.port;
   }
 
-  /** Errors before the server is listening reject `listen()` instead. */
+  /**
+   * Reports a connection that could not be accepted. An error before the server is listening is not reported here,
+   * because it rejects `listen()`.
+   */
   #onNotAccepted(reason: string): void {
     if (this.#listener.listening) this.#options.onNotAccepted?.(reason);
   }
@@ -227,7 +236,7 @@ export class GrpcServer {
   }
 
   #beginSession(socket: Socket, connection: InboundConnection): void {
-    // Emitted synchronously, during the `emit` below.
+    // The `session` event fires synchronously, during the `emit` below.
     this.#http2.once("session", (session: ServerHttp2Session) => {
       connection.onSession(session);
       session.setLocalWindowSize(WINDOW_BYTES);
@@ -242,7 +251,8 @@ export class GrpcServer {
     headers: IncomingHttpHeaders,
   ): void {
     stream.on("error", () => {});
-    // Node still emits the streams that arrived in the same chunk as the one that got the connection cut.
+    // After the connection is cut, Node still emits the remaining streams of the chunk that it was reading. Ignore
+    // them.
     if (connection.isCut) return;
     const call = acceptStream(stream, headers);
     if (call === undefined) return;

@@ -1,4 +1,4 @@
-// The transport that peers use: gRPC, on node:http2.
+// The gRPC transport that peers use, built on node:http2.
 
 import { CallerAccounts, type SharedLimits } from "../../base/core/caller-accounts.js";
 import { GossipError } from "../../base/core/errors.js";
@@ -139,7 +139,8 @@ export class GrpcTransport implements Transport {
     holdMs = 0,
   ): void {
     if (this.#closing !== undefined) return;
-    // A held probe is made once for each failure, and the redials to that member may have used up the budget.
+    // A probe that holds its connection is exempt from the dial budget. It is made only once for each failure, and
+    // redials to that member may have used up the budget.
     const setup = holdMs > 0 ? { ...this.#dialSetup, budget: undefined } : this.#dialSetup;
     const probePort = new PortProbe({ address, timeoutMs, holdMs }, setup, (outcome) => {
       this.#portProbes.delete(probePort);
@@ -154,7 +155,7 @@ export class GrpcTransport implements Transport {
   }
 
   async #close(): Promise<void> {
-    // The pool first, so that no connection given back is lent again.
+    // Close the pool first, so that the connections that the failing calls give back are not lent again.
     this.#pool.close();
     for (const call of this.#calls) call.fail(stoppedError(call.address));
     for (const link of this.#links) link.abandon();

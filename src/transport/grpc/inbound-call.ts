@@ -9,10 +9,9 @@ import { CallInbox } from "./call-inbox.js";
 import type { InboundStream, InboundStreamListener } from "./inbound-stream.js";
 import type { ReadingTurns } from "./reading-turns.js";
 
-/** Messages per write of an answer. A write costs far more than a message. */
+/** How many of an answer's messages are batched into one write. A write costs far more than a message. */
 const MESSAGES_A_WRITE = 32;
 
-/** An inbound call. */
 export class InboundCall implements InboundStreamListener {
   readonly #method: string;
   readonly #stream: InboundStream;
@@ -22,7 +21,7 @@ export class InboundCall implements InboundStreamListener {
   readonly #inbox: CallInbox;
   #phase: "receiving" | "handling" | "sending" | "ended" = "receiving";
   #hasCallerFinished = false;
-  /** The receive timeout, then the send timeout. */
+  /** Cancels the running timer: first the receive timeout, later the send timeout. */
   #cancelTimer: () => void;
 
   constructor(
@@ -54,8 +53,8 @@ export class InboundCall implements InboundStreamListener {
   }
 
   /**
-   * A legacy peer treats an answer as an error if it arrives before the peer has finished sending. So after a stall of
-   * this process the timeout restarts, once.
+   * Starts the receive timeout, which restarts once if this process has stalled. Answering early must be avoided,
+   * because a legacy peer treats an answer as an error if it arrives before that peer has finished sending.
    */
   #startReceiveTimer(): () => void {
     const clock = { now: monotonicMs, setTimer };
@@ -104,7 +103,8 @@ export class InboundCall implements InboundStreamListener {
     this.#cancelTimer();
     this.#turns.cancel(this.#handle);
     this.#connection.onCallEnded();
-    // If the caller never closes its side, the stream would last as long as the connection.
+    // If the caller has not closed its side, close the connection gracefully. Otherwise the stream would stay open as
+    // long as the connection.
     if (!this.#hasCallerFinished) this.#connection.drain();
   }
 }

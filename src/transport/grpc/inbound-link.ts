@@ -9,7 +9,10 @@ import type { Link, LinkEnd, LinkListener, LinkService } from "../transport.js";
 import type { InboundStream, InboundStreamListener } from "./inbound-stream.js";
 import { LINGER_MS, WriteBatches } from "./write-batches.js";
 
-/** Frames in flight when we close a link are ignored. A caller that keeps sending is cut off. */
+/**
+ * How many frames are ignored after we close a link, since they may have been in flight. A caller that sends more is
+ * cut off.
+ */
 const MAX_LATE_FRAMES = 1_000;
 
 type LinkStream = Pick<InboundStream, "send" | "end">;
@@ -30,7 +33,7 @@ export class InboundLink implements Link, InboundStreamListener {
   #hasCallerFinished = false;
   /** Frames received after we closed the link. */
   #lateFrames = 0;
-  /** The close timeout. */
+  /** Cuts the connection if a graceful close takes too long. */
   #timer: NodeJS.Timeout | undefined;
 
   /** `onGone` is called once the stream has ended, from either side. */
@@ -89,7 +92,7 @@ export class InboundLink implements Link, InboundStreamListener {
     if (this.#lateFrames > MAX_LATE_FRAMES) this.#connection.cut();
   }
 
-  /** Stops sending and reporting. Leaves the connection open. */
+  /** Stops sending frames and notifying the listener. Leaves the connection open. */
   abandon(): void {
     this.#state = "ended";
     clearTimeout(this.#timer);
@@ -109,7 +112,10 @@ export class InboundLink implements Link, InboundStreamListener {
     this.#listener?.onEnd(end);
   }
 
-  /** A stream that was cut also reports this, right before its end. It is a clean close only if no end follows. */
+  /**
+   * Node also reports the caller's end of stream just before a broken stream closes. So wait one event-loop iteration,
+   * and report a clean close only if the link is still open.
+   */
   onCallerFinished(): void {
     this.#hasCallerFinished = true;
     void nextTurn().then(() => {
@@ -124,7 +130,8 @@ export class InboundLink implements Link, InboundStreamListener {
     }
     this.abandon();
     this.#connection.onCallEnded();
-    // If the caller never closes its side, the stream would last as long as the connection.
+    // If the caller has not closed its side, close the connection gracefully. Otherwise the stream would stay open as
+    // long as the connection.
     if (!this.#hasCallerFinished) this.#connection.drain();
     this.#onGone();
   }

@@ -1,5 +1,5 @@
-// The stream of an inbound gRPC call on HTTP/2: messages both ways, and a status at the end. It uses node:http2
-// directly, since links run on it and the cost per frame is the cost of an idle peer.
+// The HTTP/2 stream of an inbound gRPC call: messages in both directions, and a status at the end. It uses node:http2
+// directly, because links run on it, and the cost per frame determines the CPU use of an idle peer.
 
 import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import type { CallerShares, Holder } from "../../base/core/caller-shares.js";
@@ -27,17 +27,20 @@ export interface InboundStreamListener {
   onMessage(message: Buffer): void;
   /** The caller has closed its side. Also called for a stream that was cut, followed by `onEnded`. */
   onCallerFinished(): void;
-  /** Once, at the end of every call: our side is closed, or the stream is gone. */
+  /** Called once at the end of every call, when our side has closed or the stream was destroyed. */
   onEnded(): void;
 }
 
 /** The approximate memory that a running call uses, apart from its messages. */
 const CALL_COST_BYTES = 4_096;
 
-/** Chunks in flight when a call is refused are ignored. A caller that keeps sending is cut off. */
+/**
+ * How many chunks are ignored after a call is refused, since they may have been in flight. A caller that sends more is
+ * cut off.
+ */
 const MAX_LATE_PIECES = 1_000;
 
-/** How a stream is read. */
+/** The size limits and shared budgets that apply to reading a stream. */
 export interface ReadingOptions
   extends Pick<MessageReaderOptions, "maxBytes" | "maxFirstBytes" | "inflation"> {
   /** Accounts for the memory of unfinished calls and messages. */
@@ -48,7 +51,7 @@ export interface ReadingOptions
 
 type StreamConnection = Pick<InboundConnection, "caller" | "cut" | "onCallReset">;
 
-/** A call's stream. */
+/** Reads and writes the gRPC messages of one inbound call, and accounts for its memory. */
 export class InboundStream implements Holder {
   readonly #stream: ServerHttp2Stream;
   readonly #reader: MessageReader;
@@ -146,7 +149,7 @@ export class InboundStream implements Holder {
     this.end(fault);
   }
 
-  /** The caller has already been told that we stopped reading. */
+  /** Counts a chunk that arrived after we sent an error status, and cuts off a caller that keeps sending. */
   #onLate(): void {
     this.#latePieces += 1;
     if (this.#latePieces > MAX_LATE_PIECES) this.#connection.cut();

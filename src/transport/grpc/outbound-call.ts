@@ -16,14 +16,15 @@ import { OutboundStream } from "./outbound-stream.js";
 import { WriteBatches } from "./write-batches.js";
 
 /**
- * The server's deadline is this much later than ours. Servers end a late call in different ways, so our timer decides.
+ * The deadline that we send to the server is this much later than our own timeout. Servers end a late call in different
+ * ways, so our timer must fire first.
  */
 const SERVER_SLACK_MS = 100;
 
-/** How an attempt left its connection. */
+/** Whether a connection can be reused after an attempt. */
 type ConnectionState = "sound" | "broken";
 
-/** A connection with the stream of our call on it. */
+/** One attempt at a call: a pooled connection, and the call's stream on it. */
 interface Attempt {
   readonly pooled: PooledConnection;
   readonly stream: OutboundStream;
@@ -43,7 +44,8 @@ export class OutboundCall {
     this.#request = request;
     this.#pool = pool;
     this.#onEnd = onEnd;
-    // After a stall of this process, timers fire before waiting answers are read. Read those first.
+    // After a stall of this process, timers fire before pending I/O is read. Defer the timeout by one immediate, so
+    // that an answer that has arrived is seen first.
     this.#timer = setTimeout(() => {
       setImmediate(() => this.fail(this.#timeoutError()));
     }, request.timeoutMs);
@@ -106,12 +108,12 @@ export class OutboundCall {
     const attempt = this.#attempt;
     this.#attempt = undefined;
     if (attempt !== undefined) {
-      // The answer may have arrived before we finished sending.
+      // Cancel the stream even after an answer, because we may not have finished sending.
       attempt.stream.cancel();
       if (connection === "sound") this.#pool.giveBack(attempt.pooled);
       else this.#pool.giveBackBroken(attempt.pooled);
     }
-    // On a later turn, so that no caller is called back before its call returns.
+    // Defer the callback, so that it never runs before `call` has returned to its caller.
     queueMicrotask(() => this.#onEnd(outcome));
   }
 

@@ -135,7 +135,8 @@ export class OutboundLink implements Link, Holder {
         const onRead = (): void => {
           if (this.#state === "open" && !this.#hasHeard) onTimeout();
         };
-        // Timers fire before waiting frames are read. Read those first.
+        // Timers fire before pending I/O is read. Defer the timeout by one immediate, so that a frame that has arrived
+        // is seen first.
         this.#timer = setTimeout(() => setImmediate(onRead), delayMs);
         return () => clearTimeout(this.#timer);
       },

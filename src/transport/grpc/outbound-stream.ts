@@ -21,7 +21,6 @@ const STATUS_OF_RESET: ReadonlyMap<number, StatusCode> = new Map([
   [constants.NGHTTP2_INADEQUATE_SECURITY, STATUS.PERMISSION_DENIED],
 ]);
 
-/** The parameters of an outbound stream. */
 export interface StreamRequest {
   /** The gRPC path. */
   readonly method: string;
@@ -35,13 +34,12 @@ export interface StreamRequest {
 /** Receives the events of an outbound stream. */
 export interface StreamListener {
   onMessage(message: Buffer): void;
-  /** Reports the bytes now buffered for an incomplete message. */
+  /** Reports the number of bytes currently buffered for an incomplete message. */
   onUnfinished?(bytes: number): void;
   /** Called once, unless {@link OutboundStream.cancel} came first. */
   onEnd(status: GrpcStatus): void;
 }
 
-/** An outbound stream. */
 export class OutboundStream {
   readonly #connection: Http2Connection;
   readonly #listener: StreamListener;
@@ -108,7 +106,7 @@ export class OutboundStream {
     stream.on("error", (error) => {
       this.#failure ??= error;
     });
-    // An answer without a body ends in its headers.
+    // A response without a body carries its status in the headers, and has no trailers.
     stream.on("end", () => {
       if (this.#status !== undefined) this.#end(this.#status);
     });
@@ -154,7 +152,10 @@ export class OutboundStream {
   }
 }
 
-/** Trailers have no content type, but they follow headers that had one. */
+/**
+ * Whether the headers come from a gRPC server. Trailers have no content type, but the headers before them were already
+ * checked.
+ */
 function isGrpc({ "content-type": type }: NodeJS.Dict<string | string[] | number>): boolean {
   return typeof type === "string" && type.startsWith("application/grpc");
 }

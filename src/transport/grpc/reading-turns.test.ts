@@ -26,7 +26,7 @@ function read(turns: ReadingTurns, stream: Stream, durationMs: number, bytes = 1
   turns.end(stream, bytes);
 }
 
-test("a link that used up its turn is paused until the next one", async () => {
+test("a link that has used up its time slice is paused until the next event-loop iteration", async () => {
   const turns = new ReadingTurns();
   const stream = new Stream();
   read(turns, stream, 0);
@@ -37,7 +37,7 @@ test("a link that used up its turn is paused until the next one", async () => {
   expect(stream.isPaused).toBe(false);
 });
 
-test("a link reads many small chunks before it is paused, however long the first one took", () => {
+test("a link may read 64 small chunks before it is paused, even if another link has used up the time slice", () => {
   const turns = new ReadingTurns();
   const stream = new Stream();
   read(turns, new Stream(), 10);
@@ -46,7 +46,7 @@ test("a link reads many small chunks before it is paused, however long the first
   expect(chunks).toBe(64);
 });
 
-test("only a few links are paused at once, and the others continue", async () => {
+test("at most four links are paused at the same time, and further links keep reading", async () => {
   const turns = new ReadingTurns();
   const streams = Array.from({ length: 5 }, () => new Stream());
   for (const stream of streams) read(turns, stream, 10);
@@ -55,7 +55,7 @@ test("only a few links are paused at once, and the others continue", async () =>
   expect(streams.some(({ isPaused }) => isPaused)).toBe(false);
 });
 
-test("a link resumes even if the timers were mocked when this package was loaded", async () => {
+test("a paused link resumes even if the timers were mocked when this package was loaded", async () => {
   vi.resetModules();
   vi.doMock("node:timers", () => ({ ...timers, setImmediate: () => {} }));
   onTestFinished(() => {
@@ -70,7 +70,7 @@ test("a link resumes even if the timers were mocked when this package was loaded
   expect(stream.isPaused).toBe(false);
 });
 
-test("jobs beyond a turn wait for the next one, in order, unless they are cancelled", async () => {
+test("jobs submitted after the time slice is used up run later and in order, unless they are cancelled", async () => {
   const turns = new ReadingTurns();
   const done: string[] = [];
   const jobOf = (name: string) => () => void done.push(name);

@@ -1,16 +1,20 @@
-// Limits how long one turn of the event loop reads input and answers calls. The rest waits for the next turn,
-// so that timers, acks and other links run in between.
+// Limits the time that one event-loop iteration spends reading input and answering calls. Remaining work is deferred to
+// the next iteration, so that timers, acknowledgements and other links can run in between.
 
 import { monotonicMs, nextTurn } from "../../base/platform-timers.js";
 
-/** The time budget of one turn, shared by all streams. */
+/** The time budget for one event-loop iteration, shared by all streams. */
 const READING_TURN_MS = 10;
-/** Maximum number of paused streams. Their input is buffered in the chunks in which it arrives. */
+/**
+ * The limit on paused streams. A paused stream buffers its input in the chunks in which it arrives, however small they
+ * are.
+ */
 const MAX_WAITING_STREAMS = 4;
 
 /**
- * A stream reads this much between two pauses. On a starved machine any chunk may use up a turn, and a link that got
- * only one small chunk in each would fall behind without end.
+ * The minimum that a stream may read between two pauses. Each chunk counts as at least `leastPerChunk` bytes. On an
+ * overloaded machine a single chunk may use up the time budget, and a link that read only one small chunk per iteration
+ * would never catch up.
  */
 const QUANTUM = { bytes: 16_000, leastPerChunk: 250 };
 
@@ -19,11 +23,14 @@ interface Stream {
   resume(): unknown;
 }
 
-/** The turns of one server. */
+/** Shares the reading time of each event-loop iteration among the streams and calls of one server. */
 export class ReadingTurns {
   readonly #waiting = new Set<Stream>();
   readonly #bytesSincePause = new WeakMap<Stream, number>();
-  /** Oldest first. Each job belongs to a call that is charged to the unfinished bytes, which bounds the set. */
+  /**
+   * The queued jobs, oldest first. The set is bounded, because each job belongs to a call that counts against the limit
+   * on unfinished bytes.
+   */
   readonly #jobs = new Set<() => void>();
   #isNextAsked = false;
   #spentMs = 0;
@@ -33,13 +40,13 @@ export class ReadingTurns {
   /** Call before reading a chunk. */
   begin(): void {
     const now = monotonicMs();
-    // Time between reads was available to others, so refund it. A light sender then never waits, and costs no extra
-    // turn.
+    // Refund the time since the last read, because it was available for other work. A light sender is then never
+    // paused, and causes no extra event-loop iteration.
     if (!this.#isNextAsked) this.#spentMs = Math.max(0, this.#spentMs - (now - this.#atMs));
     this.#atMs = now;
   }
 
-  /** Call after reading a chunk. Pauses the stream if the turn's budget is spent. */
+  /** Call after reading a chunk. Pauses the stream if this iteration's time budget is spent. */
   end(stream: Stream, chunkBytes: number): void {
     this.#charge();
     if (!this.#isSpent || this.#waiting.size >= MAX_WAITING_STREAMS) return;
@@ -52,7 +59,10 @@ export class ReadingTurns {
     this.#askForNext();
   }
 
-  /** Runs a job in this turn if there is time, or else later, after the jobs already queued. */
+  /**
+   * Runs a job immediately if the time budget allows. Otherwise it runs in a later event-loop iteration, after the jobs
+   * already queued.
+   */
   run(job: () => void): void {
     this.#jobs.add(job);
     this.#work();

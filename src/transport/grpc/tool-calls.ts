@@ -1,5 +1,5 @@
-// Serves the standard services that gRPC tools call. It allows few calls and few waiting requests at once, and
-// answers message by message, no faster than the caller reads.
+// Serves the standard services that gRPC tools call, such as health checks and reflection. It limits the concurrent
+// calls and their pending requests, and sends answers no faster than the caller reads them.
 
 import { Readable } from "node:stream";
 import type { InboundConnection } from "../connections/inbound-connection.js";
@@ -7,9 +7,9 @@ import { STATUS, type StatusCode } from "../grpc-status.js";
 import type { StreamRefusal, StreamService } from "../transport.js";
 import type { InboundStream } from "./inbound-stream.js";
 
-/** Concurrent calls across all connections. Tools are few, but some keep their calls open. */
+/** The limit on concurrent tool calls across all connections. There are few tools, but some keep their calls open. */
 const MAX_STREAMS = 64;
-/** Unanswered requests per call. Tools send one request at a time. */
+/** The limit on unanswered requests per call. Real tools send one request at a time. */
 const MAX_WAITING_REQUESTS = 64;
 /** The size limit of a request, which holds little more than a name. */
 export const MAX_TOOL_REQUEST_BYTES = 4_096;
@@ -20,9 +20,9 @@ const STATUSES: Readonly<Record<StreamRefusal["type"], StatusCode>> = {
   refused: STATUS.FAILED_PRECONDITION,
 };
 
-/** The calls that are under way. */
+/** Serves the calls of gRPC tools, and limits how many are open. */
 export class ToolCalls {
-  /** The oldest first. */
+  /** The open calls, oldest first. */
   readonly #open = new Set<InboundStream>();
 
   /**
@@ -83,7 +83,7 @@ async function answer(
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    // A service that stops reading requests must still be able to answer.
+    // Keep the request stream alive when the service stops iterating, so that the service can still answer.
     const answers = service.serve(requests.iterator({ destroyOnReturn: false }), signal);
     let next = await answers.next();
     for (; next.done !== true; next = await answers.next()) {

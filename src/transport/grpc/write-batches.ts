@@ -1,19 +1,19 @@
-// The sending half of a gRPC link. It batches frames that are sent together, writes no more at once than the
-// network can take soon, and counts the bytes that wait.
+// The sending half of a gRPC link. It batches frames that are sent together, limits the size of each write, and counts
+// the unsent bytes.
 
 import { queueMicrotask } from "../../base/platform-timers.js";
 /** How long a link may take to finish once one side has closed it. */
 export const LINGER_MS = 1_000;
 /**
- * A batch ends at this size. Each write costs a turn of the event loop, but a batch should fit HTTP/2's initial window,
- * so that a slow reader's progress shows.
+ * The target size of a batch. Larger batches are cheaper, since each write costs an event-loop iteration. But a batch
+ * should fit in HTTP/2's initial window, so that we can observe a slow reader's progress.
  */
 const BATCH_BYTES = 32_000;
 
-/** Writes some frames as one; `onSent` is called once the network has taken them. */
+/** Writes several frames in one write. `onSent` is called once the network has accepted them. */
 export type WriteFrames = (frames: readonly Uint8Array[], onSent: () => void) => void;
 
-/** Writes frames to a stream, in their order. */
+/** Queues frames, and writes them to a stream in order, one batch at a time. */
 export class WriteBatches {
   readonly #write: WriteFrames;
   readonly #onDrained: () => void;
@@ -24,7 +24,7 @@ export class WriteBatches {
   #batchBytes: number | undefined;
   #onEnd: (() => void) | undefined;
 
-  /** `onDrained` is called each time that the network has taken frames. */
+  /** `onDrained` is called each time the network has accepted a batch. */
   constructor(write: WriteFrames, onDrained: () => void = () => {}) {
     this.#write = write;
     this.#onDrained = onDrained;
@@ -35,7 +35,7 @@ export class WriteBatches {
     this.#waiting.push(frame);
     if (this.#batchBytes !== undefined) return;
     this.#batchBytes = 0;
-    // Deferred, so that other frames sent in this turn join the batch.
+    // Defer the write to a microtask, so that other frames sent in this tick join the batch.
     queueMicrotask(this.#writeNext);
   }
 
@@ -56,7 +56,7 @@ export class WriteBatches {
     this.#waiting = count < batch.length ? batch.splice(count) : [];
     this.#batchBytes = bytes;
     this.#write(batch, this.#onSent);
-    // The end can follow the last batch without waiting for the network to take it.
+    // The stream can be ended right after the last batch is written, without waiting for the network to accept it.
     if (this.#waiting.length === 0) this.#finish();
   };
 

@@ -1,5 +1,5 @@
-// The world that a peer runs in: time, randomness, name look-up and network. This file has the real one; a simulated
-// one gives the same peer virtual time.
+// A peer's environment: time, randomness, name look-up and network. This file defines the interface and its real
+// implementation. The simulator supplies another, which runs the same peer in virtual time.
 
 import { randomBytes } from "node:crypto";
 import type { Clock } from "../../base/clock.js";
@@ -19,17 +19,17 @@ import { PROCESS_MEMORY } from "../../base/process-memory.js";
 import { NameResolver } from "../dns/name-resolver.js";
 import type { Transport } from "../transport.js";
 
-/** Everything that a peer takes from outside. */
+/** All external dependencies of a peer. */
 export interface Environment extends Clock {
   readonly transport: Transport;
   readonly random: Random;
-  /** Without it, memory has no limit. */
+  /** Reports the process's memory use and limit. If undefined, memory is treated as unlimited. */
   readonly memory?: Memory | undefined;
-  /** A number from 1 to 2^52 that no other peer draws. */
+  /** Returns a random number from 1 to 2^52, which in practice no other peer gets. */
   uniqueId(): number;
-  /** Looks up the IP addresses of a DNS name. On failure it gives no addresses, and the error. */
+  /** Looks up the IP addresses of a DNS name. On failure, `onEnd` receives an empty list and the error. */
   lookup(name: string, onEnd: (addresses: readonly string[], error?: GossipError) => void): void;
-  /** The addresses that each seed source suggests, by its name. A simulated peer has no sources. */
+  /** The addresses that each seed source has returned, by the source's name. A simulated peer has no seed sources. */
   readonly suggested?: Map<string, readonly string[]>;
 }
 
@@ -45,7 +45,8 @@ export function realEnvironment(
     uniqueId: () => 1 + Number(randomBytes(8).readBigUInt64LE() >> 12n),
     now: monotonicMs,
     wallClockMs: () => Date.now(),
-    // One timer or tick serves many calls, so it must not inherit the async context of the one that sets it.
+    // One timer or tick serves many calls, so it must not inherit the async context of the call that happens to
+    // schedule it.
     setTimer: detached(setTimer),
     suggested: new Map(),
     callSurely: detached(callSurely),
@@ -63,7 +64,7 @@ export function realEnvironment(
   };
 }
 
-/** Calls once the input that is pending has been read. */
+/** Runs the callback after pending input has been read. */
 export function afterInput(environment: Environment, callback: () => void): void {
   if (environment.afterInput === undefined) environment.setTimer(callback, 0);
   else environment.afterInput(callback);

@@ -22,7 +22,7 @@ function newLink() {
   return { send: vi.fn(), unsentBytes: 0, close: vi.fn(), refuse: vi.fn() } satisfies Link;
 }
 
-/** An environment whose parts call back at once. */
+/** Creates a fake environment around the given transport. Its look-ups call back synchronously. */
 function environmentWith(transport: Partial<Transport>): Environment {
   return {
     transport: transport as Transport,
@@ -42,7 +42,7 @@ function expectFaults(count: number): void {
 }
 
 describe("an exception while handling input from another peer", () => {
-  test("leaves a call unanswered, and does not propagate", () => {
+  test("is caught and logged if it comes from a call handler, or from the callback of a call, port probe or look-up", () => {
     barrier.handler(fail)({ method: "/a/b", messages: [], dropped: 0 }, () => {});
     const { transport, lookup } = barrier.environment(
       environmentWith({
@@ -56,7 +56,7 @@ describe("an exception while handling input from another peer", () => {
     expectFaults(4);
   });
 
-  test("closes the link that the input came on, and reports its end", () => {
+  test("closes the link on which the input arrived, and reports the link as closed", () => {
     const link = newLink();
     let network: LinkListener | undefined;
     const { transport } = barrier.environment(
@@ -75,7 +75,7 @@ describe("an exception while handling input from another peer", () => {
     expectFaults(1);
   });
 
-  test("closes an inbound link that could not be accepted", () => {
+  test("closes an inbound link if the handler that accepts the link threw it", () => {
     const link = newLink();
     const listener = barrier.onLink(fail)(link);
     expect(link.close).toHaveBeenCalledTimes(1);

@@ -1,4 +1,4 @@
-// Contains our own bugs in handling input: an exception ends that call or link, never the process.
+// Limits the damage of our own bugs in input handling: an exception ends only that call or link, never the process.
 
 import { thrownStack } from "../../base/core/thrown.js";
 import type { KindLogger } from "../../base/logger.js";
@@ -8,7 +8,7 @@ import type { Environment } from "./environment.js";
 /** The delay before a timer callback that threw is retried. */
 const RETRY_MS = 1_000;
 
-/** Guards the calls from the network and the clock into the peer. */
+/** Wraps the callbacks from the network and from timers into the peer, and catches and logs their exceptions. */
 export class FaultBarrier {
   readonly #logger: KindLogger;
   /** The number of caught exceptions. */
@@ -49,7 +49,7 @@ export class FaultBarrier {
     return (call, respond) => this.#attempt(call.method, () => handler(call, respond));
   }
 
-  /** The same functions, each guarded. */
+  /** Returns a copy of `functions` in which each function catches and logs its exceptions. */
   each(functions: Readonly<Record<string, (...argv: never[]) => void>>): object {
     const guarded = Object.entries(functions).map(([name, take]) => [
       name,

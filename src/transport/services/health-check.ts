@@ -5,22 +5,22 @@ import { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { NativeFields } from "../../base/protobuf/native-fields.js";
 
 const HEALTH_SERVICE = "grpc.health.v1.Health";
-/** The gRPC path of a single check. */
+/** The gRPC path of `Check`, which returns the health status once. */
 export const HEALTH_CHECK_METHOD: string = `/${HEALTH_SERVICE}/Check`;
-/** The gRPC path of a stream of answers. */
+/** The gRPC path of `Watch`, which streams the health status. */
 export const HEALTH_WATCH_METHOD: string = `/${HEALTH_SERVICE}/Watch`;
 
 /** The health status of a service. */
 export type ServingStatus = "serving" | "not-serving" | "unknown-service";
 
-/** As `HealthCheckResponse.ServingStatus` numbers them. */
+/** The number of each status in `HealthCheckResponse.ServingStatus`. */
 export const SERVING_STATUSES: Readonly<Record<ServingStatus, number>> = {
   serving: 1,
   "not-serving": 2,
   "unknown-service": 3,
 };
 
-/** `HealthCheckRequest.service` and `HealthCheckResponse.status`. */
+/** The protobuf tags of `HealthCheckRequest.service` and `HealthCheckResponse.status`. */
 const SERVICE_TAG = 0x0a;
 const STATUS_TAG = 0x08;
 

@@ -1,11 +1,13 @@
-// What reflection answers, read field by field.
+// Checks the responses of server reflection, decoded field by field.
 
 import { expect, test } from "vitest";
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { NativeFields } from "../../base/protobuf/native-fields.js";
 import { ServerReflection } from "./server-reflection.js";
 
-/** The text with the tag `inner` in the part `outer` of the answer. */
+/**
+ * Answers a request, and returns the text field with the tag `inner` from the response's field with the tag `outer`.
+ */
 function answered(request: readonly number[], outer: number, inner: number): string {
   const file = {
     name: "f",
@@ -25,6 +27,6 @@ test("a file is found by its name and by a symbol in it", () => {
   expect(answered([0x22, 1, "S".charCodeAt(0)], 0x22, 0x0a)).toBe("described");
 });
 
-test("a request for an extension is answered with an error that the message has none", () => {
+test("answers a request for an extension with an error saying that the message type has no extensions", () => {
   expect(answered([0x2a, 3, 0x0a, 1, "S".charCodeAt(0)], 0x3a, 0x12)).toBe("S has no extensions");
 });

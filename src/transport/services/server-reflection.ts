@@ -32,7 +32,9 @@ const REQUEST = {
   extensionNumbers: 0x32,
   listServices: 0x3a,
 } as const;
-/** The answers: the tags of `ServerReflectionResponse`, and of the messages in it. */
+/**
+ * The tags of `ServerReflectionResponse`. The three constants after it are the tags of fields in its nested messages.
+ */
 const RESPONSE = {
   request: 0x12,
   files: 0x22,
@@ -55,7 +57,7 @@ interface Question {
   readonly name: string;
 }
 
-/** Answers what tools ask about a set of files. */
+/** Answers the reflection requests of gRPC tools for a set of proto files. */
 export class ServerReflection {
   readonly #services: readonly string[];
   readonly #filesByName = new Map<string, ReflectedFile>();
@@ -115,7 +117,7 @@ export class ServerReflection {
     writer.close(start);
   }
 
-  /** The file, and all that it imports. */
+  /** Writes the descriptors of the file and all its transitive imports, or an error if the file is unknown. */
   #writeFile(file: ReflectedFile | undefined, name: string, writer: ByteWriter): void {
     if (file === undefined) {
       writeFailure(NOT_FOUND, `${name} is unknown to this server`, writer);
@@ -152,7 +154,7 @@ function readQuestion(message: Uint8Array): Question | undefined {
   return question;
 }
 
-/** A message with one field of text. */
+/** Writes a nested message that has a single text field. */
 function writeMessage(tag: number, field: number, text: string, writer: ByteWriter): void {
   const start = writer.open(tag);
   writer.text(field, text);

@@ -1,4 +1,5 @@
-// Outbound TLS with one shared key. A handshake can offer only one, so the caller dials again for the next.
+// Outbound TLS with a shared key. A handshake can offer only one key, so the caller must dial again to try the next
+// key.
 
 import type { Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
@@ -17,7 +18,10 @@ export class KeyRefusedError extends Error {}
 
 const NO_KEY: TlsDecision = { cause: "no-key", reason: TLS_REFUSAL_REASONS["no-key"] };
 
-/** Speaks TLS over a connection that is being made. `onFailure` gets the reason if the handshake fails. */
+/**
+ * Starts TLS with a shared key on a socket that is still connecting. `onFailure` gets the reason if the handshake
+ * fails.
+ */
 export function secureByKey(
   socket: Socket,
   { keys, key, isLast }: KeyOffer,
@@ -61,7 +65,8 @@ function decisionOf(error: NodeJS.ErrnoException): TlsDecision {
   if (/_ALERT_(HANDSHAKE_FAILURE|DECRYPT_ERROR|ILLEGAL_PARAMETER)$/.test(code)) {
     return { cause: "wrong-key", reason: TLS_REFUSAL_REASONS["wrong-key"] };
   }
-  // Node's codes for a certificate that it does not trust have no prefix.
+  // An error code without an `ERR_` or errno prefix is a certificate error, so the other side used a certificate
+  // instead of a key.
   if (!/^(ERR_|E[A-Z]+$)/.test(code)) return NO_KEY;
   return keysDecision(error);
 }

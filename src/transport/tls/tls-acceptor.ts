@@ -19,12 +19,15 @@ const HANDSHAKE_TIMEOUT_MS = 5_000;
 
 /** The handshake settings of a listening port. */
 export interface TlsAcceptorOptions {
-  /** Never both: a server with a key and a certificate admits a caller that has neither. */
+  /**
+   * Either certificates or shared keys, never both: a server configured with both would admit a caller that has
+   * neither.
+   */
   readonly tls: TransportTls | TransportKeys;
   /** Maximum number of concurrent handshakes. Beyond it, the oldest is aborted. */
   readonly maxHandshakes: number;
   readonly handshakeTimeoutMs?: number | undefined;
-  /** Whether a client certificate is required or optional. */
+  /** True if a client certificate is required, and false if it is optional. */
   readonly isMutual: boolean;
   readonly protocols: readonly string[];
   /** `holder` is undefined if the caller presented no valid certificate. */
@@ -59,7 +62,7 @@ export class TlsAcceptor {
     this.#server.on("tlsClientError", (error, socket) => this.#onError(error, socket));
   }
 
-  /** Does the handshake of a connection. */
+  /** Starts the TLS handshake of an accepted connection. */
   accept(socket: Socket): void {
     const name = `${socket.remoteAddress}:${socket.remotePort}`;
     if (this.#pending.size >= this.#options.maxHandshakes) this.#giveUpOldest();
@@ -83,7 +86,10 @@ export class TlsAcceptor {
     return tls instanceof TransportKeys ? undefined : tls.contextOptions.ca;
   }
 
-  /** Never throws: on Node before 20.20 that can end the process. */
+  /**
+   * Returns the shared key that the caller offered, or null. It must never throw, because on Node before 20.20 that can
+   * end the process.
+   */
   #keyFor(keys: TransportKeys, socket: TLSSocket, offer: string): Uint8Array | null {
     try {
       this.#offers.set(socket, offer);
@@ -109,7 +115,8 @@ export class TlsAcceptor {
     const name = `${socket.remoteAddress}:${socket.remotePort}`;
     const raw = this.#pending.get(name);
     this.#pending.delete(name);
-    // If the authorities changed during the handshake, the caller must start again: its own may have been removed.
+    // If the trusted authorities changed during the handshake, close the connection: the caller's authority may have
+    // been removed.
     const isOutdated = raw !== undefined && this.#trusted.get(raw) !== this.#authorities;
     const { tls } = this.#options;
     if (tls instanceof TransportKeys && !tls.isProven(socket)) socket.destroy();
@@ -129,12 +136,15 @@ export class TlsAcceptor {
     // The caller sent nothing, so it only checked whether the port is open.
     if (refused === undefined && raw.bytesRead === 0 && error.code === "ECONNRESET") return;
     const decision = this.#keyDecision(error, socket) ?? tlsDecision(error, refused);
-    // A caller that has another key to offer is not refused yet.
+    // Do not report a refusal if the caller has another key to offer.
     if (decision.cause === "wrong-key" && this.#offers.get(socket)?.endsWith(MORE_KEYS)) return;
     this.#tell(names.get(raw) ?? "a caller", decision);
   }
 
-  /** Without a key in common, OpenSSL looks for a certificate of ours, and reports that there is none. */
+  /**
+   * Classifies a handshake error when shared keys are in use. If the two sides share no key, OpenSSL falls back to our
+   * certificate, and reports that we have none.
+   */
   #keyDecision(error: NodeJS.ErrnoException, socket: TLSSocket): TlsDecision | undefined {
     if (!(this.#options.tls instanceof TransportKeys)) return undefined;
     const isKeyFault = /NO_SUITABLE_SIGNATURE|NO_SHARED_CIPHER|BINDER/.test(error.code ?? "");
@@ -149,7 +159,7 @@ export class TlsAcceptor {
   }
 }
 
-/** The remote address of each connection, which a closed socket no longer knows. */
+/** The remote address of each connection, saved because a closed socket does not report it. */
 const names = new WeakMap<Socket, string>();
 /** Connections whose handshake we aborted and already reported. */
 const given = new WeakSet<Socket>();
@@ -160,7 +170,10 @@ function rawSocketOf(socket: TLSSocket): Socket | undefined {
   return parent instanceof Socket ? parent : undefined;
 }
 
-/** The fault that Node found in the certificate, if any. Node's type wrongly says that there always is one. */
+/**
+ * The error that Node found in the caller's certificate, if any. Node's type declaration wrongly says that it is always
+ * set.
+ */
 function refusedFor(socket: TLSSocket): string | undefined {
   const fault: unknown = socket.authorizationError;
   return fault === null || fault === undefined ? undefined : String(fault);

@@ -18,11 +18,14 @@ export interface TlsTarget {
 /** The certificate does not name the host that we dialled. */
 class WrongNameError extends Error {}
 
-/** The handshakes with one address. */
+/** Runs and verifies the outbound TLS handshake with one address. */
 export class TlsDial {
   readonly #tls: TransportTls;
   readonly #target: TlsTarget;
-  /** The other side's alert about our certificate, which it checks after our handshake has finished. */
+  /**
+   * Set if the other side rejected our certificate with an alert, which arrives after our side of the handshake has
+   * finished.
+   */
   #said: TlsDecision | undefined;
   #isSecured = false;
 
@@ -45,7 +48,7 @@ export class TlsDial {
     secure.once("secureConnect", () => {
       this.#isSecured = true;
     });
-    // Stays attached, because an error may come after the handshake.
+    // Keep this listener attached, because an error may be emitted after the handshake.
     secure.on("error", (error: NodeJS.ErrnoException) => {
       if (this.#isSecured) this.#onLateError(error);
       else onFailure(this.#refuse(error, socket));
@@ -64,7 +67,10 @@ export class TlsDial {
     return decision.reason;
   }
 
-  /** Replaces Node's own host name check, so it must be complete. */
+  /**
+   * Checks that the certificate names the host that we dialled. This replaces Node's own host name check, so it must
+   * cover every case.
+   */
   #nameFault({ raw }: PeerCertificate): Error | undefined {
     const { address, foundBy } = this.#target;
     const identity = new TlsIdentity(new X509Certificate(raw));
@@ -74,7 +80,10 @@ export class TlsDial {
     return new WrongNameError(`${TLS_REFUSAL_REASONS["wrong-name"]} (it names ${names})`);
   }
 
-  /** In TLS 1.3 the server checks our certificate after we have finished checking its own. */
+  /**
+   * Records an alert that arrives after the handshake. In TLS 1.3 the server checks our certificate only after we have
+   * finished checking the server's.
+   */
   #onLateError(error: NodeJS.ErrnoException): void {
     if (error.code?.includes("_ALERT_") === true) this.#said = tlsDecision(error);
   }
@@ -95,7 +104,10 @@ export class TlsDial {
   }
 }
 
-/** Node passes on OpenSSL's certificate errors as error codes without a prefix. */
+/**
+ * Returns the error's code if it is an OpenSSL certificate error. Node reports those as codes without an `ERR_` or
+ * errno prefix.
+ */
 function faultOf({ code }: NodeJS.ErrnoException): string | undefined {
   if (code === undefined || /^(ERR_|E[A-Z]+$|ABORT)/.test(code)) return undefined;
   return code;

@@ -39,10 +39,10 @@ test("a certificate's hosts and peer ids come from its alternative names", async
 describe("a certificate identifies no peer", () => {
   test.each([
     ["without alternative names", undefined],
-    ["with an empty list of them", [0x30, 0x00]],
-    ["with a truncated list", [0x30, 0x05, 0x82]],
-    ["with a name of an unknown kind", [0x30, 0x03, 0x9f, 0x01, 0x00]],
-    ["with bytes that are not a list", [0xff, 0xff, 0xff]],
+    ["with an empty list of alternative names", [0x30, 0x00]],
+    ["with a truncated list of alternative names", [0x30, 0x05, 0x82]],
+    ["with an alternative name of an unknown kind", [0x30, 0x03, 0x9f, 0x01, 0x00]],
+    ["with an alternative-names extension that is not a list", [0xff, 0xff, 0xff]],
   ])("%s", async (_, bytes) => {
     const names =
       bytes === undefined ? [] : [new Extension(ALTERNATIVE_NAMES, false, Uint8Array.from(bytes))];

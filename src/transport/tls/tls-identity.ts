@@ -11,15 +11,20 @@ const NAME = /(DNS|IP Address|URI):("(?:[^"\\]|\\.)*"|[^,]*)/g;
 /** Maximum number of names listed in a message. */
 const NAMES_TOLD = 5;
 
-/** The holder of a certificate. */
+/** The identity in a certificate: the hosts and peer addresses that it is valid for. */
 export class TlsIdentity {
-  /** The advertised addresses that the certificate names in full; none where it names only hosts. */
+  /**
+   * The peer addresses (`host:port`) in the certificate's `gossip://` URIs. Empty if the certificate names only hosts.
+   */
   readonly peerIds: readonly string[];
   /** The certificate's DNS names and IP addresses, for display. */
   readonly hosts: readonly string[];
   readonly notBeforeMs: number;
   readonly expiresAtMs: number;
-  /** The authorities (PEM) that were trusted when the certificate was presented; undefined for the current ones. */
+  /**
+   * The authorities (PEM) that were trusted when the certificate was presented. If undefined, the current authorities
+   * are assumed.
+   */
   readonly trustedBy: string | undefined;
   readonly #certificate: X509Certificate;
 

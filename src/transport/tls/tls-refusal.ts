@@ -1,6 +1,9 @@
 // Why a TLS handshake failed: what this side refused, or why the other side refused us.
 
-/** Why this side refused another. docs/operate/security.md says what each means and what to do. */
+/**
+ * The reasons for which this side can refuse a TLS handshake. docs/operate/security.md explains each, and what to do
+ * about it.
+ */
 export const TLS_REFUSAL_CAUSES = [
   "untrusted",
   "expired",
@@ -67,7 +70,7 @@ const PROTOCOL_CAUSES: Readonly<Record<string, TlsRefusalCause>> = {
   ERR_TLS_HANDSHAKE_TIMEOUT: "too-slow",
 };
 
-/** What is wrong and what to do. */
+/** The message for each refusal cause: what is wrong and what to do. */
 export const TLS_REFUSAL_REASONS: Readonly<Record<TlsRefusalCause, string>> = {
   untrusted:
     "its certificate is signed by none of our CAs: give both sides the same ca, or reissue its certificate",
@@ -103,7 +106,10 @@ export function tlsDecision(
   return { cause: "by-other", reason: `it broke off the handshake (${told(error)}): ${HINT}` };
 }
 
-/** The same for a peer with shared keys, which has no certificate to blame. */
+/**
+ * Classifies a handshake error for a peer that uses shared keys. Unlike `tlsDecision`, its advice does not mention our
+ * certificate.
+ */
 export function keysDecision(error: Error & { code?: string | undefined }): TlsDecision {
   const decision = tlsDecision(error);
   if (decision.cause !== "by-other") return decision;

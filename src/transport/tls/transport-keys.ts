@@ -5,14 +5,14 @@ import type { Socket } from "node:net";
 import { createSecureContext, type SecureContext } from "node:tls";
 import type { TlsFailure } from "./tls-refusal.js";
 
-/** No authority is trusted, so a certificate cannot stand in for a key. */
+/** The TLS options for shared keys. No authority is trusted, so a certificate cannot be used instead of a key. */
 export const KEYS_CONTEXT = {
   minVersion: "TLSv1.3",
   maxVersion: "TLSv1.3",
   // A pre-shared key implies SHA-256: with a SHA-384 cipher, OpenSSL ignores the key.
   ciphers: "TLS_AES_128_GCM_SHA256",
   ca: [] as string[],
-  // A session ticket would outlive the withdrawal of its key.
+  // Disable session tickets, because a ticket would remain valid after its key is removed.
   secureOptions: constants.SSL_OP_NO_TICKET,
 } as const;
 
@@ -22,7 +22,10 @@ export const RUNTIME_FAULT: string | undefined =
   RUNTIME &&
   `${RUNTIME} has no TLS pre-shared keys, which the option keys needs: use the option tls, or Node.js`;
 
-/** Ends the identity of an offer if the caller has another key to try, so that its refusal is not reported. */
+/**
+ * A suffix on the offered key's identity, meaning that the caller has another key to try. The server then does not
+ * report refusing this key.
+ */
 export const MORE_KEYS = "+";
 
 /** A key, and the public name by which a handshake offers it. */
@@ -34,11 +37,11 @@ export interface SharedKey {
 /** A transport's shared keys. */
 export class TransportKeys {
   readonly onFailure: (failure: TlsFailure) => void;
-  /** For the connections that we make. @internal */
+  /** The secure context for outbound connections. @internal */
   readonly context: SecureContext = createSecureContext(KEYS_CONTEXT);
   /** The id of each connection's key, from the start of its handshake. */
   readonly #sockets = new Map<Socket, string>();
-  /** In the order in which a caller offers them. */
+  /** The current keys, in the order in which they are offered when dialling. */
   all: readonly SharedKey[] = [];
 
   constructor(keys: readonly Uint8Array[], onFailure: (failure: TlsFailure) => void) {
@@ -46,7 +49,7 @@ export class TransportKeys {
     this.change(keys);
   }
 
-  /** Takes other keys, and cuts the connections made with a withdrawn one. Returns their count. */
+  /** Replaces the keys, and closes the connections that use a removed key. Returns the number of connections closed. */
   change(keys: readonly Uint8Array[]): number {
     this.all = keys.map((bytes) => ({ id: idOf(bytes), bytes }));
     const withdrawn = [...this.#sockets].filter(([, id]) => this.find(id) === undefined);
@@ -58,13 +61,16 @@ export class TransportKeys {
     return this.all.find((key) => key.id === id);
   }
 
-  /** Notes that a connection depends on a key. @internal */
+  /** Records which key a connection uses, so that the connection can be closed if the key is removed. @internal */
   track(socket: Socket, { id }: SharedKey): void {
     if (!this.#sockets.has(socket)) socket.once("close", () => this.#sockets.delete(socket));
     this.#sockets.set(socket, id);
   }
 
-  /** Whether a finished handshake proved a current key. OpenSSL reports a pre-shared key as a reused session. @internal */
+  /**
+   * Whether a completed handshake used one of the current keys. OpenSSL reports a handshake with a pre-shared key as a
+   * reused session. @internal
+   */
   isProven(socket: Socket & { isSessionReused(): boolean }): boolean {
     return socket.isSessionReused() && this.find(this.#sockets.get(socket) ?? "") !== undefined;
   }

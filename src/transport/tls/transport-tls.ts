@@ -10,7 +10,7 @@ import type { TlsFailure } from "./tls-refusal.js";
 
 /** Certificates and keys, as PEM. */
 export interface TlsMaterial {
-  /** The authorities that are trusted, one after another. */
+  /** The certificates of the trusted authorities, concatenated. */
   readonly ca: string;
   /** Our own certificate, followed by any intermediate certificates. */
   readonly cert: string;
@@ -18,8 +18,8 @@ export interface TlsMaterial {
 }
 
 /**
- * Explicit, because an application may have changed the process defaults for its other connections, which could leave
- * the two sides without a common version or cipher.
+ * The TLS version and ciphers are set explicitly, because an application may have changed the process defaults for its
+ * other connections. That could leave the two sides without a common version or cipher.
  */
 const PROTOCOL = {
   minVersion: "TLSv1.3",
@@ -29,12 +29,15 @@ const PROTOCOL = {
 
 type ContextOptions = TlsMaterial & typeof PROTOCOL & { readonly secureOptions: number };
 
-/** What both directions use. The public types reach it, so what needs Node's types is internal. */
+/**
+ * The TLS state for both inbound and outbound connections. The public types refer to this class, so members that need
+ * Node's types are marked internal.
+ */
 export class TransportTls {
   readonly onFailure: (failure: TlsFailure) => void;
   readonly #onChange = new Set<(options: ContextOptions) => void>();
   #options: ContextOptions;
-  /** For the connections that we make. @internal */
+  /** The secure context for outbound connections. @internal */
   context: SecureContext;
   /** The identity in our own certificate. @internal */
   own: TlsIdentity;
@@ -71,7 +74,8 @@ export class TransportTls {
     const check = (changed: ContextOptions): void => {
       if (changed.ca === ca) return;
       ca = String(changed.ca);
-      // A certificate signed by an intermediate fails this check. The next handshake shows whether it is still trusted.
+      // A certificate signed by an intermediate authority also fails this check. The next handshake then determines
+      // whether it is still trusted.
       if (!holder.isSignedByOneOf(certificatesOf(ca))) onInvalid();
     };
     const unfollow = this.follow(check);
@@ -102,7 +106,8 @@ function contextOptions({ ca, cert, key }: TlsMaterial): ContextOptions {
     cert,
     key,
     ...PROTOCOL,
-    // A resumed session presents no certificate, so it would outlive the removal of its authority.
+    // Disable session tickets. A resumed session presents no certificate, so it would still work after its authority is
+    // removed.
     secureOptions: constants.SSL_OP_NO_TICKET,
   };
 }

@@ -1,13 +1,17 @@
-// Who a confirmation speaks for: the processes that the caller listed as live for the whole wait.
+// Determines which processes a confirmation must cover (its audience): those that the caller listed as live for the
+// whole wait.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 
-/** The audiences of all processes. */
+/** Tracks the audience of each wait that is in progress. */
 export class Audiences {
-  /** The audiences that are still wanted, by their caller. */
+  /** The audiences of the waits in progress, by caller. */
   readonly #open = new Map<SimPeer, Set<Set<SimPeer>>>();
 
-  /** Returns a function that ends the wait, and gives the processes that have stayed. */
+  /**
+   * Starts tracking a wait. The returned function ends it, and returns the processes that stayed live and listed
+   * throughout.
+   */
   begin(caller: SimPeer, others: readonly SimPeer[]): () => SimPeer[] {
     const lives = new Map([caller, ...others].map((each) => [each, each.host.life]));
     const isListed = (other: SimPeer): boolean =>

@@ -18,7 +18,7 @@ const rest: Step = (history) => history.onRest();
 const loss: Step = (history) => history.onLoss();
 const powerCut: Step = (history) => history.onPowerCut(1_500);
 
-/** The steps are a second apart. */
+/** Runs the steps one second apart, and returns the violation in the resulting history, if any. */
 function violationOf(steps: Step[]): string | undefined {
   let nowMs = 0;
   const history = new KeyHistory(() => nowMs);
@@ -30,23 +30,58 @@ function violationOf(steps: Step[]): string | undefined {
 }
 
 test.each<[string, Step[], Step, Step]>([
-  ["a read never goes back", [sets(1), fails(set(2)), reads(1), reads(2)], reads(2), reads(1)],
-  ["a failed write counts once", [fails(increment(1))], reads(1), reads(2)],
-  ["a failed write ends at rest", [fails(set(1)), rest, reads()], reads(), reads(1)],
-  ["a value is taken once", [sets(1), gives(take, 1)], gives(take, undefined), gives(take, 1)],
-  ["a refused condition writes nothing", [gives(onlyIf(1, set(2)), false)], reads(), reads(2)],
-  ["a load replaces no value", [sets(1)], gives(getOrSet(2, [2]), 1), gives(getOrSet(2, [2]), 2)],
+  [
+    "a read cannot return an older value than an earlier read did",
+    [sets(1), fails(set(2)), reads(1), reads(2)],
+    reads(2),
+    reads(1),
+  ],
+  ["a failed write takes effect at most once", [fails(increment(1))], reads(1), reads(2)],
+  [
+    "a failed write cannot take effect after the cluster has become idle",
+    [fails(set(1)), rest, reads()],
+    reads(),
+    reads(1),
+  ],
+  [
+    "only one take returns a value",
+    [sets(1), gives(take, 1)],
+    gives(take, undefined),
+    gives(take, 1),
+  ],
+  [
+    "a conditional write whose condition fails changes nothing",
+    [gives(onlyIf(1, set(2)), false)],
+    reads(),
+    reads(2),
+  ],
+  [
+    "getOrSet does not replace an existing value",
+    [sets(1)],
+    gives(getOrSet(2, [2]), 1),
+    gives(getOrSet(2, [2]), 2),
+  ],
   ["a key does not expire early", [sets(1, 2_000)], reads(1), reads()],
   ["a key expires", [sets(1, 500), ...Array(5).fill(rest)], reads(), reads(1)],
   ["an expired key stays absent", [sets(1, 500), reads()], reads(), reads(1)],
-  ["a write ends the excuse of a loss", [sets(1), loss, reads(), sets(2)], reads(2), reads(1)],
-  ["a power cut keeps synced writes", [sets(1), sets(2), sets(3), powerCut], reads(2), reads(1)],
+  [
+    "after an excused loss, reads must be correct again once the key is written",
+    [sets(1), loss, reads(), sets(2)],
+    reads(2),
+    reads(1),
+  ],
+  [
+    "a power cut does not lose writes that were synced to disk",
+    [sets(1), sets(2), sets(3), powerCut],
+    reads(2),
+    reads(1),
+  ],
 ])("%s", (_, steps, right, wrong) => {
   expect(violationOf([...steps, right])).toBeUndefined();
   expect(violationOf([...steps, wrong])).toMatch("not linearizable");
 });
 
-test("a violation tells only the calls around it", () => {
+test("a violation report lists only the calls near the violation", () => {
   const writes = Array.from({ length: 50 }, (_, value) => sets(value));
   const lines = violationOf([...writes, reads(7), ...writes])?.split("\n");
   expect(lines).toHaveLength(9);

@@ -1,23 +1,30 @@
-// The calls to one key of a store, with the incidents that docs/start/guarantees.md excuses, and their verdict.
+// Records the calls to one key of a store, and checks that they are linearizable. It allows for the incidents that
+// docs/start/guarantees.md excuses.
 
 import type { KeyOperation, KeyValue, Outcome } from "./key-model.js";
 import { type Call, findDeadEnd } from "./linearizability.js";
 
 const TOLD_CALLS = 6;
-/** Clocks count whole milliseconds, and a lifetime grows by the time that its record travels. */
+/**
+ * The tolerance for expiry. A key may expire slightly early because clocks count whole milliseconds, and late because
+ * its lifetime grows by the time that its record spends in transit.
+ */
 const EXPIRY = { earlyMs: 5, lateMs: 5_000 };
 
 interface State {
   readonly value?: KeyValue;
-  /** The key expires at some moment between these. */
+  /** The key expires at an unknown moment between `fromMs` and `untilMs`. */
   readonly expiry?: { readonly fromMs: number; readonly untilMs: number } | undefined;
-  /** After an excused loss, any result is right until a write has settled the value. */
+  /** Set after an excused loss. Any result is then accepted until a write determines the value again. */
   readonly isDoubtful?: boolean;
-  /** What the coming power cut will leave. */
+  /** The state last synced to disk, which the next power cut restores. */
   readonly synced?: State | undefined;
 }
 
-/** A failed call may take effect later. A refused one has no effect. A stale one has its effect, but any result. */
+/**
+ * How a call ended. A failed call may still take effect later, and a refused call has no effect. A stale call takes
+ * effect, but any result is accepted for it.
+ */
 export type Ending =
   | "failed"
   | "refused"
@@ -31,12 +38,12 @@ interface KeyEvent extends Call<State> {
   endMs: number;
 }
 
-/** One key, which is absent at first. */
+/** The history of calls to one key. The key is initially absent. */
 export class KeyHistory {
   readonly #now: () => number;
   readonly #events = new Set<KeyEvent>();
   #failed: KeyEvent[] = [];
-  /** Orders the events, also within one instant of virtual time. */
+  /** A logical clock that orders the events, even within one instant of virtual time. */
   #tick = 0;
   #lossTick = -1;
 
@@ -44,12 +51,12 @@ export class KeyHistory {
     this.#now = now;
   }
 
-  /** The failed calls that may still take effect. The search may grow exponentially with them. */
+  /** The number of failed calls that may still take effect. The search time may grow exponentially with it. */
   get failedCount(): number {
     return this.#failed.length;
   }
 
-  /** Notes the start of a call. The returned function notes its end. */
+  /** Records the start of a call. Call the returned function to record its end. */
   begin(caller: string, operation: KeyOperation): (ending: Ending) => void {
     let answer: Exclude<Ending, string> | undefined;
     const event: KeyEvent = {
@@ -87,21 +94,21 @@ export class KeyHistory {
     };
   }
 
-  /** No failed call is under way any longer. */
+  /** Records that the cluster is idle, so the calls that have failed so far cannot take effect after this point. */
   onRest(): void {
     const end = this.#nextTick();
     for (const event of this.#failed) event.end = end;
     this.#failed = [];
   }
 
-  /** The writes so far may be lost, or may return. */
+  /** Records an excused loss: earlier writes may be lost, and overwritten values may reappear. */
   onLoss(): void {
     if (this.#lossTick === this.#tick) return;
     this.#addIncident("an excused loss", this.#nextTick(), () => ({ isDoubtful: true }));
     this.#lossTick = this.#tick;
   }
 
-  /** The key may go back to any state that it has had since then. */
+  /** Records a power cut: the key may revert to any state that it has had since `sinceMs`. */
   onPowerCut(sinceMs: number): void {
     const ends = [...this.#events].filter(({ endMs }) => endMs < sinceMs).map(({ end }) => end);
     const start = Math.max(0, ...ends) + 0.5;

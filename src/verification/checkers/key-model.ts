@@ -1,24 +1,29 @@
-// What each operation of a store does to one key, if the calls run one at a time.
+// The sequential model of one store key: what each operation returns and does if calls run one at a time.
 
-/** Each write has a value of its own, so a value also stands for its version. Undefined means absent. */
+/**
+ * The value of a key, or undefined if it is absent. Each write uses a unique value, so a value also identifies its
+ * version.
+ */
 export type KeyValue = number | undefined;
 
-/** One way in which an operation may end. */
+/** One possible outcome of an operation. */
 export interface Outcome {
   readonly result: unknown;
-  /** The value that it leaves behind. */
+  /** The key's value after the operation. */
   readonly value: KeyValue;
-  /** Given if the key gets a new lifetime. */
+  /** Set if the operation gives the key a new lifetime. */
   readonly ttlMs?: number;
 }
 
 /** An operation with its arguments. */
 export interface KeyOperation {
   readonly text: string;
-  /** It consists of several calls, so later calls of its caller may overtake it. */
+  /** True if the operation consists of several calls, so that later calls of the same caller may overtake it. */
   readonly isCompound?: boolean;
   outcomes(value: KeyValue): readonly Outcome[];
-  /** The value that it leaves behind, if its result is enough to tell. */
+  /**
+   * Returns the key's value after the operation. Defined only if the operation's result alone determines that value.
+   */
   leaves?(result: unknown): KeyValue;
 }
 
@@ -53,7 +58,7 @@ export const remove = removal("delete", (value) => value !== undefined);
 export const take = removal("take", (value) => value);
 export const clear = removal("clear", () => undefined);
 
-/** The operation with `ifVersion`, which names the version of that value. */
+/** Makes an operation conditional, as `ifVersion` does: it applies only if the key has the value `expected`. */
 export function onlyIf(expected: KeyValue, { text, outcomes }: KeyOperation): KeyOperation {
   return {
     text: `${text} if ${expected ?? "absent"}`,
@@ -61,7 +66,10 @@ export function onlyIf(expected: KeyValue, { text, outcomes }: KeyOperation): Ke
   };
 }
 
-/** A load that was overtaken is not stored. Its value, one of `loads`, still goes to the calls that waited for it. */
+/**
+ * Models `getOrSet`, whose loader returns `own`. A load that a write has superseded is not stored, but its value, one
+ * of `loads`, is still returned to the calls that waited for it.
+ */
 export function getOrSet(own: number, loads: readonly number[]): KeyOperation {
   return {
     text: `getOrSet ${own}`,

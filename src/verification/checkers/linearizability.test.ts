@@ -3,7 +3,7 @@ import { type Random, randomIndex } from "../../base/core/random.js";
 import { forkRandom } from "../../simulator/world/random.js";
 import { type Call, findDeadEnd } from "./linearizability.js";
 
-/** A read, a write or an increment of a register, with any result. */
+/** Generates a random read, write or increment of a register, with a random result. */
 function drawCall(random: Random): Call<number> {
   const [type, number] = [randomIndex(3, random), randomIndex(3, random)];
   const start = 10 * random();
@@ -37,7 +37,7 @@ function someOrderFits(state: number, order: Call<number>[], rest: Call<number>[
   });
 }
 
-test("the search agrees with trying all orders", () => {
+test("the linearizability search agrees with a brute-force search over all orders", () => {
   const verdicts = Array.from({ length: 3_000 }, (_, seed) => {
     const random = forkRandom(seed, "history");
     const calls = Array.from({ length: 2 + randomIndex(6, random) }, () => drawCall(random));
