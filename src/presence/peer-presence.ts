@@ -1,4 +1,4 @@
-// The presence sets of one peer. They are tables of the registry, so they have no core of their own.
+// Manages a peer's presence sets. Each set is a table of the registry, so presence needs no protocol of its own.
 
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { StateStats } from "../base/values/state-stats.js";
@@ -9,19 +9,18 @@ import type { PeerRegistry } from "../registry/peer-registry.js";
 import type { PresenceParts } from "./presence.js";
 import { PRESENCE_PREFIX, Presence } from "./presence.js";
 
-/** The figures of presence in {@link Peer.stats}. */
+/** The statistics about presence in {@link Peer.stats}. */
 export interface PresenceFigures {
-  /** Keys of all presence sets. */
+  /** The total number of keys in all presence sets. */
   readonly presenceKeys: number;
 }
 
-/** What presence needs from its peer. */
 export interface PresenceContext extends FeatureContext {
   readonly registry: PeerRegistry;
   readonly values: ValuesContext;
 }
 
-/** The presence sets of one peer. */
+/** Opens presence sets, and closes their watchers when the peer stops. */
 export class PeerPresence implements Feature {
   readonly #parts: PresenceParts;
   readonly #watchers = new Set<{ close(): void }>();

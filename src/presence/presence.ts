@@ -26,18 +26,21 @@ import type { FeatureContext } from "../mesh/feature.js";
 import type { RegistryObserver } from "../registry/core/registry-index.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 
-/** Precedes the name of a presence set in the registry. */
+/** The prefix of the registry table that holds a presence set. */
 export const PRESENCE_PREFIX = "presence/";
 
 /** The value that one member has set for a key. */
 export interface PresenceEntry<Value = Uint8Array> {
-  /** The member's address. */
+  /** The address of the member that set the value. */
   readonly member: string;
-  /** Its value. */
+  /** The decoded value. */
   readonly value: Value;
 }
 
-/** The newest state of one member's entry for a key. An `invalid` value does not match this peer's schema. */
+/**
+ * An event of `Presence.watch`: the newest state of one member's entry for a key. The type `invalid` means that the
+ * value does not match this peer's schema.
+ */
 export type PresenceEvent<Value = Uint8Array> = {
   readonly key: string;
   readonly member: string;
@@ -47,19 +50,22 @@ export type PresenceEvent<Value = Uint8Array> = {
   | { readonly type: "invalid"; readonly value?: undefined; readonly error: GossipError }
 );
 
-/** The parts of the peer behind a {@link Presence}. */
+/** The parts of the peer that a {@link Presence} uses. */
 export interface PresenceParts extends FeatureContext {
   readonly registry: PeerRegistry;
   readonly values: ValuesContext;
-  /** Whether the peer takes no more writes. */
+  /** Whether the peer is leaving or has stopped, and so accepts no more writes. */
   isClosed(): boolean;
   /** The open watchers; undefined once the peer has stopped. */
   watchers(): Set<{ close(): void }> | undefined;
 }
 
-/** Entries that vanish with the member that set them, as {@link Peer.presence} returns them. It need not be closed. */
+/**
+ * A presence set, as returned by {@link Peer.presence}. Each member sets its own entries, and all members can read
+ * them. A member's entries are removed when it fails, leaves or restarts. The set need not be closed.
+ */
 export class Presence<Schema extends StandardSchema | undefined = undefined, Value = Uint8Array> {
-  /** Its name. */
+  /** The name that was passed to `Peer.presence`. */
   readonly name: string;
   readonly #parts: PresenceParts;
   readonly #table: string;
@@ -81,9 +87,9 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   }
 
   /**
-   * Sets this member's entry for a key. The entries of other members for that key stay.
+   * Sets this member's entry for a key. Other members' entries for the same key are not affected.
    *
-   * @throws {@link GossipError} INVALID_OPTION for a bad key; INVALID_VALUE; REGISTRY_FULL; STOPPED.
+   * @throws {@link GossipError} INVALID_OPTION for an invalid key; INVALID_VALUE; REGISTRY_FULL; STOPPED.
    */
   set(key: string, value: PublishedValue<Schema, Value>): void;
   set(key: string, value: unknown, options?: unknown): void {
@@ -107,7 +113,9 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
     registry.delete(this.#table, key);
   }
 
-  /** One entry for each member that has set the key, sorted by address. Invalid values are reported and left out. */
+  /**
+   * Returns one entry for each member that has set the key, sorted by address. Invalid values are reported and omitted.
+   */
   get(key: string): PresenceEntry<ReceivedValue<Schema, Value>>[];
   get(key: string, extra?: unknown): PresenceEntry<ReceivedValue<Schema, Value>>[] {
     warnOfExtra("presence.get", key, extra, this.#parts.logger);
@@ -126,12 +134,12 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
     return this.#registry.ownersOf(this.#table, key).size > 0;
   }
 
-  /** The keys, sorted. It decodes no values. */
+  /** Returns the keys in sorted order, without decoding any values. */
   keys(filter: KeyFilter = {}): string[] {
     return this.#registry.keys(this.#table, prefixOf("keys", filter, this.#parts.logger));
   }
 
-  /** Each key with the result of {@link Presence.get}, sorted by key. */
+  /** Returns each key together with its entries (see {@link Presence.get}), sorted by key. */
   entries(filter: KeyFilter = {}): [string, PresenceEntry<ReceivedValue<Schema, Value>>[]][] {
     const prefix = prefixOf("entries", filter, this.#parts.logger);
     return this.keys({ prefix }).flatMap((key) => {
@@ -140,14 +148,14 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
     });
   }
 
-  /** Yields the present entries, and then changes. A slow reader gets only the newest state of each entry. */
+  /** Yields the current entries, and then each change. A slow reader gets only the newest state of each entry. */
   watch(options: StateWatchOptions = {}): AsyncItems<PresenceEvent<ReceivedValue<Schema, Value>>> {
     const prefix = prefixOf("watch", options, this.#parts.logger);
     return new StateWatcher({
       signal: options.signal,
       open: this.#parts.watchers(),
       observe: (onChange) => {
-        // An address has no space.
+        // A space can separate the member from the key, because an address never contains one.
         const report: RegistryObserver = (key, member, value) =>
           onChange(`${member} ${key}`, value !== undefined);
         for (const key of this.keys({ prefix })) {
@@ -167,9 +175,11 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   }
 
   /**
-   * Resolves once this peer has joined, has the entries of all live members, and they have its entries.
+   * Resolves when this peer has joined, has received the entries of all live members, and they have received its
+   * entries.
    *
-   * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
+   * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. If the signal aborts, the call rejects with the
+   * signal's reason.
    */
   ready(options: WaitOptions = {}): Promise<void> {
     knownOptions("ready", options, WAIT_OPTIONS, this.#parts.logger);
@@ -185,7 +195,10 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   }
 }
 
-/** Ignoring `seenBy` would let a caller believe that the others have the entry. */
+/**
+ * Throws if an options object is passed. Silently ignoring an option such as `seenBy` would let the caller believe that
+ * other members have the entry.
+ */
 function refuseOptions(options: unknown): void {
   if (typeof options !== "object" || options === null) return;
   const message = `presence takes no options here (${Object.keys(options)}): await ready() after the call, to wait until all members have it`;

@@ -1,4 +1,4 @@
-// The registry as the other features use it.
+// The interface to the registry that the peer's other features use.
 
 import { noConfirmation, type WaitOptions, Waits } from "../base/waits.js";
 import type { Spares } from "../mesh/core/confirmation.js";
@@ -6,17 +6,17 @@ import type { Feature, FeatureContext } from "../mesh/feature.js";
 import { Registry } from "./core/registry.js";
 import { registryCodec } from "./registry-codec.js";
 
-/** The conditions of {@link PeerRegistry.confirmed}. */
+/** The options of {@link PeerRegistry.confirmed}. */
 interface Confirming {
   isJoined?(): boolean;
   readonly spares?: Spares;
-  /** Gets the members that had not confirmed when the wait was given up. */
+  /** Called with the members that had not confirmed when the wait timed out or was aborted. */
   onSkipped?(addresses: readonly string[]): void;
 }
 
-/** The registry of one peer. */
+/** Adds the registry to a peer's mesh, and offers writes and promise-based confirmations. */
 export class PeerRegistry implements Feature {
-  /** For reads, and for other services. */
+  /** The registry itself, for reads and for other services of the mesh. */
   readonly core: Registry;
   readonly #context: FeatureContext;
   readonly #waits: Waits;
@@ -39,7 +39,10 @@ export class PeerRegistry implements Feature {
     this.#context.mesh.run((now) => this.core.delete(table, key, now));
   }
 
-  /** Waits until `isJoined`, and then until this peer and all live members have each other's entries. */
+  /**
+   * Waits until `isJoined` returns true, and then until this peer and all live members have received each other's
+   * entries.
+   */
   async confirmed(
     options: WaitOptions,
     { isJoined = () => true, spares, onSkipped }: Confirming = {},

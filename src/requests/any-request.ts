@@ -1,5 +1,6 @@
-// Sends a request to one of the members that handle it. Members of older releases do not announce their handlers,
-// so they are simply tried: one without the handler runs nothing and says so, and the request moves on.
+// Sends a request to any one member that has a handler for it. Members of older releases do not announce their
+// handlers, so they are simply tried: a member without the handler answers `no-handler`, and the request is retried at
+// another member.
 
 import { GossipError } from "../base/core/errors.js";
 import { setLatest } from "../base/core/latest-entries.js";
@@ -20,27 +21,29 @@ export interface AnyRequestOptions<Result extends StandardSchema | undefined = u
   extends AskOptions<Result> {
   /** A metadata key, such as `zone`. Members with the same value as this peer are asked first. */
   readonly near?: string | undefined;
-  /** Whether the request may run twice. If so, it moves on when a member fails or leaves before it answers. */
+  /**
+   * Whether the request may safely run twice. If true, it is retried at another member when the chosen member fails or
+   * leaves before answering.
+   */
   readonly idempotent?: boolean | undefined;
 }
 
-/** The dependencies of {@link AnyRequests}. */
 export interface AnyRequestsContext extends FeatureContext {
   readonly registry: PeerRegistry;
   readonly requests: Requests;
   members(where?: MemberFilter): MemberMap;
-  /** Its conditions are checked when the member list changes. */
+  /** Waits until `isReached` returns true. The condition is checked whenever the member list changes. */
   waitFor(isReached: () => boolean, options: WaitOptions): Promise<unknown>;
 }
 
-/** A member that lacked a handler is asked last for this long. */
+/** After a member has answered `no-handler`, it is tried last for this long. */
 const LACKING_MS = 5_000;
 const MAX_LACKING = 16_384;
 
 /** Chooses members for the requests of one peer. */
 export class AnyRequests {
   readonly #context: AnyRequestsContext;
-  /** Until when a member is taken to lack a handler, by address and name. */
+  /** The time until which a member is assumed to lack a handler, keyed by its address and the request's name. */
   readonly #lacking = new Map<string, number>();
 
   constructor(context: AnyRequestsContext) {
@@ -90,7 +93,10 @@ export class AnyRequests {
     throw fault ?? new GossipError("REQUEST_FAILED", message, { reason: "no-handler" });
   }
 
-  /** Waits for the join, or else for the latest handlers of all members, but no longer than the timeout. */
+  /**
+   * Called when no candidate is left. Waits for the join or, if the peer has already found members, for their latest
+   * handler announcements. It returns normally on timeout.
+   */
   async #learnMore(wait: WaitOptions): Promise<void> {
     const { join, waitFor, registry } = this.#context;
     try {
@@ -102,7 +108,7 @@ export class AnyRequests {
     }
   }
 
-  /** The less busy of two random members among the best that were not tried. */
+  /** Ranks the members that were not tried yet, picks two of the best rank at random, and returns the less busy one. */
   #choose(
     name: string,
     { where, near }: Pick<AnyRequestOptions, "where" | "near">,

@@ -1,4 +1,4 @@
-// Asks the members that matter with a request, and again after a failure, until each has answered.
+// Sends a built-in request to a set of members, and retries after failures until each has answered.
 
 import type { FailureReason } from "../base/core/errors.js";
 import { backoffMs } from "../base/core/random.js";
@@ -11,23 +11,25 @@ import type { Requests } from "./requests.js";
 
 const RETRY_BACKOFF = { baseMs: 20, maxMs: 1_000 };
 
-/** What to ask, and whom. */
+/** The request to send, and the members to send it to. */
 export interface MembersQuestion {
-  /** A built-in request. It may run more than once. */
+  /** The name of a built-in request. Its handler must tolerate running more than once. */
   readonly name: string;
   readonly value: Uint8Array;
-  /** The generation of each live member that matters. Those that join meanwhile are asked too. */
+  /**
+   * Returns the live members that must answer, each with its generation. Members that are added while the call is
+   * pending are asked too.
+   */
   members(): ReadonlyMap<string, number>;
   readonly spares?: Spares;
-  /** Ends the wait at this number of answers, and not before. */
+  /** If set, the call completes when this many members have answered, and not before. */
   readonly count?: number | undefined;
-  /** Whether a failure shows that the member need not answer. */
+  /** Whether a failure with this reason exempts the member from answering. Other failures are retried. */
   isExcused?(reason: FailureReason): boolean;
-  /** If it throws, the answer does not count. */
+  /** Called with each answer. If it throws, the answer does not count and the member is asked again. */
   onAnswer?(value: Uint8Array, from: string): void;
 }
 
-/** The questions of one peer. */
 export class AskMembers implements Feature {
   readonly #context: FeatureContext & { readonly requests: Requests };
   readonly #waits: Waits;
@@ -47,13 +49,17 @@ export class AskMembers implements Feature {
     });
   }
 
-  /** @throws GossipError NOT_READY, which names the members that have not answered; STOPPED. */
+  /**
+   * Resolves when the required members have answered.
+   *
+   * @throws GossipError NOT_READY, which names the members that have not answered; STOPPED.
+   */
   async ask(question: MembersQuestion, options: WaitOptions): Promise<void> {
     const { mesh, requests, environment } = this.#context;
     const { name, value, members, spares, count } = question;
     const confirmation = new ConfirmationTally({ members, blocked: mesh.context.blocked });
     const prepared = requests.prepare(name, value, {});
-    /** The generations of the members that are asked, or that wait for a retry. */
+    /** The members with a request in flight or a retry pending, each with its generation when it was asked. */
     const asked = new Map<string, number | undefined>();
     const cancels: (() => void)[] = [];
     let [answers, retries] = [0, 0];

@@ -1,14 +1,17 @@
-// Which members handle which requests, as the registry tells.
+// Uses the registry to track which members have a handler for which request.
 
 import { CAPABILITIES } from "../base/core/capabilities.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 
 const TABLE = "handlers";
 const NO_VALUE = new Uint8Array(0);
-/** The package's own requests are always sent to a chosen member. */
+/**
+ * The prefix of the package's internal requests. Their handlers are not announced, because these requests are always
+ * sent to a specific member.
+ */
 export const RESERVED_PREFIX = "gossip/";
 
-/** This peer's handler names in the registry, and those of the others. */
+/** Announces this peer's handler names in the registry, and looks up those of other members. */
 export class HandlerDirectory {
   readonly #registry: PeerRegistry;
   readonly #announced = new Set<string>();
@@ -17,7 +20,7 @@ export class HandlerDirectory {
     this.#registry = registry;
   }
 
-  /** Whether a member with these capabilities announces its handler of that name. */
+  /** Whether a member with these capabilities would announce a handler with this name, if it had one. */
   static covers(name: string, capabilities: number): boolean {
     return (capabilities & CAPABILITIES.registry) !== 0 && !name.startsWith(RESERVED_PREFIX);
   }

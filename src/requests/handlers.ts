@@ -1,4 +1,5 @@
-// The application's handlers: it registers them, runs them for the core, and returns their outcomes.
+// Registers the application's request handlers, runs them when the core dispatches a request, and passes their outcomes
+// back to the core.
 
 import { knownOptions } from "../base/call-options.js";
 import { BusyMap } from "../base/core/busy-map.js";
@@ -41,37 +42,48 @@ export interface HandlerOptions<
   Decoded = Uint8Array,
 > extends RequestFormat<Task, Result, Decoded> {
   /**
-   * Requests that run at once; 1 to 65,536. Default: no bound. With a bound, handlers that wait for requests of
-   * the same name can deadlock.
+   * Maximum number of requests that run concurrently; 1 to 65,536. Default: no bound. With a bound, handlers that wait
+   * for requests of the same name can deadlock.
    */
   readonly concurrency?: number | undefined;
-  /** With `concurrency`: requests that wait for their turn; 0 to 65,536. More are refused. Default: as many as `limits` allow. */
+  /**
+   * With `concurrency`: the maximum number of requests that are queued; 0 to 65,536. Further requests are refused.
+   * Default: as many as `limits` allow.
+   */
   readonly maxWaiting?: number | undefined;
 }
 
-/** What a handler gets beside its task. */
+/** The second argument of a request handler: the sender, an abort signal and the headers. */
 export interface RequestContext {
-  /** The address of the member that asks. */
+  /** The address of the member that sent the request. */
   readonly from: string;
-  /** Aborted once nobody waits for the answer: the asker gave up or died, or the request timed out. */
+  /**
+   * Aborted when the answer is not needed any more: the sender cancelled the request or died, or the request timed out.
+   */
   readonly signal: AbortSignal;
   /** The headers of the request; empty if it has none. */
   readonly headers: MessageHeaders;
 }
 
-/** Answers requests. If it throws, the asker gets the error's message, and its `code` if it has one. */
+/**
+ * A function that answers requests. If it throws, the sender receives the error's message, and its `code` if it has
+ * one.
+ */
 export type RequestHandler<Task, Result> = (
   task: Task,
   context: RequestContext,
 ) => Result | Promise<Result>;
 
-/** Removes a handler. Requests that it is working on still get their answers. */
+/**
+ * A function that removes the handler; it also works with `using`. Requests that are already running are still
+ * answered.
+ */
 export type HandlerRemoval = (() => void) & Disposable;
 
-/** Why this peer must not run a request for a key; undefined if it may. */
+/** Returns the reason why this peer must refuse a request for a key, or undefined if it may run the request. */
 export type OwnershipGuard = (ownership: RequestOwnership | undefined) => string | undefined;
 
-/** A handler of any types, which may also read whose key the request is about. */
+/** An untyped handler. Its context also exposes `ownership`, the key by which the request was routed. */
 type AnyHandler = (task: never, context: RunningRequest) => unknown;
 
 interface Handler {
@@ -84,7 +96,10 @@ interface Handler {
 const HANDLER_OPTIONS = [...FORMAT_OPTIONS, "concurrency", "maxWaiting"];
 const MAX_HANDLER_BOUND = 65_536;
 
-/** The context of one request. An AbortController costs as much as the rest of a request, so it is made on demand. */
+/**
+ * The context of one running request. Its `signal` is created lazily, because an AbortController costs as much as the
+ * rest of the request.
+ */
 export class RunningRequest implements RequestContext {
   static readonly #signal: PropertyDescriptor = {
     enumerable: true,
@@ -103,7 +118,7 @@ export class RunningRequest implements RequestContext {
   constructor({ from, request }: ServedRequest) {
     this.from = from;
     this.#ownership = request.ownership;
-    // An own property, so that it survives `{ ...context }`.
+    // Define `signal` as an own property, so that `{ ...context }` copies it.
     Object.defineProperty(this, "signal", RunningRequest.#signal);
   }
 
@@ -127,7 +142,10 @@ export class RunningRequest implements RequestContext {
   }
 }
 
-/** A piece of a bulk transfer as an answer. It is not copied, and only `MAX_PAYLOAD_BYTES` limits it. */
+/**
+ * A handler result that carries one chunk of a bulk transfer. Its bytes are not copied, and are limited only by
+ * `MAX_PAYLOAD_BYTES`.
+ */
 export class BulkAnswer {
   readonly type = "answered";
   readonly payload: Payload;
@@ -137,16 +155,17 @@ export class BulkAnswer {
   }
 }
 
-/** What handlers need from their peer. */
 export interface HandlersContext extends FeatureContext {
   readonly registry: PeerRegistry;
-  /** Why this peer must not run a request for a key; undefined if it may. */
+  /** Returns the reason why this peer must refuse a request for a key, or undefined if it may run the request. */
   refusalOf(ownership: RequestOwnership): string | undefined;
 }
 
-/** The handlers of one peer. */
 export class Handlers {
-  /** Whether a registration replaces an earlier one of the same name, as a reloaded module needs. */
+  /**
+   * Whether registering a handler replaces an earlier one of the same name instead of throwing. Hot reloading needs
+   * this.
+   */
   mayReplace = false;
   readonly counts = { answered: 0, failed: 0 };
   readonly directory: HandlerDirectory;
@@ -213,7 +232,7 @@ export class Handlers {
 
   onServe(served: ServedRequest): void {
     this.#running.set(served.serveId, new RunningRequest(served));
-    // The application is called after the driver's step, never within it.
+    // Start the handler in a microtask, because application code must never run inside the driver's step.
     if (this.#starting.push(served) === 1) void Promise.resolve().then(this.#startAll);
   }
 
@@ -223,7 +242,10 @@ export class Handlers {
       RunningRequest.abort(request, new GossipError("REQUEST_FAILED", reason));
   }
 
-  /** Requests that the earlier handler is working on still get their answers. */
+  /**
+   * Throws unless handlers may be replaced, and logs the replacement. Requests that the earlier handler is running are
+   * still answered.
+   */
   #checkReplacement(name: string): void {
     if (!this.mayReplace) {
       const message = `"${name}" already has a handler: remove that one first`;
@@ -239,7 +261,10 @@ export class Handlers {
     for (const served of starting) inEmptyContext(() => void this.#serve(served));
   };
 
-  /** Awaits only what is a promise, so a synchronous handler is answered within the same call. */
+  /**
+   * Validates a request, runs its handler, and sends the outcome. Only actual promises are awaited, so a synchronous
+   * handler is answered synchronously.
+   */
   async #serve({ serveId, request }: ServedRequest): Promise<void> {
     const context = this.#running.get(serveId) as RunningRequest;
     const { name, payload, headers, ownership } = request;
@@ -257,10 +282,10 @@ export class Handlers {
     try {
       if (headers !== undefined) context.headers = decodeHeaders(headers);
       if (refusal === undefined && schema !== undefined) {
-        // A synchronous schema must not let a later request overtake this one.
+        // Await only an asynchronous schema. A needless await would let a later request overtake this one.
         const checked = validate(schema, sentValue(payload, codec));
         task = outputOf("then" in checked ? await checked : checked);
-        // The owners may have changed meanwhile.
+        // Check ownership again, because it may have changed during the validation.
         refusal = guard(ownership);
       } else if (refusal === undefined && codec !== undefined) task = sentValue(payload, codec);
     } catch (error) {
@@ -288,7 +313,11 @@ export class Handlers {
     this.#end(serveId, outcome);
   }
 
-  /** Validates a result. Returns it without the fields that the schema strips, if the asker gets the same from that. */
+  /**
+   * Validates a handler's result against the answer schema. Returns a payload without the fields that the schema
+   * strips, provided that the asker's validation of that payload gives the same value. Otherwise returns undefined, and
+   * the result is sent as it is.
+   */
   async #strippedAnswer(
     result: unknown,
     schema: StandardSchema,
@@ -305,7 +334,7 @@ export class Handlers {
         const payload = payloadOf(replacement, maxPayloadBytes, codec);
         if (isSameOutput(await checkedValue(payload, schema, codec), checked.value)) return payload;
       } catch {
-        // This one cannot be encoded, or is no valid input.
+        // This candidate cannot be encoded, or is not a valid input of the schema. Try the next.
       }
     }
     return undefined;
@@ -317,7 +346,7 @@ export class Handlers {
     const { mesh } = this.#context;
     mesh.run((now) => this.#core.incoming.onAnswered(serveId, outcome, now), this.#core);
     if (this.#onSettled.length === 0 || this.isWorking) return;
-    // Later, because the core may have just started a waiting request.
+    // Resolve after the current step, because the core may just have started a queued request.
     for (const resolve of this.#onSettled.splice(0)) mesh.context.later(resolve);
   }
 }

@@ -4,7 +4,7 @@
 /** The kinds of messages. */
 export const MESSAGE = { request: 0x0a, answers: 0x12, cancel: 0x1a } as const;
 
-/** All messages about a request have its id in the same fields. */
+/** The tags of the process and id fields, which are the same in all messages about a request. */
 export const QUESTION_ID = { process: 0x08, id: 0x10 } as const;
 export const REQUEST = {
   asker: 0x1a,

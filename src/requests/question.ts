@@ -1,4 +1,5 @@
-// A question to many members, on the asker's side: yields replies as they come, until all have replied.
+// The asker's iterator for a question to many members. It yields replies as they arrive, until all members have
+// replied.
 
 import type { AsyncItems } from "../base/async-items.js";
 import { kept } from "../base/callbacks.js";
@@ -21,7 +22,7 @@ interface Reader {
 
 const DONE = { value: undefined, done: true } as const;
 
-/** The replies to one question, which is sent on construction. */
+/** Iterates over the replies to one question. The constructor sends the question. */
 export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answer>> {
   readonly #definition: AnyDefinition;
   readonly #giveUp: () => void;
@@ -46,7 +47,10 @@ export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answ
     return kept(this.#nextReply());
   }
 
-  /** The reader stopped reading, as by `break`: nobody waits for the others. */
+  /**
+   * Called when the reader exits its loop early, as with `break`. Cancels the question at the members that have not
+   * replied.
+   */
   return(): Promise<IteratorResult<QuestionReply<Answer>, undefined>> {
     this.#giveUp();
     this.#end();
@@ -86,8 +90,9 @@ export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answ
   }
 
   /**
-   * Rejects the waiting reader, or else the next one. A stop only fails the replies, so that a background reader need
-   * not handle it.
+   * Handles an aborted question by rejecting the pending `next` call, or else the following one. If the peer has
+   * stopped, the missing replies are yielded as failures instead, so that a reader in the background need not catch an
+   * error.
    */
   #onGivenUp(reason: unknown): void {
     if (thrownCode(reason) === "STOPPED") {

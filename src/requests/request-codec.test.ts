@@ -132,7 +132,7 @@ describe("a message", () => {
     );
   });
 
-  test("of arbitrary bytes is valid protobuf or refused, and never throws", () => {
+  test("made of arbitrary bytes is either valid protobuf or rejected, and decoding never throws", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const { message, reasons } = decode(bytes);
@@ -151,7 +151,7 @@ describe("a message", () => {
     expect(decode(nameless).reasons).toEqual(["address-malformed"]);
   });
 
-  test("is refused if it would make a relay send far more than it received", () => {
+  test("is rejected if its route repeats an address, or if its name or payload is too long", () => {
     const taken = (message: RequestMessage) => decode(encodeMessage(message)).message;
     expect(taken(requestTo(ADDRESS, OTHER, ADDRESS))).toBe(undefined);
     expect(taken({ ...requestTo(ADDRESS), name: "t".repeat(257) })).toBe(undefined);
@@ -159,7 +159,7 @@ describe("a message", () => {
     expect(taken({ ...requestTo(ADDRESS), payload })).toBe(undefined);
   });
 
-  test("for one member is accepted only from its asker, with a timeout of at most an hour", () => {
+  test("with an odd (single-member) id is rejected if it was relayed, and any timeout is capped at one hour", () => {
     const request = { ...requestTo(ADDRESS), timeoutMs: 2 ** 32 - 1 };
     const taken = (message: RequestMessage) => decode(encodeMessage(message)).message;
     expect(taken(request)).toMatchObject({ timeoutMs: MAX_REQUEST_TIMEOUT_MS });
@@ -167,7 +167,7 @@ describe("a message", () => {
     expect(taken({ ...request, asker: OTHER, id: 2 })).not.toBe(undefined);
   });
 
-  test("has its error code and reason truncated to a handler's limits", () => {
+  test("has an overlong error code and reason truncated when it is decoded", () => {
     const outcome = { type: "refused", code: "c".repeat(99), reason: "r".repeat(9_999) } as const;
     const answers = [{ address: "", outcome }];
     const bytes = encodeMessage({ type: "answers", process: 1, id: 1, answers });

@@ -1,4 +1,5 @@
-// In the worker: the network and the engine of a peer. The application's thread calls the public methods.
+// Runs a peer's network and engine in the worker thread. The application's thread calls the public methods through the
+// channel.
 
 import type { PeerInfo } from "../../base/core/record.js";
 import { type Logger, SILENT_LOGGER } from "../../base/logger.js";
@@ -36,7 +37,7 @@ export class WorkerHost {
   #base!: MeshBase;
   #info!: PeerInfo;
   #isBlocked = false;
-  /** The values that the other thread's cache depends on, as of the last reported change. */
+  /** The values on which the application thread's cache depends, as they were when a change was last reported. */
   #state: readonly unknown[] = [];
 
   constructor(setup: WorkerSetup, channel: WorkerEnd<WorkerNotices>) {
@@ -116,7 +117,7 @@ export class WorkerHost {
       this.#base = base;
       return this.#messagesSide();
     });
-    // With shorter periods the core's own steps come often enough.
+    // With a shorter ping period no extra timer is needed, because the check also runs at each step of the core.
     if (options.timing.pingPeriodMs > HEARTBEAT_MS)
       setInterval(() => this.#checkBlocked(), HEARTBEAT_MS);
     const { process, maxUnsentBytes } = this.#base;
@@ -133,7 +134,8 @@ export class WorkerHost {
 
   updateInfo(info: PeerInfo): void {
     this.#info = info;
-    // The application's own health entry wins: an unhealthy member gets no work even when most are blocked.
+    // A health entry set by the application overrides the "blocked" entry. Blocked members still get work if most
+    // members are blocked, but an unhealthy member must not.
     const metadata = { ...BLOCKED, ...info.metadata };
     this.#engine.updateInfo(this.#isBlocked ? { ...info, metadata } : info);
   }
@@ -163,7 +165,7 @@ export class WorkerHost {
         this.#reportChange();
       },
       onMemberEvent: (event) => {
-        // Readers get the time of the event, not the time at which a blocked thread handles it.
+        // Timestamp the event here, because a blocked application thread may handle it much later.
         const timed = { at: this.#network.environment.wallClockMs(), ...event };
         channel.notify("onMemberEvent", timed);
         for (const { length } of Object.values(event.member.info.metadata ?? {}))
@@ -179,11 +181,14 @@ export class WorkerHost {
     const isBlocked = this.#blocked.check(monotonicMs());
     if (isBlocked === this.#isBlocked || this.#engine.isLeaving) return;
     this.#isBlocked = isBlocked;
-    // Do not re-enter the core during its step.
+    // Defer the update, because the core must not be re-entered during one of its steps.
     queueMicrotask(() => this.updateInfo(this.#info));
   }
 
-  /** Most steps change nothing, and must not wake the application. */
+  /**
+   * Notifies the application's thread, but only if the state has changed. Most steps change nothing, and should not
+   * wake that thread.
+   */
   #reportChange(): void {
     const { fingerprint, listSize, whyUnlisted, isListComplete } = this.#engine;
     const { membership } = this.#base;
@@ -210,7 +215,7 @@ export class WorkerHost {
         channel.notify("onLinkOver", linkId);
       },
       onData: (linkId, data) => {
-        // Posting a view would copy its whole buffer.
+        // Copy the bytes first, because posting a view would clone its whole underlying buffer.
         channel.notify("onData", linkId, new Uint8Array(data));
         channel.charge(data.length);
       },
@@ -223,7 +228,7 @@ export class WorkerHost {
       },
       onMemberDead: (address, status) => channel.notify("onMemberDead", address, status),
       onClockStep: (stepMs) => channel.notify("onClockStep", stepMs),
-      // The other thread drains after each notice.
+      // These are no-ops, because the application's thread drains the mesh after each notice.
       drain: () => {},
       drainData: () => {},
     };

@@ -1,4 +1,4 @@
-// The thread of `detector: "worker"` begins here.
+// The entry point of the worker thread for `detector: "worker"`.
 
 import { workerData } from "node:worker_threads";
 import { WorkerEnd } from "./thread-channel.js";

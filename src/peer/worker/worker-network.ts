@@ -1,4 +1,4 @@
-// `detector: "worker"`: starts the thread in which a peer's links, probes and membership run, and ends it.
+// Implements `detector: "worker"`: starts and stops the thread that runs a peer's links, probes and membership.
 
 import { once } from "node:events";
 import { join } from "node:path";
@@ -29,7 +29,10 @@ import type { WorkerNotices, WorkerSetup } from "./worker-contract.js";
 import { WorkerEngine } from "./worker-engine.js";
 import type { WorkerHost } from "./worker-host.js";
 
-/** The worker makes little garbage; V8's default would take several times the memory. */
+/**
+ * The size of the worker's young-generation heap. The worker allocates little, and V8's default would use several times
+ * as much memory.
+ */
 const YOUNG_GENERATION_MB = 3;
 
 /** The application thread's handle on a network that runs in a worker. */
@@ -72,15 +75,15 @@ export class WorkerNetwork implements PeerNetwork {
         hasLogger: logger !== SILENT_LOGGER,
       } satisfies WorkerSetup,
       transferList: [handles.port, handles.answers],
-      // The application's loaders and flags are not for this code.
+      // Do not inherit the application's loaders and command-line flags.
       execArgv: [],
       ...withoutNodeOptions(),
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
     };
-    // Turbopack takes the argument of `new Worker` for an import, and fails to resolve it.
+    // Avoid `new Worker(...)`, because Turbopack treats its argument as an import and fails to resolve it.
     this.#worker = Reflect.construct(Worker, [workerFile(), workerOptions]);
     this.#heartbeat = setInterval(() => this.#beat(heartbeats), HEARTBEAT_MS);
-    // If the worker dies, pending waits end and later calls throw STOPPED.
+    // If the worker exits, pending calls are rejected and later calls throw STOPPED.
     this.#worker.once("exit", () => {
       clearInterval(this.#heartbeat);
       this.#channel.close();
@@ -100,7 +103,10 @@ export class WorkerNetwork implements PeerNetwork {
     };
   }
 
-  /** Once the worker runs, an uncaught error in it ends the process, as it would without a worker. */
+  /**
+   * Starts the worker and opens the network in it. After this, an uncaught error in the worker ends the process, as it
+   * would without a worker.
+   */
   static async open(options: ResolvedOptions): Promise<WorkerNetwork> {
     const over = new AbortController();
     let network: WorkerNetwork | undefined;
@@ -168,7 +174,10 @@ export class WorkerNetwork implements PeerNetwork {
     }
   }
 
-  /** The core runs in the worker and does not notice a block of this thread, but a late heartbeat shows it. */
+  /**
+   * Increments the heartbeat counter, and reports a stall if this timer fired late. The core cannot measure stalls of
+   * this thread itself, because it runs in the worker.
+   */
   #beat(heartbeats: Int32Array): void {
     Atomics.add(heartbeats, 0, 1);
     const now = monotonicMs();
@@ -193,8 +202,8 @@ export class WorkerNetwork implements PeerNetwork {
 }
 
 /**
- * Modules that NODE_OPTIONS preloads would run again, and might start a peer. Only Yarn's Plug'n'Play needs the
- * variable, to read this package from an archive.
+ * Removes NODE_OPTIONS from the worker's environment, because preloaded modules would run again there and might start a
+ * peer. The variable is kept under Yarn's Plug'n'Play, which needs it to read this package from an archive.
  */
 function withoutNodeOptions(): Pick<WorkerOptions, "env"> {
   const { NODE_OPTIONS: _flags, ...env } = process.env;
@@ -202,8 +211,9 @@ function withoutNodeOptions(): Pick<WorkerOptions, "env"> {
 }
 
 /**
- * The worker's entry file, relative to this code's chunk. The stack names the chunk, because `import.meta` is a syntax
- * error for tools that compile this package to CommonJS, such as Jest.
+ * Returns the path of the worker's entry file, resolved from the bundle chunk that contains this code. The chunk's path
+ * comes from a stack trace, because `import.meta` is a syntax error in tools that compile this package to CommonJS,
+ * such as Jest.
  */
 function workerFile(): string {
   const { prepareStackTrace, stackTraceLimit } = Error;

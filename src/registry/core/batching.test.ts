@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Batching } from "./batching.js";
 
-/** Sends a batch with each delay, and returns the last pause. */
+/** Sends one batch for each entry of `delaysMs`, late by that delay, and returns the pause after the last batch. */
 function pauseAfter(delaysMs: number[], owners = "abcd"): number {
   const batching = new Batching();
   let now = 0;
@@ -25,7 +25,7 @@ test.each([
   expect(pauseAfter(delaysMs)).toBe(pauseMs);
 });
 
-test("the changes of a few members never wait, even under load", () => {
+test("batches are sent without a pause while at most three members make changes, even under load", () => {
   expect(pauseAfter(LATE, "abc")).toBe(0);
 });
 
@@ -35,7 +35,7 @@ function busyAt(now: number): Batching {
   return batching;
 }
 
-test("the pause follows the backlog of two neighbours, until it is old or one answers in time", () => {
+test("the pause grows to match the answer delay of two slow neighbours, and resets when that measurement expires or one of them answers promptly", () => {
   const batching = busyAt(1_000);
   batching.onAnswered("a", 0, 1_000);
   expect(batching.pauseMs(1_000)).toBe(20);
@@ -46,7 +46,7 @@ test("the pause follows the backlog of two neighbours, until it is old or one an
   expect(batching.nextAtMs).toBe(1_120);
 });
 
-test("the pause grows with the members that may send to one seed", () => {
+test("the pause grows with the number of members that may send to the same seed", () => {
   const batching = busyAt(0);
   batching.setSeedSenders(300);
   expect(batching.pauseMs(0)).toBe(75);

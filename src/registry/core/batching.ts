@@ -1,42 +1,62 @@
-// When the registry may send. A change or confirmation crosses every link of the overlay, so while many members write
-// at once, theirs share frames. Those of a few members go at once, however frequent they are.
+// Paces the registry's sends. Every change or confirmation crosses every link of the overlay, so while many members
+// write at the same time, their changes are batched into shared frames. While only a few members write, changes are
+// sent immediately, however frequent they are.
 //
-// The pace follows the CPU. A stall makes shards write and confirm, so at a fixed pace stalls would cause more stalls.
-// It also follows the neighbours, or healthy members would keep an overloaded machine overloaded.
+// The pause between batches grows with local CPU load. A stall makes shards write and confirm, so at a fixed rate
+// stalls would cause more stalls. The pause also grows when neighbours answer slowly, because healthy members would
+// otherwise keep an overloaded machine overloaded.
 
 import { setLatest } from "../../base/core/latest-entries.js";
 
-/** The registry is busy while this many members have written or asked within {@link BUSY_PAUSES}. */
+/**
+ * The registry is busy while this many members have written or requested a confirmation within the last
+ * {@link BUSY_PAUSES} pauses.
+ */
 const BUSY_OWNERS = 4;
 const BUSY_PAUSES = 10;
 /** The bounds of the pause between two batches of a busy registry. */
 const MIN_PAUSE_MS = 20;
 const MAX_PAUSE_MS = 500;
-/** Timers are this late on a healthy machine too. */
+/** Timer lateness up to this value is ignored, because it also occurs on a healthy machine. */
 const USUAL_DELAY_MS = 10;
-/** The pause tends to this multiple of any further delay of a batch. */
+/** When a batch is sent late, the target pause is this multiple of the delay beyond `USUAL_DELAY_MS`. */
 const PAUSE_PER_DELAY = 24;
-/** One late batch takes the pause only this part of the way, because it may be due to a garbage collection. */
+/**
+ * One late batch raises the pause by only this fraction of the distance to the target, because a garbage collection may
+ * have caused the delay.
+ */
 const RISE = 1 / 8;
-/** The pause falls with time, and not with each batch: one that a frame triggers is never late. */
+/**
+ * The pause decays over this period. It decays with time and not with each batch, because a batch triggered by an
+ * incoming frame is never late and so says nothing about the load.
+ */
 const FALL_MS = 2_000;
-/** A seed may hear from every member, so while we send to one the pause grows with the cluster. */
+/**
+ * Every member may be sending to the same seed. While this peer sends to a seed, its pause therefore grows with the
+ * cluster's size.
+ */
 const SEED_PAUSE_PER_MEMBER_MS = 0.25;
-/** A fetch is answered at once, so one that takes this long has waited in a backlog. */
+/** Neighbours answer a fetch immediately, so an answer that takes at least this long indicates a backlog. */
 const MIN_BACKLOG_MS = 400;
 const MAX_BACKLOG_MS = 2_000;
-/** A backlog counts for this multiple of its length. */
+/** A measured backlog expires after this multiple of its duration. */
 const BACKLOG_MEMORY = 5;
-/** One slow neighbour must not hold up its own replacement. */
+/**
+ * The pause grows only if this many neighbours are slow. A single slow neighbour must not delay the traffic that
+ * replaces it.
+ */
 const SLOW_NEIGHBOURS = 2;
-/** An urgent change lifts the pause for this time, so that its confirmation does not wait either. */
+/** An urgent change suspends the pause for this long, so that its confirmation is not delayed either. */
 const HURRY_MS = 200;
-/** A longer pause is a sign of overload, and is never lifted. */
+/** A pause longer than this indicates overload, and is not suspended for urgent changes. */
 const MAX_LIFTED_PAUSE_MS = 2 * MIN_PAUSE_MS;
-/** In a larger cluster, members that start together would send too many frames. */
+/**
+ * From this cluster size on, urgent changes do not suspend the pause, because members that start together would send
+ * too many frames.
+ */
 const MAX_HURRIED_MEMBERS = 64;
 
-/** The pace of one peer's changes, announcements and confirmations. */
+/** Decides when a peer may send its next batch of changes, announcements and confirmations. */
 export class Batching {
   /** The earliest time for the next batch. */
   nextAtMs = Number.NEGATIVE_INFINITY;
@@ -44,23 +64,23 @@ export class Batching {
   #seedPauseMs = 0;
   #hurriesUntilMs = Number.NEGATIVE_INFINITY;
   #sentAtMs = Number.NEGATIVE_INFINITY;
-  /** When each of the latest owners was active, oldest first. */
+  /** When each of the most recently active members last wrote or requested a confirmation, oldest first. */
   readonly #activeAtMs = new Map<string, number>();
-  /** The latest neighbours that answered late. */
+  /** The neighbours that most recently answered a fetch late, with the delay and when that measurement expires. */
   readonly #backlogs = new Map<string, { readonly lengthMs: number; readonly untilMs: number }>();
 
   onActive(owner: string, now: number): void {
     setLatest(this.#activeAtMs, owner, now, BUSY_OWNERS);
   }
 
-  /** A caller waits for the confirmation of a change. */
+  /** Suspends the pause for `HURRY_MS`, because a caller is waiting for a change to be confirmed. */
   hurry(otherMembers: number, now: number): void {
     if (otherMembers >= MAX_HURRIED_MEMBERS) return;
     this.#hurriesUntilMs = now + HURRY_MS;
     if (this.#isHurried(now)) this.nextAtMs = Math.min(this.nextAtMs, now);
   }
 
-  /** A neighbour has answered a fetch. */
+  /** Records how long a neighbour took to answer a fetch. */
   onAnswered(address: string, askedAtMs: number, now: number): void {
     const lengthMs = Math.min(now - askedAtMs, MAX_BACKLOG_MS);
     if (lengthMs >= MIN_BACKLOG_MS) {
@@ -71,7 +91,9 @@ export class Batching {
     }
   }
 
-  /** The number of members that may send to a seed as we do; 0 if we send to none. */
+  /**
+   * Sets the number of members that may be sending to the same seed as this peer, or 0 if this peer sends to no seed.
+   */
   setSeedSenders(count: number): void {
     this.#seedPauseMs = Math.min(count * SEED_PAUSE_PER_MEMBER_MS, MAX_PAUSE_MS);
   }
@@ -84,12 +106,14 @@ export class Batching {
     );
   }
 
-  /** The unit of the registry's other waits. */
+  /** Returns the current pause between batches. The registry's other delays are multiples of it. */
   pauseMs(now: number): number {
     return this.isBusy(now) ? this.#busyPauseMs(now) : MIN_PAUSE_MS;
   }
 
-  /** A batch was sent, whose oldest part was ready at `readyAtMs`. */
+  /**
+   * Adjusts the pause after a batch was sent. `readyAtMs` is when the oldest item of the batch became ready to send.
+   */
   onSent(readyAtMs: number, now: number): void {
     const delayMs = now - Math.max(readyAtMs, this.nextAtMs) - USUAL_DELAY_MS;
     const aimMs = Math.min(Math.max(MIN_PAUSE_MS, PAUSE_PER_DELAY * delayMs), MAX_PAUSE_MS);

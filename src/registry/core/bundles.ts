@@ -1,15 +1,19 @@
-// Lets the changes of many shards travel as one. Their keys differ only in a leading number, as in "7 store/carts".
+// Packs the changes of many shards into a single change on the wire, called a bundle. This works for "sibling" keys,
+// which differ only in a leading number, such as "7 store/carts" and "8 store/carts".
 //
-// Invariant: `unbundled(bundled(changes))` equals `changes`, in the same order. A bundle exists only on a link, so
-// every member keeps plain entries, and can pass them on to a member of any release.
+// Invariant: `unbundled(bundled(changes))` equals `changes`, in the same order. Bundles exist only on links. Every
+// member stores plain entries, and so can forward them to a member of any release.
 
 import { type Bundle, type Change, PAGE_BYTES, type Sibling, sizeOf } from "./registry-frames.js";
 
-/** Only numbers that read back as the same text, and that fit 32 bits. */
+/**
+ * Matches a key with a leading number that has no leading zeros and fits in 32 bits, so that the key can be rebuilt
+ * exactly.
+ */
 const NUMBERED_KEY = /^(?:0|[1-9]\d{0,8}) /;
 const SIBLING_OVERHEAD_BYTES = 16;
 
-/** Joins each run of siblings into bundles, whose entries together fit a page. */
+/** Packs consecutive sibling changes into bundles. The entries of one bundle together fit in a page. */
 export function bundled(changes: readonly Change[]): Bundle[] {
   const bundles: Bundle[] = [];
   let siblings: Sibling[] = [];
@@ -40,7 +44,7 @@ export function unbundled(bundles: readonly Bundle[]): Change[] {
   return changes;
 }
 
-/** The part of a page that a bundle takes. */
+/** Returns the number of bytes that a bundle counts towards the page size. */
 export function sizeOfBundle(bundle: Bundle): number {
   let bytes = sizeOf(bundle);
   for (const { value = "" } of bundle.siblings ?? [])
@@ -48,7 +52,7 @@ export function sizeOfBundle(bundle: Bundle): number {
   return bytes;
 }
 
-/** What a sibling's entry counts as at most, without building its key. */
+/** Returns an upper bound for the size of a sibling's entry, without building its key. */
 export function sizeOfSibling({ table, key }: Change, { number, value }: Sibling): number {
   return sizeOf({ table, key, value }) + `${number} `.length;
 }

@@ -1,5 +1,5 @@
-// Confirms that the members have our entries, and that we have theirs. The request floods the overlay, and
-// each acknowledgement returns along the path on which the request first arrived.
+// Confirms that all members have received our entries, and that we have received theirs. A confirmation request floods
+// the overlay, and each acknowledgement travels back along the path on which the request first arrived.
 
 import { setLatest } from "../../base/core/latest-entries.js";
 import { backoffMs } from "../../base/core/random.js";
@@ -11,7 +11,10 @@ import { type AcksFrame, type ConfirmFrame, type Head, headLists } from "./regis
 import type { RegistryLinks } from "./registry-links.js";
 
 const RETRY_BACKOFF = { baseMs: 100, maxMs: 2_000 };
-/** While the registry is busy, acknowledgements wait for a batch at each hop. */
+/**
+ * While the registry is busy, a request is retried only after this many batch pauses without progress, because
+ * acknowledgements wait for a batch at each hop.
+ */
 const BUSY_RETRY_PAUSES = 25;
 
 /** Called when a confirmation is complete. */
@@ -24,27 +27,31 @@ export interface Waiter {
   readonly ignores: ((address: string) => boolean) | undefined;
 }
 
-/** One request of ours. Each retry is a new round, and acknowledgements of any later round count. */
+/**
+ * A confirmation request of this peer. Each retry starts a new round, and acknowledgements of `firstRound` or any later
+ * round count.
+ */
 interface OwnRequest {
   readonly firstRound: number;
   readonly waiters: Set<Waiter>;
   readonly confirmation: ConfirmationTally;
-  /** The acknowledged heads that our copies have not reached yet. */
+  /** Heads that members have sent in acknowledgements, and that our copies of their entries have not reached yet. */
   readonly acks: Map<string, Head>;
 }
 
-/** The latest request of another member. */
+/** The latest confirmation request received from another member. */
 interface HeardRequest {
   readonly frame: ConfirmFrame;
   readonly linkId: number;
-  /** The links that have brought it. Undefined once it has been passed on, or if it need not be. */
+  /**
+   * The links on which the request has arrived. Undefined after it has been forwarded, or if it needs no forwarding.
+   */
   heardOn: Set<number> | undefined;
   readonly isRetry: boolean;
   isAcknowledged: boolean;
   acks: Head[];
 }
 
-/** The parts that confirmations work with. */
 export interface ConfirmationsParts {
   readonly context: RegistryContext;
   readonly links: RegistryLinks;
@@ -54,17 +61,17 @@ export interface ConfirmationsParts {
   commit(): Head;
 }
 
-/** Our confirmations, and our part in those of other members. */
+/** Sends this peer's confirmation requests, and acknowledges and relays those of other members. */
 export class Confirmations {
-  /** When {@link relay} has something to send. */
+  /** The time at which {@link relay} has something to send. */
   relayAtMs = Number.POSITIVE_INFINITY;
   readonly #parts: ConfirmationsParts;
   readonly #heard = new Map<string, HeardRequest>();
-  /** Requests of others for which an acknowledgement has to be sent, now or later. */
+  /** The addresses of members whose requests still have acknowledgements to be sent, now or later. */
   readonly #open = new Set<string>();
   /**
-   * A request begins only when the others wait for blocked members at most, so that a stream of new ones cannot
-   * starve a slow member.
+   * Our requests in flight. A new request starts only when the earlier ones are waiting for nobody but blocked members,
+   * so that a stream of new requests cannot starve a slow member.
    */
   #own: OwnRequest[] = [];
   #queued = new Set<Waiter>();
@@ -72,7 +79,7 @@ export class Confirmations {
   #seq = 0;
   #attempts = 0;
   #retryAtMs = Number.POSITIVE_INFINITY;
-  /** When we last asked, or got an acknowledgement that was missing. */
+  /** When we last sent a request, or last received an acknowledgement that was still missing. */
   #progressAtMs = 0;
   #askedAtMs = 0;
   /** The generation in which each member last acknowledged any request. */
@@ -90,7 +97,10 @@ export class Confirmations {
     return [...(this.#own[0]?.confirmation.awaited() ?? [])];
   }
 
-  /** The members that have not confirmed one call: all, if its request has not begun. */
+  /**
+   * Returns the members that have not yet confirmed one call. If its request has not been sent yet, that is all
+   * members.
+   */
   awaitedBy(onDone: OnConfirmed): string[] {
     const own = this.#own.find(({ waiters }) =>
       [...waiters].some((each) => each.onDone === onDone),
@@ -99,8 +109,9 @@ export class Confirmations {
   }
 
   /**
-   * Whether we have all that a blocked member wrote before it was blocked. Only a member that ran beside it can
-   * have seen that: this peer, or one that has confirmed.
+   * Whether we know everything that a blocked member wrote before it became blocked. This holds if the member has
+   * acknowledged a request, if we have a copy of its entries, or if this peer or a member that has confirmed started
+   * before it, and so would have seen its writes.
    */
   knowsEntriesOf(address: string, confirmed: ReadonlyMap<string, number>): boolean {
     const { context, hasReached } = this.#parts;
@@ -115,7 +126,7 @@ export class Confirmations {
 
   add(waiter: Waiter, now: number): () => void {
     const waiters = this.#queued;
-    // It may do without the member for which the earlier requests wait.
+    // Re-evaluate, because this waiter may ignore the member that the earlier requests are waiting for.
     this.#isDue ||= waiter.ignores !== undefined;
     waiters.add(waiter);
     this.#queuedAtMs = now;
@@ -125,7 +136,7 @@ export class Confirmations {
     };
   }
 
-  /** To be called when a copy or the member list has changed. */
+  /** Call this when a copy or the member list has changed. */
   recheck(): void {
     this.#isDue = true;
   }
@@ -136,7 +147,8 @@ export class Confirmations {
     if (owner === context.address) return;
     const last = this.#heard.get(owner)?.frame;
     const isFromAsker = links.used.get(linkId)?.address === owner;
-    // Equality, so that a forged high round cannot silence the asker. The window stops late copies.
+    // Deduplicate by equal round, not by "at most the latest round", so that a forged high round cannot suppress the
+    // asker's real requests. Relayed requests that are fewer than 1,024 rounds old are dropped as late duplicates.
     const behind = last?.head.generation === generation ? last.round - frame.round : -1;
     if (behind === 0) this.#heard.get(owner)?.heardOn?.add(linkId);
     if (behind === 0 || (behind > 0 && behind < 1_024 && !isFromAsker)) return;
@@ -163,12 +175,12 @@ export class Confirmations {
     this.#open.add(asker);
   }
 
-  /** When {@link sendRequest} has something to do. */
+  /** The time at which {@link sendRequest} should next be called. */
   get askAtMs(): number {
     return this.#mayBegin && this.#queued.size > 0 ? this.#queuedAtMs : this.#retryAtMs;
   }
 
-  /** Begins one request for all waiting calls, or repeats the current one. */
+  /** Starts one request for all queued calls, or retries the current request if its retry is due. */
   sendRequest(now: number): void {
     if (!this.#mayBegin || this.#queued.size === 0) {
       if (now >= this.#retryAtMs) this.#retry(now);
@@ -190,7 +202,7 @@ export class Confirmations {
     this.#ask(!links.reachesAll, now);
   }
 
-  /** Passes on the requests of others, and sends the acknowledgements that are ready. */
+  /** Forwards other members' requests, and sends the acknowledgements that are ready. */
   relay(now: number): void {
     this.relayAtMs = Number.POSITIVE_INFINITY;
     for (const asker of this.#open) {
@@ -212,7 +224,10 @@ export class Confirmations {
     if (this.#own.length === 0) this.#retryAtMs = Number.POSITIVE_INFINITY;
   }
 
-  /** The first acknowledgement stays, because our copy may never reach the latest head of a busy member. */
+  /**
+   * Records an acknowledgement. Only a member's first head is kept, because our copy may never catch up with the latest
+   * head of a member that keeps writing.
+   */
   #onAck(head: Head, round: number, now: number): void {
     const { owner, generation } = head;
     setLatest(this.#acknowledged, owner, generation, this.#parts.context.maxMembers);
@@ -239,7 +254,10 @@ export class Confirmations {
     }
   }
 
-  /** Whether we must catch up first: this peer was blocked itself, or a neighbour has newer entries of the member. */
+  /**
+   * Whether our copy of a blocked member's entries may be stale: either this peer is marked as blocked itself, or a
+   * neighbour has announced a newer copy.
+   */
   #isBehind(address: string): boolean {
     const { context, links, hasReached } = this.#parts;
     if (context.blocked.has(context.address)) return true;
@@ -250,8 +268,9 @@ export class Confirmations {
   }
 
   /**
-   * A new round voids the acknowledgements that are on their way, so a busy registry waits until none arrive. So does
-   * one that has asked each of many members itself.
+   * Retries the request, or postpones the retry. Relays drop the acknowledgements of the previous round when a new
+   * round starts, so a busy registry retries only after acknowledgements have stopped arriving. The same applies if
+   * this peer sent the request directly to every member of a cluster that is larger than a full mesh.
    */
   #retry(now: number): void {
     const { batching, context, links } = this.#parts;
@@ -262,7 +281,9 @@ export class Confirmations {
     else this.#retryAtMs = Math.min(stalledAtMs, now + RETRY_BACKOFF.baseMs);
   }
 
-  /** Whether an awaited member may have missed the request, because its link is younger. */
+  /**
+   * Whether an awaited member may have missed the request, because its link came into use after the request was sent.
+   */
   get #awaitsNewLink(): boolean {
     const { awaited } = this;
     return [...this.#parts.links.used.values()].some(
@@ -287,9 +308,11 @@ export class Confirmations {
     const { context, links, hasReached } = this.#parts;
     const request = this.#heard.get(asker);
     if (request?.heardOn === undefined) return;
-    // Nobody can acknowledge without the asker's changes, so the request shares a frame with their announcement.
+    // Hold the request until we have the asker's changes. No member can acknowledge without them, so the request is
+    // forwarded together with their announcement.
     if (!request.isRetry && !hasReached(request.frame.head)) return;
-    // The overlay may be broken, so a retry also takes the spare links, unless all members are linked.
+    // A retry suggests that the overlay is broken, so it is also forwarded on spare links, unless all members are
+    // linked directly.
     const takesSpares = request.isRetry && context.direct.addresses === undefined;
     for (const link of links.used.values()) {
       if (request.heardOn.has(link.linkId) || link.address === asker) continue;
@@ -300,7 +323,10 @@ export class Confirmations {
     request.heardOn = undefined;
   }
 
-  /** Sends the acknowledgements that are ready. Returns false while ours is not. */
+  /**
+   * Sends the acknowledgements that are ready for one asker. Returns false while our own acknowledgement is still
+   * outstanding.
+   */
   #answer(asker: string): boolean {
     const { context, links, hasReached, commit } = this.#parts;
     const request = this.#heard.get(asker);

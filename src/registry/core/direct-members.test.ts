@@ -8,7 +8,7 @@ test.each([
   ["the cluster becomes a full mesh", 3, OWN_CAPABILITIES, 0],
   ["the cluster becomes large", 40, OWN_CAPABILITIES, 0],
   ["the members roll back", 12, 0, 0],
-])("needless direct links are released when %s", (_, count, capabilities, keptCount) => {
+])("direct links that are not needed are released when %s", (_, count, capabilities, keptCount) => {
   const wanted: string[] = [];
   const links = {
     want: (address) => wanted.push(address),
@@ -26,7 +26,7 @@ test.each([
   expect(wanted).toEqual([...members.keys()].slice(0, keptCount));
 });
 
-test("a member leaves the dial to younger ones for a while", () => {
+test("a member dials older members immediately, but waits a while for younger members to dial first", () => {
   const wanted: string[] = [];
   const members = new Map(
     Array.from({ length: 12 }, (_, generation) => [

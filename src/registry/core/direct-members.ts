@@ -1,5 +1,5 @@
-// The members to which an owner sends its changes itself, although they are not all its neighbours. In a small cluster
-// that takes one hop, and far fewer frames than relaying.
+// In a small cluster, each member keeps a link to every other member, not only to its neighbours, and sends its changes
+// to them directly. This takes one hop, and far fewer frames than relaying through the overlay.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { NEWCOMER_MS } from "../../base/core/native-timing.js";
@@ -12,17 +12,28 @@ import type { ServiceContext } from "../../mesh/core/service.js";
 
 type Context = Pick<ServiceContext, "membership" | "links" | "limits">;
 
-/** With one, a member that follows the owner of a change would hear of it from nobody else. */
+/**
+ * One follower would not be enough: the member that directly follows a change's owner would learn of the change from no
+ * other member.
+ */
 const FOLLOWERS = 2;
 
 /** Keeps a link to each member of a small cluster. */
 export class DirectMembers {
-  /** Undefined while the overlay does the work. */
+  /**
+   * The members to which changes are sent directly. Undefined while changes are relayed through the overlay instead.
+   */
   addresses: ReadonlySet<string> | undefined;
-  /** The next members in the order of addresses. We tell them of every change, in case its owner cannot reach them. */
+  /**
+   * The members that come after this peer in address order. We announce every change to them, in case the change's
+   * owner cannot reach them.
+   */
   followers: readonly string[] = [];
   readonly #context: Context;
-  /** Until when we leave the dial to each younger member, earliest first. Otherwise each pair would connect twice. */
+  /**
+   * For each younger member, the time until which we wait for it to dial us, earliest first. If both sides dialled at
+   * once, each pair would connect twice.
+   */
   readonly #awaitedUntilMs = new Map<string, number>();
 
   constructor(context: Context) {
@@ -72,7 +83,8 @@ export class DirectMembers {
     const others = membership.liveMembers();
     if (others.size < FULL_MESH_MEMBERS || !hasRoomForDirectLinks(limits)) return undefined;
     if (others.size >= Math.min(MAX_DIRECT_MEMBERS, limits.maxLinks / 2)) return undefined;
-    // An older release does not say when its changes need relaying. A member without room withholds the bit too.
+    // All members must have the `registryBundles` capability, because older releases do not flag changes that need
+    // relaying. A member whose limits are too low for direct links also withholds this capability.
     for (const { capabilities } of others.values())
       if ((capabilities & CAPABILITIES.registryBundles) === 0) return undefined;
     return new Set(others.keys());

@@ -2,9 +2,15 @@
 
 import { type Change, type Head, sizeOf } from "./registry-frames.js";
 
-/** The log is no larger than the entries, because a snapshot would then be cheaper. */
+/**
+ * The change log may always grow to this size. Beyond it, the log is kept no larger than the entries, because sending a
+ * snapshot would then be cheaper.
+ */
 const MIN_LOG_BYTES = 4_096;
-/** After a snapshot was served, the log may pass this once: its reader needs all changes since. */
+/**
+ * The size limit of the change log. It is lifted temporarily after a snapshot has been served, because the snapshot's
+ * reader then needs all later changes.
+ */
 const MAX_LOG_BYTES = 1_024 * 1_024;
 
 interface Batch {
@@ -13,7 +19,10 @@ interface Batch {
   readonly byteLength: number;
 }
 
-/** The changes that bring a copy from `from` to `head`. From 0 they replace the copy. */
+/**
+ * The changes that advance a copy from sequence number `from` to `head`. If `from` is 0, they are a snapshot that
+ * replaces the copy.
+ */
 export interface Delta {
   readonly head: Head;
   readonly from: number;
@@ -44,7 +53,7 @@ export class OwnerEntries {
     return (change.value === undefined ? 0 : sizeOf(change)) - before;
   }
 
-  /** Returns false if the entry was like that already. */
+  /** Applies a change. Returns false if it was a no-op. */
   write(change: Change): boolean {
     const { table, key, value } = change;
     const entries = this.#tables.get(table) ?? new Map<string, string>();
@@ -57,7 +66,10 @@ export class OwnerEntries {
     return true;
   }
 
-  /** Moves the head. Without the changes that led there, readers that are behind get a snapshot. */
+  /**
+   * Advances the head to `seq`, and logs the changes. If `changes` is omitted, the log is cleared, so readers that are
+   * behind get a snapshot.
+   */
   advance(seq: number, changes?: readonly Change[]): void {
     if (changes === undefined) {
       this.#log = [];

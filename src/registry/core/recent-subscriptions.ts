@@ -1,8 +1,10 @@
-// Keeps a message or request from overtaking its sender's subscriptions. Replication takes the overlay and its own
-// time, so recent subscriptions also go ahead of such a frame, once on each link. A relay passes on those of the asker.
+// Prevents a message or request from overtaking its sender's subscriptions. Replication goes through the overlay and
+// may be slower than the message, so recent subscriptions are also sent ahead of such a frame, once on each link. A
+// member that relays a request forwards the asker's recent subscriptions too.
 //
-// Invariant: the index shows our copy of a member's entries, and on top of it the subscriptions that came ahead and
-// that the copy has not reached. They never enter the copy, so replication and confirmations do not depend on them.
+// Invariant: the index shows our copy of a member's entries, overlaid with the subscriptions that were sent ahead and
+// that the copy does not contain yet. Those subscriptions are never written into the copy, so replication and
+// confirmations do not depend on them.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
@@ -12,7 +14,7 @@ import type { RegistryContext } from "./registry-context.js";
 import { type AheadFrame, type Change, type Head, PAGE_BYTES, sizeOf } from "./registry-frames.js";
 import type { RegistryIndex } from "./registry-index.js";
 
-/** The tables of subscriptions: those to topics, and those of `gossip/pubsub`. */
+/** The registry tables that hold subscriptions, for topics and for `gossip/pubsub`. */
 export const SUBSCRIPTION_TABLES = {
   topics: "topics",
   patterns: "patterns",
@@ -21,15 +23,18 @@ export const SUBSCRIPTION_TABLES = {
 } as const;
 
 const TABLES = new Set<string>(Object.values(SUBSCRIPTION_TABLES));
-/** A subscription is recent until the second sweep after it. */
+/** A subscription counts as recent until the second sweep after it was added: between one and two of these periods. */
 const SWEEP_PERIOD_MS = 30_000;
-/** The latest subscriptions that are kept of one member, by `sizeOf`. They are trimmed at a quarter more. */
+/**
+ * The size (by `sizeOf`) of the recent subscriptions kept for one member. The oldest are dropped when the total exceeds
+ * this by a quarter.
+ */
 const KEPT_BYTES = 1_024 * 1_024;
 const MAX_BYTES_OF_ALL = 64 * KEPT_BYTES;
 
 interface Entry {
   readonly change: Change;
-  /** The owner's sequence number from which a copy has it. */
+  /** The owner's sequence number from which on a copy contains this subscription. */
   readonly seq: number;
   readonly round: number;
   isSwept: boolean;
@@ -41,10 +46,10 @@ interface Recent {
   readonly generation: number;
   /** Oldest first. */
   readonly entries: Entry[];
-  /** Those that our copy has not reached. */
+  /** The entries that were sent ahead, and that our replicated copy does not contain yet. */
   readonly pending: Set<Entry>;
   readonly sentRounds: WeakMap<ReadyLink, number>;
-  /** The owner's count of its subscriptions, as far as they have arrived. */
+  /** The owner's running count of its subscriptions, up to the last one that we have received. */
   round: number;
   byteLength: number;
   wasListed: boolean;
@@ -57,7 +62,7 @@ interface RecentParts {
   hasReached(head: Head): boolean;
 }
 
-/** The recent subscriptions of this peer, and of the members that have sent theirs ahead. */
+/** Tracks the recent subscriptions of this peer, and those that other members have sent ahead of replication. */
 export class RecentSubscriptions {
   nextAtMs = Number.POSITIVE_INFINITY;
   readonly #parts: RecentParts;
@@ -69,7 +74,7 @@ export class RecentSubscriptions {
     this.#parts = parts;
   }
 
-  /** A change of our own, which will be committed as `seq`. */
+  /** Records a local change if it is a subscription. `seq` is the sequence number under which it will be committed. */
   onWritten(change: Change, seq: number, now: number): void {
     if (!isSubscription(change)) return;
     const { address, generation } = this.#parts.context;
@@ -79,7 +84,10 @@ export class RecentSubscriptions {
     this.#trim(recent, now);
   }
 
-  /** Sends those of an owner's recent subscriptions that still exist, and that the link has not carried. */
+  /**
+   * Sends an owner's recent subscriptions on a link, except those that have been deleted or were already sent on that
+   * link.
+   */
   send(link: ReadyLink, owner: string): void {
     const recent = this.#byOwner.get(owner);
     if (recent === undefined || (link.capabilities & CAPABILITIES.topicOrder) === 0) return;
@@ -104,7 +112,7 @@ export class RecentSubscriptions {
   onAhead({ head, round, changes, hasMore }: AheadFrame, now: number): void {
     const { context, index, hasReached } = this.#parts;
     const isFull = this.#byteLength > MAX_BYTES_OF_ALL || this.#byOwner.size > context.maxMembers;
-    // Replication brings them anyway.
+    // Dropping the frame is safe, because replication delivers the same subscriptions later.
     if (isFull || head.owner === context.address) return;
     const recent = this.#open(head, now);
     if (round <= recent.round) return;
@@ -120,7 +128,9 @@ export class RecentSubscriptions {
     this.#trim(recent, now);
   }
 
-  /** Takes the changes of our copy of a member's entries to the index. */
+  /**
+   * Applies changes of our copy of a member's entries to the index, without undoing subscriptions that were sent ahead.
+   */
   onCopyChanged(owner: string, changes: readonly Change[], now: number): void {
     const { index, hasReached } = this.#parts;
     const recent = this.#byOwner.get(owner);
@@ -130,7 +140,10 @@ export class RecentSubscriptions {
     this.#settle(recent, reached, changes, now);
   }
 
-  /** A member's subscriptions may arrive before its record, but do not outlast it. */
+  /**
+   * Drops the recent subscriptions of members that have been removed from the list. Those of a member that is not
+   * listed yet are kept, because they may arrive before its membership record.
+   */
   onMembersChanged(now: number): void {
     for (const recent of this.#byOwner.values()) {
       if (this.#isListed(recent)) recent.wasListed = true;
@@ -190,7 +203,10 @@ export class RecentSubscriptions {
     if (ended.length > 0) this.#settle(recent, ended, [], now);
   }
 
-  /** From now on the copy decides about the `ended` entries. Its `changes` must not undo the other pending ones. */
+  /**
+   * Updates the index: the `ended` entries stop being pending, and take their values from the copy. The copy's
+   * `changes` are applied too, but must not override entries that are still pending.
+   */
   #settle(recent: Recent, ended: readonly Entry[], changes: readonly Change[], now: number): void {
     const { copies, index } = this.#parts;
     const { owner, pending } = recent;

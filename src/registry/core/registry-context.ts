@@ -14,7 +14,7 @@ export interface RegistryContext extends Pick<Membership, "statusOf"> {
   readonly members: CapableMembers;
   readonly direct: DirectMembers;
   generation(): number;
-  /** The time of day, in milliseconds since 2024. */
+  /** The wall-clock time, in milliseconds since 2024. */
   wallMs(now: number): number;
   hasRoom(linkId: number): boolean;
   send(linkId: number, frame: RegistryFrame): void;

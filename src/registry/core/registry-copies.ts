@@ -1,5 +1,5 @@
-// The receiving side of replication: keeps a copy of each live member's entries, and fetches what a
-// neighbour has announced. A transfer of several pages takes effect at once, with its last page.
+// The receiving side of replication. It keeps a copy of each live member's entries, and fetches newer versions that
+// neighbours announce. A transfer of several pages is applied atomically when its last page arrives.
 
 import type { Batching } from "./batching.js";
 import { unbundled } from "./bundles.js";
@@ -15,15 +15,17 @@ import {
 } from "./registry-frames.js";
 import type { Fetch, RegistryLink, RegistryLinks } from "./registry-links.js";
 
-/** Fetches under way on one link. With the page size, this bounds the first pages that wait on it. */
+/**
+ * Maximum number of fetches in flight on one link. Each is answered with its first page immediately, so this also
+ * limits the bytes queued on the link.
+ */
 const MAX_FETCHES = 16;
-/** The wait before entries that were too large are fetched again. */
+/** How long to wait before fetching an owner's entries again after they were rejected as too large. */
 const REFUSED_MS = 60_000;
 
-/** The parts that the copies work with. */
 export interface CopiesParts {
   readonly context: RegistryContext;
-  /** By owner. Our own entries are among them, and are left alone here. */
+  /** The copies by owner. The map also contains our own entries, which this class does not modify. */
   readonly copies: Map<string, OwnerEntries>;
   readonly links: RegistryLinks;
   readonly batching: Batching;
@@ -33,11 +35,14 @@ export interface CopiesParts {
 /** The copies of other members' entries. */
 export class RegistryCopies {
   readonly #parts: CopiesParts;
-  /** Owners for which a neighbour may have something newer. */
+  /** Owners of whose entries a neighbour may have a newer copy. */
   readonly #stale = new Set<string>();
-  /** Owners that a neighbour is sending. They need no look until that ends, or its link ends or falls silent. */
+  /**
+   * Owners whose entries are being fetched. They need not be checked again until the fetch ends, or its link closes or
+   * goes silent.
+   */
   readonly #fetching = new Set<string>();
-  /** Owners that were announced, but that the member list does not have in that generation yet. */
+  /** Owners that a neighbour has announced with a generation that our member list does not have yet. */
   readonly #unlisted = new Set<string>();
   readonly #refusedUntilMs = new Map<string, number>();
   #byteLength = 0;
@@ -47,7 +52,10 @@ export class RegistryCopies {
     this.#parts = parts;
   }
 
-  /** Whether our copy has reached that head. Refused entries count as read: they must not hold up others. */
+  /**
+   * Whether our copy has reached the given head. Entries that were rejected as too large count as reached, so that they
+   * do not block confirmations.
+   */
   hasReached({ owner, generation, seq }: Head): boolean {
     if (this.#parts.context.members.generations.get(owner) !== generation) return false;
     return this.#seqOf(owner) >= seq || this.#refusedUntilMs.has(owner);
@@ -60,18 +68,19 @@ export class RegistryCopies {
     else if (link.offers.size < context.maxMembers || link.offers.has(owner)) {
       link.offers.set(owner, head);
     } else return context.reject("too-many-records", owner);
-    // This is the answer of a neighbour that no longer has what it announced.
+    // A neighbour answers a fetch with such a head if it has dropped the copy that it announced. That ends the fetch.
     const isWithdrawn =
       head.generation !== context.members.generations.get(owner) ||
       head.seq <= (link.fetches.get(owner)?.seq ?? 0);
     if (isWithdrawn) this.#endFetch(link, owner);
-    // A look visits every link, and a seed hears of each change from every member.
+    // Avoid needless checks. Each check iterates over all links, and a seed receives an announcement of each change
+    // from every member.
     if (!this.hasReached(head) && !this.#fetching.has(owner)) this.#recheck(owner);
   }
 
   onChanges(link: RegistryLink, page: ChangesFrame, now: number): void {
     const { owner, generation, seq } = page.head;
-    // A later announcement may have overtaken the pages of a transfer.
+    // Do not replace a newer offer, because a later announcement may have overtaken the pages of this transfer.
     const offer = link.offers.get(owner);
     if (offer?.generation !== generation || offer.seq < seq) this.onOffer(link, page.head);
     if (this.#parts.context.members.generations.get(owner) !== generation)
@@ -114,7 +123,7 @@ export class RegistryCopies {
     return this.#refusedUntilMs.values().next().value ?? Number.POSITIVE_INFINITY;
   }
 
-  /** A refusal may have ended, or a link may have fallen silent. */
+  /** Checks the fetches again, because a link may have gone silent, and retries owners whose rejection has expired. */
   onTimeout(now: number): void {
     this.#recheckFetches();
     for (const [owner, untilMs] of this.#refusedUntilMs) {
@@ -128,7 +137,10 @@ export class RegistryCopies {
     for (const owner of this.#stale) if (this.#fetch(owner, now)) this.#stale.delete(owner);
   }
 
-  /** Asks a neighbour that has a newer copy, unless one is answering. Returns false if the owner needs another look. */
+  /**
+   * Fetches an owner's entries from a neighbour that has a newer copy, unless a fetch is already in progress. Returns
+   * false if the owner must be checked again later.
+   */
   #fetch(owner: string, now: number): boolean {
     if (this.#refusedUntilMs.has(owner)) return true;
     const { context, links } = this.#parts;
@@ -160,7 +172,7 @@ export class RegistryCopies {
     if (offset === 0) fetch.received = { head, from, changes: [], byteLength: 0, offset };
     const { received } = fetch;
     const isSameTransfer = received?.head.seq === head.seq && received.from === from;
-    // A page of an abandoned transfer.
+    // Ignore a page that belongs to an abandoned transfer.
     if (!isSameTransfer || offset !== received.offset) return;
     link.onAnswered(now);
     if (offset === 0) this.#parts.batching.onAnswered(link.address, fetch.askedAtMs, now);
@@ -179,13 +191,15 @@ export class RegistryCopies {
     else this.#apply(received, this.#needsRelay(link, page), now);
   }
 
-  /** Whether some member may hear of these changes only from us. */
+  /** Whether we must announce these changes immediately, because some member may learn of them only through us. */
   #needsRelay(source: RegistryLink, { head, from, isRelayed = false }: ChangesFrame): boolean {
     const { context, links } = this.#parts;
-    // In a small cluster, a first copy also comes with each link to its owner. A later change was lost on that link.
+    // The changes came from a member other than their owner. In a small cluster an initial copy needs no relaying,
+    // because every member also gets it on its own link to the owner. A later change does, because it was evidently
+    // lost on the owner's link.
     if (source.address !== head.owner)
       return from > 0 || context.direct.addresses === undefined || !links.reaches([head.owner]);
-    // An older release does not say it, so our own links have to tell.
+    // An older release does not set `isRelayed`, so infer it from whether we have a link to every member.
     return source.takesBundles ? isRelayed : !links.reachesAll;
   }
 
@@ -201,7 +215,8 @@ export class RegistryCopies {
     this.#byteLength -= copy.byteLength;
     const made = changes.filter((change) => copy.write(change));
     this.#byteLength += copy.byteLength;
-    // A neighbour may be between `from` and our head, so the log needs all changes, not only those made.
+    // Log all received changes, including those that were no-ops here, because a neighbour whose copy is between `from`
+    // and our head may need them.
     copy.advance(head.seq, from === 0 || changes.length === 0 ? undefined : changes);
     copies.set(owner, copy);
     links.announce(owner, needsRelay, now);
@@ -210,7 +225,7 @@ export class RegistryCopies {
 
   #refuse(owner: string, now: number): void {
     this.#parts.context.reject("too-many-records", owner);
-    // The map stays in the order of its times.
+    // Do not update an existing deadline, so that the map stays sorted by deadline.
     if (!this.#refusedUntilMs.has(owner)) this.#refusedUntilMs.set(owner, now + REFUSED_MS);
   }
 

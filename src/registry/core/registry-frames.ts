@@ -1,6 +1,6 @@
-// The registry's messages and bounds. src/registry/registry-codec.ts encodes them.
+// The registry's message types and size limits. src/registry/registry-codec.ts encodes the messages.
 
-/** How far a copy of one member's entries has got. Sequence number 0 means that there is no copy. */
+/** The version of a copy of one member's entries. Sequence number 0 means that there is no copy. */
 export interface Head {
   readonly owner: string;
   readonly generation: number;
@@ -11,22 +11,30 @@ export interface Head {
 export interface Change {
   readonly table: string;
   readonly key: string;
-  /** Bytes, one in each character: a typed array costs 200 bytes more. */
+  /**
+   * The value's bytes, stored as a string with one byte in each character. A typed array would cost 200 bytes more for
+   * each entry.
+   */
   readonly value: string | undefined;
 }
 
-/** A further change in a {@link Bundle}. Its key is the bundle's, with this number before the first space. */
+/**
+ * An additional change in a {@link Bundle}. Its key is the bundle's key with the leading number replaced by `number`.
+ */
 export interface Sibling {
   readonly number: number;
   readonly value: string | undefined;
 }
 
-/** A change as it travels. It has siblings only on the way to a peer with the capability `registryBundles`. */
+/** A change as it is sent on a link. It has siblings only if the receiver has the capability `registryBundles`. */
 export interface Bundle extends Change {
   readonly siblings?: readonly Sibling[];
 }
 
-/** One page of the changes that bring a copy from `from` to `head`. From 0 they replace the copy. */
+/**
+ * One page of the changes that advance a copy from sequence number `from` to `head`. If `from` is 0, the changes
+ * replace the copy.
+ */
 export interface ChangesFrame {
   readonly type: "registry-changes";
   readonly head: Head;
@@ -35,7 +43,10 @@ export interface ChangesFrame {
   readonly offset: number;
   readonly changes: readonly Bundle[];
   readonly hasMore: boolean;
-  /** The owner has no link to some member, so receivers announce the changes at once. */
+  /**
+   * True if the sender lacks a link to some member, so receivers must announce the changes to their neighbours
+   * immediately.
+   */
   readonly isRelayed?: boolean;
 }
 
@@ -44,11 +55,14 @@ export interface ConfirmFrame {
   readonly type: "registry-confirm";
   readonly head: Head;
   readonly round: number;
-  /** False if the asker sent it to every member itself. */
+  /** Whether receivers must forward the request. False if the asker sent it directly to every member. */
   readonly isRelayed: boolean;
 }
 
-/** Acknowledgements on their way back to the asker. Each is the member's own head at that moment. */
+/**
+ * Acknowledgements on their way back to the asker. Each is the head of the acknowledging member's own entries at the
+ * time of the acknowledgement.
+ */
 export interface AcksFrame {
   readonly type: "registry-acks";
   readonly asker: string;
@@ -56,11 +70,14 @@ export interface AcksFrame {
   readonly heads: readonly Head[];
 }
 
-/** One page of recent subscriptions. They count until the receiver's copy has reached `head`. */
+/**
+ * One page of recent subscriptions, sent ahead of replication. The receiver uses them until its own copy has reached
+ * `head`.
+ */
 export interface AheadFrame {
   readonly type: "registry-ahead";
   readonly head: Head;
-  /** The number of subscriptions that the owner had made by then. */
+  /** The number of subscriptions that the owner had made when these were sent. */
   readonly round: number;
   readonly changes: readonly Change[];
   readonly hasMore: boolean;
@@ -68,29 +85,32 @@ export interface AheadFrame {
 
 /** A message of the registry. */
 export type RegistryFrame =
-  /** The copies that the sender holds, or those of them that have changed. */
+  /** Announces the heads of all copies that the sender holds, or of the copies that have changed. */
   | { readonly type: "registry-heads"; readonly heads: readonly Head[] }
-  /** Asks for the changes after `head`. With an offset, it acknowledges the pages before that. */
+  /** Requests the changes after `head`. With an offset above 0, it acknowledges the pages before that offset. */
   | { readonly type: "registry-fetch"; readonly head: Head; readonly offset: number }
   | ChangesFrame
   | AheadFrame
   | ConfirmFrame
   | AcksFrame;
 
-/** The entries of one member, by {@link sizeOf}. It is fixed, so that no reader refuses what a writer accepted. */
+/**
+ * The maximum total size of one member's entries, by {@link sizeOf}. It is not configurable, so that no reader rejects
+ * what a writer has accepted.
+ */
 export const MAX_OWNER_BYTES = 32 * 1_024 * 1_024;
-/** The entries of all other members together. */
+/** The maximum total size of the entries of all other members. */
 export const MAX_REGISTRY_BYTES = 16 * MAX_OWNER_BYTES;
-/** One entry, or all entries of a bundle, by {@link sizeOf}. */
+/** The maximum size of one entry, or of all entries of a bundle, by {@link sizeOf}. */
 export const MAX_ENTRY_BYTES = 256 * 1_024;
 /** A page ends with the change that reaches this size. */
 export const PAGE_BYTES = 64 * 1_024;
-/** Heads in one frame. */
+/** The maximum number of heads in one frame. */
 export const MAX_HEADS = 1_024;
 
 const ENTRY_OVERHEAD_BYTES = 64;
 
-/** The size that an entry counts as. */
+/** Returns the size that an entry counts towards the limits, including a fixed overhead. */
 export function sizeOf({ table, key, value }: Change): number {
   return ENTRY_OVERHEAD_BYTES + table.length + key.length + (value?.length ?? 0);
 }

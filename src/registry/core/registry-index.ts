@@ -18,7 +18,10 @@ export type RegistryObserver = (
 const NOBODY: Owners = new Map();
 
 interface Table {
-  /** Most keys have one owner, and a Map would double their memory. */
+  /**
+   * The values by key. A key with a single owner, which is the usual case, is stored as a plain object, because a Map
+   * would double its memory.
+   */
   readonly entries: Map<
     string,
     { readonly owner: string; readonly value: string } | Map<string, string>
@@ -26,7 +29,7 @@ interface Table {
   readonly keys: SortedKeys;
 }
 
-/** What readers of the registry see. */
+/** The merged view of all members' entries, which the registry's readers query and observe. */
 export class RegistryIndex {
   readonly #tables = new Map<string, Table>();
   readonly #observers = new PrefixObservers<RegistryObserver>();
@@ -40,23 +43,32 @@ export class RegistryIndex {
     return this.#tables.get(table)?.entries.size ?? 0;
   }
 
-  /** Sorted. */
+  /** Returns the table's keys that start with `prefix`, in sorted order. */
   keys(table: string, prefix = ""): string[] {
     return this.#tables.get(table)?.keys.withPrefix(prefix) ?? [];
   }
 
-  /** The members that have set a key, this one included. The map is valid until the next change. */
+  /**
+   * Returns the members that have set a key, including this peer, with their values. The map is valid only until the
+   * next change.
+   */
   ownersOf(table: string, key: string): Owners {
     const held = this.#tables.get(table)?.entries.get(key) ?? NOBODY;
     return "owner" in held ? new Map<string, string>().set(held.owner, held.value) : held;
   }
 
-  /** Reports each later change of a table, our own included. Returns a function that ends that. */
+  /**
+   * Calls the observer for each later change of a table, including local changes. Returns a function that unsubscribes
+   * it.
+   */
   observe(table: string, observer: RegistryObserver, prefix = ""): () => void {
     return this.#observers.add(table, prefix, observer);
   }
 
-  /** Applies all changes before it calls an observer, so that none sees a state that the owner never had. */
+  /**
+   * Applies all changes before calling any observer, so that no observer sees an intermediate state that the owner
+   * never had.
+   */
   apply(owner: string, changes: readonly Change[], now: number): void {
     for (const { table, key, value } of changes) {
       if (value === undefined) this.#delete(table, key, owner);

@@ -17,34 +17,43 @@ import {
   PAGE_BYTES,
 } from "./registry-frames.js";
 
-/** Announcements that only repair a loss wait for this many of the pauses between batches. */
+/** Non-urgent announcements, which only repair lost changes, are delayed by this many batch pauses. */
 const LAZY_PAUSES = 10;
-/** The least time between two rounds of announcements on all links. Most receivers have those changes already. */
+/**
+ * The minimum time between two rounds of announcements on all links. They can be rare, because most receivers already
+ * have the changes.
+ */
 const FULL_ROUND_MS = 3_000;
-/** The withdrawal of an owner that has left only frees memory, so it waits for another announcement, or for this many. */
+/**
+ * Announcing that we dropped the copy of a member that left only frees the receiver's memory. Such withdrawals wait
+ * until another announcement is sent, or until this many have accumulated.
+ */
 const MAX_WITHDRAWN = 32;
 
-/** Our fetch of one owner's entries. */
+/** A fetch of one owner's entries that this peer has in flight. */
 export interface Fetch {
-  /** The sequence number of our copy when we asked. */
+  /** The sequence number of our copy when the fetch was sent. */
   readonly seq: number;
   readonly askedAtMs: number;
   received?: Delta & { readonly changes: Change[]; byteLength: number; offset: number };
 }
 
-/** A link that carries the registry. */
+/** The registry's replication state for one link. */
 export class RegistryLink extends ReplicaLink<Fetch> {
   /** The copies that the other end has announced, by owner. */
   readonly offers = new Map<string, Head>();
-  /** Transfers of several pages to the other end, by owner. Each is one consistent state. */
+  /**
+   * The multi-page transfers being sent on this link, by owner. Each transfer is a consistent state of the owner's
+   * entries.
+   */
   readonly transfers = new Map<string, { readonly delta: Delta; offset: number }>();
-  /** Owners whose copy has changed since it was last announced here. */
+  /** Owners whose copy has changed since it was last announced on this link. */
   readonly unannounced = new Set<string>();
   readonly takesBundles: boolean;
   usedSinceMs = 0;
-  /** It has been one of the links to all members of a small cluster. */
+  /** Whether this link has been in use while the peer sent its changes directly to all members of a small cluster. */
   wasDirect = false;
-  /** It was spare, and went without an announcement. */
+  /** Whether an announcement was skipped on this link because it was a spare link at the time. */
   isBehind = false;
 
   constructor(link: ReadyLink) {
@@ -58,14 +67,14 @@ export class RegistryLink extends ReplicaLink<Fetch> {
   }
 }
 
-/** The links of the registry. */
+/** Sends changes, announcements and pages on the links that the registry uses. */
 export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   readonly #context: RegistryContext;
   readonly #copies: ReadonlyMap<string, OwnerEntries>;
   readonly #batching: Batching;
-  /** Owners with a change that the neighbours may hear of only from us. */
+  /** Owners with a change that our neighbours may learn of only through us, and that must be announced immediately. */
   readonly #urgent = new Set<string>();
-  /** The addresses of the links in use, once they are asked for. */
+  /** A lazily computed cache of the addresses of the links in use. */
   #linked: Set<string> | undefined;
   #urgentAtMs = Number.POSITIVE_INFINITY;
   #lazyAtMs = Number.POSITIVE_INFINITY;
@@ -96,7 +105,10 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
     return members.size <= this.used.size && this.reaches(members.keys());
   }
 
-  /** A link to a member that is no neighbour. The overlay reaches all members without it. */
+  /**
+   * Whether a link is spare: it leads to a member that is not a neighbour, and the overlay reaches all members without
+   * it.
+   */
   isSpare({ address, usedSinceMs }: RegistryLink, now: number): boolean {
     const { members, direct } = this.#context;
     if (members.neighbours.has(address)) return false;
@@ -106,7 +118,7 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
     );
   }
 
-  /** Whether our batches also go to a member that is no neighbour, as they do after a join. */
+  /** Whether our batches also go to a member that is not a neighbour, such as the seed just after a join. */
   maySendToSeed(now: number): boolean {
     const { neighbours } = this.#context.members;
     return [...this.used.values()].some(
@@ -114,7 +126,10 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
     );
   }
 
-  /** Sends our own changes unasked if they fit one page. Otherwise readers fetch them. */
+  /**
+   * Pushes our own changes on all links if they fit in one page. Otherwise it announces only the new head, and readers
+   * fetch the changes.
+   */
   push(delta: Delta): void {
     const plainPage = pageOf(delta, 0);
     const bundledPage = { ...pageOf(inBundles(delta), 0), isRelayed: !this.reachesAll };
@@ -138,13 +153,16 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
     this.#urgentAtMs = Math.min(this.#urgentAtMs, now);
   }
 
-  /** Announces that we have dropped a copy. A failed owner may return, and nobody should then ask us for it. */
+  /**
+   * Announces that we have dropped our copy of an owner's entries. A failed owner may come back, and neighbours must
+   * not then try to fetch its entries from us.
+   */
   withdraw(owner: string, now: number): void {
     for (const link of this.used.values()) link.unannounced.add(owner);
     this.#schedule(this.#context.statusOf(owner) === "left" ? FULL_ROUND_MS : 0, now);
   }
 
-  /** The first page goes at once, so that a small change never waits behind a snapshot. */
+  /** Serves a fetch. The first page is sent immediately, so that a small change never waits behind a large snapshot. */
   onFetch(link: RegistryLink, { owner, generation, seq }: Head, offset: number, now: number): void {
     if (offset > 0) return link.onPageTaken(now);
     const copy = this.#copies.get(owner);
@@ -172,7 +190,7 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
     this.#lastFullRoundAtMs = now;
   }
 
-  /** Sends the announcements that wait for one link. */
+  /** Sends the pending announcements of one link. */
   announceOn(link: RegistryLink): void {
     const heads = Array.from(link.unannounced, (owner) => this.#headOf(owner));
     link.unannounced.clear();
@@ -233,7 +251,7 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   #sendAllHeads(link: RegistryLink): void {
     const heads = [...this.#copies.values()].flatMap(({ head }) => (head.seq > 0 ? head : []));
     link.isBehind = false;
-    // Withdrawals go first, because the other end bounds our offers.
+    // Send pending withdrawals first, because the receiver limits how many of our offers it stores.
     this.announceOn(link);
     this.#sendHeads(link, heads);
   }

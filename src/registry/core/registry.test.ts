@@ -8,7 +8,7 @@ const TWO = Uint8Array.of(2);
 const registryOf = (net, index) => net.nodes.at(index).core.registry;
 const registryFrames = (net) => net.frames.filter(({ type }) => type.startsWith("registry"));
 
-/** The table "t" as one member sees it. */
+/** Returns the contents of the table "t" as one member sees them. */
 function stateOf(net, index) {
   return registryOf(net, index)
     .keys("t")
@@ -53,7 +53,7 @@ describe.each([
     expect(registryOf(net, -1).keyCount("t")).toBe(0);
   });
 
-  it("at least one of two rival writers sees the other when its write is confirmed", () => {
+  it("when two members write the same key concurrently, each sees the other's entry by the time its write is confirmed", () => {
     const net = new MessagesNet(size, shape);
     const counts = [];
     for (const peer of [registryOf(net, 0), registryOf(net, -1)]) {
@@ -83,7 +83,7 @@ it("a snapshot of many pages is applied atomically, while its owner keeps writin
   expect(stateOf(net, 2)).toEqual(stateOf(net, 0));
 });
 
-it("a relay passes a confirmation on only with the changes that it is about", () => {
+it("a relay forwards a confirmation request only after it has received the changes to be confirmed", () => {
   const net = new MessagesNet(4, "line");
   registryOf(net, 0).set("t", "k", ONE, net.now);
   registryOf(net, 0).confirm(() => {}, net.now);
@@ -93,7 +93,7 @@ it("a relay passes a confirmation on only with the changes that it is about", ()
   expect(before.filter((type) => type === "registry-changes")).toHaveLength(2);
 });
 
-it("a lost last change is detected on a new link", () => {
+it("a change that was lost while a link was down is fetched when a new link opens", () => {
   const net = new MessagesNet(2, "mesh");
   registryOf(net, 0).set("t", "k", ONE, net.now);
   net.run(100);
@@ -117,7 +117,7 @@ it("a failed member's entries are dropped, and fetched again when the failure is
   expect(stateOf(net, 2)).toHaveLength(1);
 });
 
-it("the entries of a member's earlier boot are dropped", () => {
+it("a restarted member's old entries are dropped", () => {
   const net = new MessagesNet(3, "mesh");
   registryOf(net, 0).set("t", "old", ONE, net.now);
   net.run(500);
@@ -127,7 +127,7 @@ it("the entries of a member's earlier boot are dropped", () => {
   expect(registryOf(net, 2).keys("t")).toEqual(["new"]);
 });
 
-it("a confirmation names a silent member, and waits until it is declared failed", () => {
+it("a confirmation waits for an unreachable member, reports it as awaited, and completes when it is declared failed", () => {
   const net = new MessagesNet(3, "mesh");
   let calls = 0;
   net.cut(0, 2);
@@ -141,7 +141,7 @@ it("a confirmation names a silent member, and waits until it is declared failed"
   expect(calls).toBe(1);
 });
 
-it("an entry over the limits is refused, and the others are kept", () => {
+it("rejects a write that exceeds the entry or member size limit with REGISTRY_FULL, and keeps the existing entries", () => {
   const net = new MessagesNet(1);
   const [peer, now] = [registryOf(net, 0), net.now];
   const full = expect.objectContaining({ code: "REGISTRY_FULL" });
@@ -197,7 +197,7 @@ it("entries that another member forged in the owner's name are replaced", () => 
 });
 
 it.each([1, 2, 3, 4, 5, 6, 7, 8])(
-  "all members agree after random writes, cuts and false failures, seed %i",
+  "all members converge after random writes, link cuts and false failure reports, seed %i",
   (seed) => {
     const random = seededRandom(seed);
     const pick = (count) => Math.floor(random() * count);
@@ -229,7 +229,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
   },
 );
 
-describe("a blocked member", () => {
+describe("a member whose event loop is blocked", () => {
   /** Node 2 is blocked after its write: it stays listed, and its links are silent. */
   function withBlocked(key) {
     const net = new MessagesNet(3);
@@ -250,20 +250,20 @@ describe("a blocked member", () => {
     };
   }
 
-  it("holds up only the confirmations that need it", () => {
+  it("delays a confirmation that needs all members, but not one that needs only the members with a given key", () => {
     const { done, confirm, spares } = withBlocked("other job");
     confirm("all");
     confirm("candidates", spares);
     expect(done).toEqual(["candidates"]);
   });
 
-  it("is needed if it is a candidate", () => {
+  it("delays a confirmation for a key that it has set", () => {
     const { done, confirm, spares } = withBlocked("job");
     confirm("candidates", spares);
     expect(done).toEqual([]);
   });
 
-  it("is needed by a peer that was blocked itself", () => {
+  it("is always awaited by a peer that is marked as blocked itself", () => {
     const { net, done, confirm, spares } = withBlocked("other job");
     net.nodes[0].core.onBlocked(net.nodes[0].address, true, net.now);
     confirm("candidates", spares);

@@ -1,5 +1,5 @@
-// Entries that one member writes, that all members read, and that vanish when that member dies.
-// Only the owner writes, so there are no conflicts and no tombstones. An idle or empty registry sends nothing.
+// The registry: entries that one member writes, that all members read, and that are removed when that member dies. Only
+// the owner writes its entries, so there are no conflicts and no tombstones. An idle or empty registry sends nothing.
 
 import { textOfBytes } from "../../base/core/byte-text.js";
 import { CAPABILITIES } from "../../base/core/capabilities.js";
@@ -33,12 +33,15 @@ import { RegistryIndex } from "./registry-index.js";
 import type { RegistryLink } from "./registry-links.js";
 import { RegistryLinks } from "./registry-links.js";
 
-/** Valid sequence numbers are below this plus the time of day, so an owner can always pass a forged one. */
+/**
+ * A valid sequence number is at most this plus the wall-clock time. The bound keeps rising, so an owner can always
+ * overtake a forged number.
+ */
 const SEQ_HEADROOM = 2 ** 40;
-/** Changes of one turn travel together, up to this count. */
+/** Changes made in one event-loop iteration are sent as one batch, up to this many. */
 const MAX_UNSENT = 4_096;
 
-/** The registry of one peer. */
+/** One peer's registry: its own entries, its copies of other members' entries, and their replication. */
 export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   readonly capability = CAPABILITIES.registry;
   readonly timesOutAlone = true;
@@ -52,7 +55,10 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   readonly #batching = new Batching();
   #unsent: Change[] = [];
   #writtenAtMs = 0;
-  /** Until the first entry or frame, the registry does not even read the member list. */
+  /**
+   * False until the first local write, confirmation or incoming frame. Until then the registry does not even read the
+   * member list.
+   */
   #isActive = false;
 
   readonly frames: ServiceFrames<RegistryFrame> = {
@@ -72,7 +78,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       this.#confirmations.onConfirm(linkId, frame);
     }),
     "registry-acks": this.#handler((_, frame, now) => this.#confirmations.onAcks(frame, now)),
-    // It comes over any link, which need not carry the registry from then on.
+    // This frame may arrive on any link, so it bypasses `#handler`, which would start replication on that link.
     "registry-ahead": (_, frame, now) => {
       this.#context.updateAll();
       this.#activate(now);
@@ -120,7 +126,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       commit: () => this.#commit(),
     });
     this.facts = { ...links.facts, "member-blocked": () => this.#confirmations.recheck() };
-    // Libraries that were written for Redis subscribe for each request.
+    // Skip the batching pause for pub/sub subscriptions, because libraries written for Redis create a subscription for
+    // each request.
     for (const table of [SUBSCRIPTION_TABLES.channels, SUBSCRIPTION_TABLES.globs]) {
       this.observe(table, (_key, _owner, _value, now) =>
         this.#batching.hurry(context.members.generations.size, now),
@@ -128,7 +135,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     }
   }
 
-  /** Sets an entry of our own. Throws `REGISTRY_FULL` beyond a limit, and then changes nothing. */
+  /** Sets an entry of this peer. If a size limit would be exceeded, it throws `REGISTRY_FULL` and changes nothing. */
   set(table: string, key: string, value: Uint8Array, now: number): void {
     const change = { table, key, value: textOfBytes(value) };
     if (sizeOf(change) > MAX_ENTRY_BYTES) {
@@ -147,10 +154,12 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   }
 
   /**
-   * Calls back once every live member with a registry has applied our changes so far, and we have applied
-   * those that it had made by then. So of two members that each write and confirm, at least one sees the
-   * other's entry. Returns a function that cancels the call. It does not wait for a member that it `ignores`, so the
-   * caller needs a fence of its own.
+   * Calls `onDone` when every live member with a registry has applied our changes so far, and we have applied the
+   * changes that each of them had made by then. If two members each write and then confirm, at least one therefore sees
+   * the other's entry.
+   *
+   * Members for which `ignores` returns true are not awaited, so the caller must fence them off in some other way.
+   * Returns a function that cancels the call.
    */
   confirm(
     onDone: OnConfirmed,
@@ -163,30 +172,42 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     return this.#confirmations.add({ onDone, spares, ignores }, now);
   }
 
-  /** To be called before a frame that must not overtake the subscriptions of its first sender, by default this peer. */
+  /**
+   * Sends `sender`'s recent subscriptions on a link. Call it before sending a frame that must not overtake them.
+   * `sender` is the frame's original sender, by default this peer.
+   */
   sendAhead(linkId: number, sender = this.#context.address): void {
     const link = this.#readyLinks.get(linkId);
     if (link !== undefined) this.#recent.send(link, sender);
   }
 
-  /** Whether replication has brought a member's entries. Before that, only those that came ahead are known. */
+  /**
+   * Whether we have a replicated copy of a member's entries. Until then, we know only the subscriptions that it sent
+   * ahead.
+   */
   hasCopyOf(owner: string): boolean {
     const generation = this.#context.members.generations.get(owner) ?? 0;
     return this.#copies.hasReached({ owner, generation, seq: 1 });
   }
 
-  /** The copies of other members' entries that linked members have announced. This peer may not list their owners. */
+  /**
+   * The heads of other members' entries that linked members have announced. Their owners may be missing from this
+   * peer's member list.
+   */
   get offers(): Head[] {
     const all = [...this.#links.used.values()].flatMap(({ offers }) => [...offers.values()]);
     return all.filter(({ owner }) => owner !== this.#context.address);
   }
 
-  /** To be called when a confirmation ignores other members than before. */
+  /** Call this when the set of members that a pending confirmation ignores has changed. */
   recheck(): void {
     this.#confirmations.recheck();
   }
 
-  /** Spares the blocked members that are known to have no entry for this key. */
+  /**
+   * Returns a predicate with which a confirmation skips the blocked members that are known to have no entry for this
+   * key.
+   */
   sparingAllWithout(table: string, key: string): Spares {
     return (address, confirmed) =>
       !this.ownersOf(table, key).has(address) &&
@@ -198,7 +219,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     return this.#confirmations.awaited;
   }
 
-  /** The same for one call. */
+  /** Returns the members that one `confirm` call is waiting for. */
   awaitedBy(onDone: OnConfirmed): readonly string[] {
     return this.#confirmations.awaitedBy(onDone);
   }
@@ -228,21 +249,24 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   update(now: number): void {
     if (!this.#isActive) return;
     this.#followMembers(now);
-    // A frame may come before the timer that tells of a silent link.
+    // Handle a link's silence timeout here too, because a frame may be processed before the overdue timer fires.
     if (now >= this.#links.nextAtMs()) this.#copies.onTimeout(now);
     this.#copies.update(now);
     this.#links.update(now);
     this.#confirmations.update(now);
-    // A busy registry takes its own changes along, or relaying could use up every batch.
+    // A busy registry includes its own changes in the batch. Otherwise relaying could use every batch and starve them.
     if (now >= this.#relayAtMs) this.#sendBatch(this.#batching.isBusy(now), now);
   }
 
-  /** When our own changes or requests are due. They wait for a timeout, so that those of one turn go together. */
+  /**
+   * When our own changes or confirmation requests are due. They are sent from a timer, so that all those of one
+   * event-loop iteration share a batch.
+   */
   get #ownAtMs(): number {
     return this.#unsent.length > 0 ? this.#writtenAtMs : this.#confirmations.askAtMs;
   }
 
-  /** When something is due on behalf of other members. */
+  /** When announcements, or other members' confirmation requests and acknowledgements, are due to be sent. */
   get #relayAtMs(): number {
     return Math.min(this.#links.announceAtMs, this.#confirmations.relayAtMs);
   }
@@ -262,13 +286,19 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     this.#batching.onSent(readyAtMs, now);
   }
 
-  /** A full mesh relays nothing, so batches would only delay it. */
+  /**
+   * Records a member's activity for batching. This is skipped in a full mesh, where nothing is relayed and batching
+   * would only add delay.
+   */
   #onActive({ owner }: Head, now: number): void {
     if (this.#context.members.generations.size >= FULL_MESH_MEMBERS)
       this.#batching.onActive(owner, now);
   }
 
-  /** A frame of replication activates the registry and its link. */
+  /**
+   * Wraps the handler of a replication frame, so that the frame first activates the registry and starts replication on
+   * its link.
+   */
   #handler<Frame>(handle: (link: RegistryLink, frame: Frame, now: number) => void) {
     return ({ linkId }: ReadyLink, frame: Frame, now: number): void => {
       this.#activate(now);
@@ -289,7 +319,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   #followMembers(now: number): void {
     const hasChanged = this.#context.members.update(now);
     const generation = this.#context.generation();
-    // A corrected clock gives this peer a new generation, and the others then drop their copies.
+    // A clock correction gives this peer a new generation. Other members then drop their copies of our entries, so
+    // announce the entries again.
     if (generation !== this.#own.head.generation) {
       this.#own.head = { ...this.#own.head, generation };
       if (this.#own.head.seq > 0) this.#links.announce(this.#context.address, true, now);
@@ -321,7 +352,10 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     return this.#own.head;
   }
 
-  /** Whether a head is about another member. A forged head about us is overtaken by a snapshot. */
+  /**
+   * Returns true if a received head is valid and belongs to another member. A head for our own entries that is ahead of
+   * ours must be forged: we advance past it, so that other members replace their copies with a snapshot.
+   */
   #admits({ owner, generation, seq }: Head, now: number): boolean {
     const { address, wallMs, reject } = this.#context;
     if (seq > SEQ_HEADROOM && seq > SEQ_HEADROOM + wallMs(now)) {

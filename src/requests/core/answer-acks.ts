@@ -1,24 +1,31 @@
-// Tells members which requests they may forget. The ids travel with the next request.
+// Acknowledges completed requests, so that the serving member can drop their cached answers. The ids are piggybacked on
+// the next request to that member.
 
 import { setLatest } from "../../base/core/latest-entries.js";
 import { MAX_ENDED } from "./message.js";
 
-/** The ids that wait for one member. It forgets further requests at their deadline. */
+/**
+ * Maximum number of ids queued for one member. Further requests are not acknowledged, so the member drops them at their
+ * deadline.
+ */
 const MAX_WAITING = 64 * MAX_ENDED;
 /** The number of recent ids that every forwarded question carries. */
 const MAX_FORWARDED = 64;
 
-/** A stuck link may deliver a request this long after its caller has given up. */
+/**
+ * How long an abandoned request is remembered, because a stuck link may deliver it this long after its caller has
+ * stopped waiting.
+ */
 const ABANDONED_MS = 180_000;
 const MAX_ABANDONED = 4_096;
 
 const NONE: readonly number[] = [];
 
-/** The ids of ended requests. */
+/** Collects the ids of completed and abandoned requests, until they can be reported to the serving members. */
 export class AnswerAcks {
   readonly #waiting = new Map<string, number[]>();
   readonly #abandoned = new Map<number, { readonly address: string; readonly atMs: number }>();
-  /** The latest questions that ended after they went through other members. */
+  /** The ids of the most recently completed questions that were forwarded through other members. */
   forwarded = NONE;
 
   addForwarded(id: number): void {
@@ -35,7 +42,10 @@ export class AnswerAcks {
     setLatest(this.#abandoned, id, { address, atMs: now }, MAX_ABANDONED);
   }
 
-  /** A new link cancels these first, or a copy on the old link could run after later requests. */
+  /**
+   * Returns the recently abandoned requests to a member. They are cancelled first on a new link, because a delayed copy
+   * on the old link could otherwise run after later requests.
+   */
   abandonedAt(address: string, now: number): readonly number[] {
     const ids: number[] = [];
     for (const [id, abandoned] of this.#abandoned) {

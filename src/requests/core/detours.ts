@@ -1,17 +1,18 @@
-// Where a member of an older release rules out a tunnel, requests name their relays in route frames, which every
-// release understands. The mesh decides when to search. A way is used only after an empty request has come back over it.
+// Routes requests to an unreachable member through relays, for cases in which a tunnel is impossible because a member
+// runs an older release. The request names its relays in its route, which every release understands. The mesh decides
+// when to search for a path. A path is used only after an empty test request has been answered over it.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
 import { WAYS_TRIED_AT_ONCE, type Way, waysToTry } from "../../mesh/core/ways.js";
 import { type Answers, drawQuestionId, emptyRequest, type Hop } from "./message.js";
 
-/** The detours of one asker. */
+/** Finds and stores the relay paths for this peer's requests. */
 export class Detours {
-  /** The proven ways, by member. */
+  /** The verified path to each member. */
   readonly ways = new Map<string, Way>();
   readonly #context: ServiceContext;
-  /** By member: the ways that are being tried, with the ids of their empty requests. */
+  /** For each member, the paths being tested, with the ids of their test requests. */
   readonly #trials = new Map<string, { readonly id: number; readonly way: Way }[]>();
 
   constructor(context: ServiceContext) {
@@ -23,7 +24,7 @@ export class Detours {
     if (this.ways.has(address)) return;
     const lacksTunnels = (each: string): boolean =>
       (membership.capabilitiesOf(each) & CAPABILITIES.tunnels) === 0;
-    // The trials of the last round may still be answered over a slow line.
+    // Keep the previous round's trials, because their answers may still arrive over a slow connection.
     const trials = this.#trials.get(address)?.slice(-WAYS_TRIED_AT_ONCE) ?? [];
     this.#trials.set(address, trials);
     for (const [link, way] of waysToTry(this.#context, address, CAPABILITIES.requestHeaders)) {
@@ -35,18 +36,18 @@ export class Detours {
     }
   }
 
-  /** The member needs no detour any more, or its detour is broken. */
+  /** Drops the path to a member, because it is not needed any more or is broken. */
   forget(address: string): void {
     this.ways.delete(address);
     this.#trials.delete(address);
   }
 
-  /** The member forwards nothing any more. */
+  /** Drops all paths that go through `relay`. */
   avoid(relay: string): void {
     for (const [address, way] of this.ways) if (way.includes(relay)) this.ways.delete(address);
   }
 
-  /** Returns the member to which these answers prove a way, if any. */
+  /** If the frame answers a test request, stores the tested path and returns the address of its destination. */
   onAnswers(from: string, { id, answers: [answer] }: Answers): string | undefined {
     if (answer === undefined || answer.outcome.type === "lost") return undefined;
     const way = this.#trials.get(answer.address)?.find((trial) => trial.id === id)?.way;
@@ -57,7 +58,7 @@ export class Detours {
   }
 }
 
-/** The route of a request that the members of a way only forward. */
+/** Builds the route to `last`, on which the members of `way` only forward the request and do not run it. */
 export function routeOver(way: Way, last: Hop): Hop[] {
   const relays = way.map((address, index) => {
     return { address, below: way.length - index, relaysOnly: true, generation: 0 };

@@ -15,7 +15,7 @@ const ANSWERED: Outcome = {
   payload: { encoding: "bytes", data: Uint8Array.of(7) },
 };
 
-/** A core with a handler and a link to another. */
+/** Creates a core that has a handler named "task" and a link to one other member. */
 function serving(bounds = { concurrency: 16, maxWaiting: 16 }): LoneMessagesCore {
   const lone = new LoneMessagesCore();
   lone.core.requests.incoming.addHandler("task", bounds);
@@ -23,12 +23,12 @@ function serving(bounds = { concurrency: 16, maxWaiting: 16 }): LoneMessagesCore
   return lone;
 }
 
-/** The ids under which the application must answer. */
+/** Returns the `serveId` of each request that the effects hand to the application. */
 function served(effects): number[] {
   return effects.flatMap((effect) => (effect.type === "serve" ? [effect.served.serveId] : []));
 }
 
-/** The outcomes that were sent, each with the question's number. */
+/** Returns the outcomes that the effects send, each as its request id and outcome type. */
 function sent(effects): unknown[] {
   return effects.flatMap((effect) => {
     if (effect.type !== "send" || effect.message.type !== "answers") return [];
@@ -46,7 +46,7 @@ const THIRD = "10.0.0.3:7946";
 const { process } = requestOf(1);
 
 describe("a request to one member", () => {
-  test("is answered over the link that brought it, because the asker may have closed a newer one", () => {
+  test("is answered over the link on which it arrived, even if a newer link to the asker exists", () => {
     const lone = serving();
     lone.link(2);
     const [serveId = 0] = served(lone.hear(requestOf(1), 1));
@@ -63,7 +63,7 @@ describe("a request to one member", () => {
     expect(served(effects)).toHaveLength(1);
   });
 
-  test("cannot be cancelled or released by another member", () => {
+  test("cannot be cancelled or acknowledged by a member other than its sender", () => {
     const lone = serving();
     lone.link(2, THIRD);
     const [serveId = 0] = served(lone.hear(requestOf(1)));
@@ -74,7 +74,7 @@ describe("a request to one member", () => {
   });
 });
 
-describe("requests that the asker no longer waits for", () => {
+describe("requests that the asker has abandoned", () => {
   test("do not run if their cancel overtakes them on a new link", () => {
     const asker = new LoneMessagesCore();
     asker.link();
@@ -90,7 +90,7 @@ describe("requests that the asker no longer waits for", () => {
     expect(served(lone.hear(requestOf(1)))).toEqual([]);
   });
 
-  test("are held for at most a minute, whatever their timeout", () => {
+  test("are forgotten about a minute after they are cancelled, even if their timeout is longer", () => {
     const lone = serving();
     for (let id = 1; id <= 3; id += 1) {
       const [serveId = 0] = served(lone.hear(requestOf(id, { timeoutMs: 3_600_000 })));
@@ -102,7 +102,7 @@ describe("requests that the asker no longer waits for", () => {
     expect(lone.core.requests.incoming.size).toBe(0);
   });
 
-  test("count against their asker, whatever process it claims to be", () => {
+  test("count towards their sender's limit, even if each has a different process id", () => {
     const lone = new LoneMessagesCore({ maxRequestsPerMember: 2 });
     lone.core.requests.incoming.addHandler("task", { concurrency: 16, maxWaiting: 16 });
     lone.link();
@@ -112,7 +112,7 @@ describe("requests that the asker no longer waits for", () => {
 });
 
 describe("an incoming request", () => {
-  test("runs once however often it arrives, and its answer is repeated", () => {
+  test("runs only once if duplicates arrive, and a duplicate gets the cached answer", () => {
     const lone = serving();
     const [serveId = 0] = served(lone.hear(requestOf(1)));
     expect(lone.hear(requestOf(1))).toEqual([]);
@@ -120,14 +120,14 @@ describe("an incoming request", () => {
     expect(sent(lone.hear(requestOf(1)))).toEqual([[1, "answered"]]);
   });
 
-  test("does not run again when a copy arrives after its deadline", () => {
+  test("does not run again when a duplicate arrives after its deadline", () => {
     const lone = serving();
     answer(lone, served(lone.hear(requestOf(1, { timeoutMs: 3_000 })))[0] ?? 0);
     lone.wait(3_000 + LATE_COPY_MS / 2);
     expect(served(lone.hear(requestOf(1, { timeoutMs: 2_000 })))).toEqual([]);
   });
 
-  test("is answered over the link that exists when the answer is ready", () => {
+  test("is answered over a new link if the original link has closed", () => {
     const lone = serving();
     const [serveId = 0] = served(lone.hear(requestOf(1)));
     lone.tell("onLinkOver", 1);
@@ -136,7 +136,7 @@ describe("an incoming request", () => {
     expect(effects).toEqual([expect.objectContaining({ type: "send", linkId: 2 })]);
   });
 
-  test("is held until the asker acknowledges the answer, or for a minute", () => {
+  test("is remembered until the asker acknowledges the answer, or for about a minute", () => {
     const lone = serving();
     const timeoutMs = 2 * ANSWER_KEPT_MS;
     for (const id of [1, 2]) answer(lone, served(lone.hear(requestOf(id, { timeoutMs })))[0] ?? 0);
@@ -189,7 +189,7 @@ describe("an incoming request", () => {
     expect(served(effects)).toHaveLength(1);
   });
 
-  test("that an earlier boot of this peer may have received does not run", () => {
+  test("is answered with `restarted` and does not run, if it was first sent to this peer before a restart", () => {
     const lone = serving();
     const hop = { address: OWN, below: 0, relaysOnly: false };
     const repeated = (id: number, generation: number) =>
@@ -208,7 +208,7 @@ describe("an incoming request", () => {
   });
 });
 
-describe("when one member's requests take all slots", () => {
+describe("when one member's requests fill all capacity", () => {
   /** One member sends far more requests than are served, and a third member sends one. */
   function askedByBoth(lone: LoneMessagesCore) {
     lone.link(2, THIRD);
@@ -216,13 +216,13 @@ describe("when one member's requests take all slots", () => {
     return lone.hear(requestOf(100), 2);
   }
 
-  test("another member's request displaces its latest queued request", () => {
+  test("another member's request evicts the first member's newest queued request", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 3 });
     expect(sent(askedByBoth(lone))).toEqual([[4, "refused"]]);
     expect(sent(lone.hear(requestOf(5)))).toEqual([[5, "refused"]]);
   });
 
-  test("another member's request displaces one of its unacknowledged answers", () => {
+  test("another member's request evicts one of the first member's unacknowledged answers", () => {
     const lone = new LoneMessagesCore({ maxRequests: 3 });
     lone.core.requests.incoming.addHandler("task", { concurrency: 16, maxWaiting: 16 });
     lone.link();
@@ -233,7 +233,7 @@ describe("when one member's requests take all slots", () => {
   });
 });
 
-test("the oldest answers are dropped over the byte limit, and their requests do not run again", () => {
+test("evicts the oldest cached answers above the byte limit, and does not run their requests again", () => {
   const data = new Uint8Array(MAX_KEPT_ANSWER_BYTES / 4);
   const large: Outcome = { type: "answered", payload: { encoding: "bytes", data } };
   const lone = serving();
@@ -244,7 +244,7 @@ test("the oldest answers are dropped over the byte limit, and their requests do 
   expect(sent(lone.hear(requestOf(2)))).toEqual([[2, "answered"]]);
 });
 
-test("a queued request that timed out during a sleep does not run", () => {
+test("a queued request that timed out while the machine was suspended does not run", () => {
   const lone = serving({ concurrency: 1, maxWaiting: 1 });
   const [running = 0] = served(lone.hear(requestOf(1)));
   lone.hear(requestOf(3));
@@ -258,7 +258,7 @@ test("a request that finds the handler's queue full is refused as busy", () => {
   expect(JSON.stringify(lone.hear(requestOf(3)))).toContain('"busy"');
 });
 
-test("a second copy of a refused request does not run", () => {
+test("a duplicate of a refused request is refused again, even after capacity has become free", () => {
   const lone = serving({ concurrency: 1, maxWaiting: 0 });
   const [running = 0] = served(lone.hear(requestOf(2)));
   lone.hear(requestOf(4));
@@ -266,7 +266,7 @@ test("a second copy of a refused request does not run", () => {
   expect(sent(lone.hear(requestOf(4)))).toEqual([[4, "refused"]]);
 });
 
-test("the requests of one handler are bounded in bytes, without blocking other handlers", () => {
+test("a handler refuses requests above its byte limit, while other handlers still accept theirs", () => {
   const lone = serving({ concurrency: 1, maxWaiting: Number.POSITIVE_INFINITY });
   lone.core.requests.incoming.addHandler("other", { concurrency: 1, maxWaiting: 0 });
   const payload = { encoding: "bytes", data: new Uint8Array(65_536) } as const;

@@ -1,5 +1,5 @@
-// The answering side of requests. Each request runs once, however often it arrives, in the order and with the
-// concurrency that its handler allows.
+// The serving side of requests. It deduplicates requests so that each runs only once, and runs them in arrival order,
+// within each handler's concurrency limit.
 
 import { BusyMap } from "../../base/core/busy-map.js";
 import { setLatest } from "../../base/core/latest-entries.js";
@@ -19,34 +19,36 @@ import { bytesOf } from "./question-target.js";
 
 /** The capacity of one handler. */
 interface HandlerBounds {
-  /** Requests that run at once. */
+  /** Maximum number of requests that run concurrently. */
   readonly concurrency: number;
-  /** Requests that wait for their turn. */
+  /** Maximum number of requests that are queued while the handler is at its concurrency limit. */
   readonly maxWaiting: number;
 }
 
 /** A request for a handler of the application. */
 export interface ServedRequest {
-  /** The number under which it is answered. */
+  /** The id to pass to `onAnswered` with the handler's outcome. */
   readonly serveId: number;
   readonly from: string;
   readonly request: Pick<Request, "name" | "payload" | "headers" | "ownership">;
 }
 
-/** The dependencies of {@link IncomingRequests}. */
 export interface IncomingContext extends ServiceContext {
   /** Runs a handler of the application. */
   serve(served: ServedRequest): void;
-  /** Nobody waits for that answer any longer. */
+  /** Aborts a running handler, because no caller is waiting for its answer. */
   abort(serveId: number, reason: string): void;
-  /** Sends the outcome to the member that brought the latest copy of the request. */
+  /** Sends the outcome to `replyTo`, the member that delivered the latest copy of the request. */
   reply(replyTo: string, question: QuestionId, outcome: Outcome, now: number): void;
 }
 
-/** The scope within which an id is unique. */
+/** Identifies the sender within whose scope a request id is unique; see `ownerOf`. */
 type Owner = string | number;
 
-/** One request. It is open until it has an outcome, and is then remembered so that a copy does not run. */
+/**
+ * The state of one incoming request. It is "open" until it has an outcome. After that it is remembered for a while, so
+ * that a duplicate does not run.
+ */
 interface Incoming extends QuestionId {
   readonly serveId: number;
   readonly owner: Owner;
@@ -55,14 +57,17 @@ interface Incoming extends QuestionId {
   readonly handler: Handler;
   /** The bytes charged to {@link MAX_HANDLER_BYTES}. */
   readonly bytes: number;
-  /** The member that brought the first copy. Unlike `asker`, it cannot be forged. */
+  /** The member on whose link the first copy arrived. Unlike `asker`, it cannot be forged. */
   readonly broughtBy: string;
   replyTo: string;
-  /** Dropped once it waits no longer. */
+  /** The request message, kept only while the request is queued. */
   request: Request | undefined;
-  /** Its position in the handler's queue while it waits, and later among the remembered requests. */
+  /**
+   * The request's node in the handler's queue while it is queued, and in the list of remembered requests after it has
+   * an outcome.
+   */
   node: QueueNode<Incoming> | undefined;
-  /** Its position among the answers that take up bytes. */
+  /** The request's node in the list of cached answers, which is used to evict them by size. */
   keptNode: QueueNode<Incoming> | undefined;
   outcome: Outcome | undefined;
   forgetAtMs: number;
@@ -71,21 +76,21 @@ interface Incoming extends QuestionId {
 interface Handler {
   readonly bounds: HandlerBounds;
   readonly waiting: LinkedQueue<Incoming>;
-  /** The number of waiting requests that each member brought. */
+  /** The number of queued requests, by the member that delivered them. */
   readonly waitingOf: Map<string, number>;
   running: number;
   bytes: number;
 }
 
-/** The size of all kept answers. Beyond it the oldest are dropped. */
+/** The maximum total size of cached answers. Above it, the oldest are evicted. */
 export const MAX_KEPT_ANSWER_BYTES = 64 * 1_024 * 1_024;
-/** The size of the requests that one handler runs or queues. */
+/** The maximum total size of one handler's running and queued requests. */
 export const MAX_HANDLER_BYTES = 512 * 1_024 * 1_024;
-/** An estimate of the memory that a request takes beside its value. */
+/** An estimate of the memory that a request uses in addition to its payload. */
 const REQUEST_OVERHEAD_BYTES = 2_048;
 const MAX_REMEMBERED_REFUSALS = 4_096;
 
-/** The requests of others, and the handlers of this peer. */
+/** Queues, deduplicates and dispatches the requests that this peer's handlers receive. */
 export class IncomingRequests {
   /** Whether the application has ever had a handler. */
   hasServed = false;
@@ -94,10 +99,13 @@ export class IncomingRequests {
   readonly #held = new Map<Owner, BusyMap<number, Incoming>>();
   /** The number of open requests of each asker. */
   readonly #openOf = new Map<string, number>();
-  /** Requests that have an outcome, oldest first, by the member that brought them. */
+  /** The completed requests that are kept for deduplication, oldest first, by the member that delivered them. */
   readonly #remembered = new Map<string, LinkedQueue<Incoming>>();
   readonly #kept = new LinkedQueue<Incoming>();
-  /** The latest refusals by id: a second copy must not run after the asker was told that nothing ran. */
+  /**
+   * The latest refusals, by request id. A duplicate of a refused request must be refused too, because the asker has
+   * been told that the request did not run.
+   */
   readonly #refusals = new Map<number, { readonly owner: Owner; readonly outcome: Outcome }>();
   readonly #running = new BusyMap<number, Incoming>();
   /** The number of open and remembered requests. */
@@ -110,26 +118,28 @@ export class IncomingRequests {
     this.#context = context;
   }
 
-  /** Whether an asker waits for an answer; without an argument, any asker. */
+  /** Whether `asker` is waiting for an answer from this peer. Without an argument, whether any member is. */
   isAwaited(asker?: string): boolean {
     return asker === undefined ? this.#openOf.size > 0 : this.#openOf.has(asker);
   }
 
-  /** Begins to answer requests of that name. */
   addHandler(name: string, bounds: HandlerBounds): void {
     this.hasServed ||= !BUILT_IN_REQUESTS.includes(name);
     const waiting = new LinkedQueue<Incoming>();
     this.#handlers.set(name, { bounds, waiting, waitingOf: new Map(), running: 0, bytes: 0 });
   }
 
-  /** Running requests are still answered; waiting ones fail. */
+  /** Removes a handler. Its running requests are still answered, and its queued requests fail with `no-handler`. */
   deleteHandler(name: string, now: number): void {
     const waiting = this.#handlers.get(name)?.waiting;
     this.#handlers.delete(name);
     while (waiting?.first !== undefined) this.#end(waiting.first, noHandler(name), now);
   }
 
-  /** A request came from `replyTo`. */
+  /**
+   * Handles a request delivered by the member `replyTo`. A duplicate does not run again, and gets the cached outcome if
+   * there is one.
+   */
   onRequest(replyTo: string, request: Request, now: number): void {
     const { process, id } = request;
     for (const ended of request.ended) this.#forget(this.#find(replyTo, { process, id: ended }));
@@ -142,7 +152,7 @@ export class IncomingRequests {
     else if (known.outcome !== undefined) this.#context.reply(replyTo, request, known.outcome, now);
   }
 
-  /** The application has answered. */
+  /** Sends the outcome of a handler that has finished, and starts the next queued request. */
   onAnswered(serveId: number, outcome: Outcome, now: number): void {
     const incoming = this.#running.take(serveId);
     if (incoming === undefined) return;
@@ -152,7 +162,10 @@ export class IncomingRequests {
     this.#serveNext(incoming.handler, now);
   }
 
-  /** A cancel may overtake its request on another link. */
+  /**
+   * Aborts a request. If it is unknown, a refusal is recorded for it, because a cancel may overtake its request on
+   * another link.
+   */
   onCancel(from: string, question: QuestionId, now: number): void {
     const incoming = this.#find(from, question);
     if (incoming !== undefined) return this.#abort(incoming, "the caller no longer waits", now);
@@ -167,7 +180,10 @@ export class IncomingRequests {
     }
   }
 
-  /** The process slept for `forMs`. Waiting requests whose deadline passed meanwhile must not run. */
+  /**
+   * Called after the process was suspended for `forMs`. Refuses the queued requests whose deadline passed during that
+   * time.
+   */
   onSlept(forMs: number, now: number): void {
     for (const incoming of this.#all()) {
       if (incoming.request === undefined || now + forMs < incoming.deadlineMs) continue;
@@ -232,7 +248,7 @@ export class IncomingRequests {
     add(handler.waitingOf, replyTo, 1);
   }
 
-  /** Why a request must not run. */
+  /** Returns the outcome with which the request is refused, or undefined if there is no reason to refuse it. */
   #refusal(request: Request, asker: string, handler: Handler | undefined): Outcome | undefined {
     const { maxPayloadBytes, maxRequests, maxRequestsPerMember } = this.#context.limits;
     const askedBefore = request.route[0]?.generation ?? 0;
@@ -259,7 +275,10 @@ export class IncomingRequests {
     return refused("busy", reason);
   }
 
-  /** If all places are taken, the member that brought the most gives one up to a member that brought fewer. */
+  /**
+   * Keeps capacity fair between members. If the handler's queue or the table of requests is full, it evicts a request
+   * of the member that delivered the most, in favour of a member that delivered fewer.
+   */
   #makeRoom(broughtBy: string, { waiting, waitingOf, bounds }: Handler, now: number): void {
     if (waiting.size >= bounds.maxWaiting) {
       const heaviest = heaviestBeside(waitingOf, broughtBy, (count) => count);
@@ -302,7 +321,7 @@ export class IncomingRequests {
     incoming.node = undefined;
   }
 
-  /** Sends the outcome, and keeps it for an asker that does not get it. */
+  /** Sends the outcome, and caches it in case it is lost and the asker retries. */
   #end(incoming: Incoming, outcome: Outcome, now: number): void {
     this.#close(incoming, outcome, now);
     if (sizeOf(outcome) > 0) {
@@ -315,7 +334,10 @@ export class IncomingRequests {
     this.#context.reply(incoming.replyTo, incoming, outcome, now);
   }
 
-  /** Nobody waits for the outcome. The asker's place is free at once, and the handler's when it returns. */
+  /**
+   * Closes a request whose answer is not needed any more. It stops counting towards the asker's limit immediately, but
+   * occupies its handler slot until the handler returns.
+   */
   #abort(incoming: Incoming, reason: string, now: number): void {
     if (incoming.outcome !== undefined) return;
     this.#close(incoming, NOT_KEPT, now);
@@ -355,7 +377,8 @@ export class IncomingRequests {
     this.#dropAnswer(incoming);
     const held = this.#held.get(incoming.owner);
     held?.take(incoming.id);
-    // The sweep removes empty tables, unless forged process numbers pile them up faster.
+    // The periodic sweep normally removes empty tables. Remove this one early if they are piling up, which forged
+    // process numbers could cause.
     if (held?.size === 0 && this.#held.size > this.size + 1) this.#held.delete(incoming.owner);
     this.size -= 1;
   }
@@ -371,7 +394,7 @@ function add(counts: Map<string, number>, key: string, change: 1 | -1): void {
   else counts.delete(key);
 }
 
-/** The key with the highest count, if that exceeds the count of `other` by more than one. */
+/** Returns the key with the highest count, if that exceeds the count of `other` by more than one. */
 function heaviestBeside<Value>(
   values: ReadonlyMap<string, Value>,
   other: string,
@@ -399,7 +422,10 @@ const RESTARTED: FailedOutcome = {
   reason: "the member restarted before it answered",
 };
 
-/** Odd ids can be guessed, so they are valid only from the member that sent them first. */
+/**
+ * Returns the scope of a request's id. Odd ids are sequential and can be guessed, so their scope includes the sending
+ * member, and no other member can refer to them.
+ */
 function ownerOf(from: string, question: QuestionId): Owner {
   return isToOne(question) ? `${question.process} ${from}` : question.process;
 }

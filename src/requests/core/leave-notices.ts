@@ -1,13 +1,14 @@
-// The handshake that lets a peer leave without losing a request. The leaver sends a notice on every link. A member
-// that gets it sends no new requests, and acknowledges once it has the answers to those that it did send.
-// The notice is a request with a reserved name, so an older release acknowledges at once, with "no-handler".
+// The handshake that lets a peer leave without losing a request. The leaving peer sends a notice on every link. A
+// member that receives it sends no new requests to that peer, and acknowledges when all its earlier requests have been
+// answered. The notice is a request with a reserved name, so an older release acknowledges it immediately, with
+// "no-handler".
 
 import { NO_PAYLOAD } from "../../base/core/payload.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
 import { drawQuestionId, emptyRequest, type QuestionId } from "./message.js";
 
-/** The request name of a notice. */
+/** The reserved request name of a leave notice. */
 export const LEAVE_NOTICE = "gossip/leaving";
 
 interface Notice extends QuestionId {
@@ -15,12 +16,12 @@ interface Notice extends QuestionId {
   isAcknowledged: boolean;
 }
 
-/** Both sides of the handshake. */
+/** Sends this peer's leave notices, and acknowledges those of other members. */
 export class LeaveNotices {
   readonly #context: ServiceContext;
   /** The ids of our unacknowledged notices, by link. */
   readonly #sent = new Map<number, number>();
-  /** The notices of others, by link. */
+  /** The leave notices received from other members, by link. */
   readonly #received = new Map<number, Notice>();
 
   constructor(context: ServiceContext) {
@@ -39,7 +40,10 @@ export class LeaveNotices {
     this.#context.send(linkId, emptyRequest({ process, id }, LEAVE_NOTICE, route));
   }
 
-  /** The acknowledgement may come over another link to the same member. */
+  /**
+   * Records the acknowledgement of a notice. It is matched by id, because it may arrive on another link to the same
+   * member.
+   */
   onAnswers({ id }: QuestionId): void {
     for (const [linkId, sentId] of this.#sent) if (sentId === id) this.#sent.delete(linkId);
   }
@@ -53,7 +57,7 @@ export class LeaveNotices {
     return this.#received.has(linkId);
   }
 
-  /** None of our requests to the member is under way. */
+  /** Acknowledges a member's leave notices. Call it when none of our requests to that member is in flight. */
   acknowledge(address: string): void {
     if (this.#received.size === 0) return;
     for (const [linkId, notice] of this.#received) {

@@ -7,25 +7,37 @@ import { NO_PAYLOAD } from "../../base/core/payload.js";
 import type { Random } from "../../base/core/random.js";
 import { REQUEST_TIMEOUT_MS } from "./message-timing.js";
 
-/** Requests hear of every link, so that one to a peer without them fails at once. */
+/**
+ * Whether the peer on a link supports requests. The request service is notified of all links, so that a request to a
+ * peer without support can fail immediately.
+ */
 export function knowsRequests({ capabilities }: { readonly capabilities: number }): boolean {
   return (capabilities & CAPABILITIES.requests) !== 0;
 }
 
-/** Identifies a question. Each process numbers its own. */
+/** Identifies a request or question. Ids are unique within the asking process. */
 export interface QuestionId {
-  /** The asking process, by the number in its hello. */
+  /** The number of the asking process, as sent in its hello frame. */
   readonly process: number;
-  /** Random and even. Older releases count requests to a single member in odd numbers, which nobody may forward. */
+  /**
+   * A random even number. Older releases use sequential odd ids for requests to a single member, and such requests must
+   * not be forwarded.
+   */
   readonly id: number;
 }
 
-/** Whether the request goes to a single member. If so, only its asker may repeat it or receive its answer. */
+/**
+ * Whether this is an older release's request to a single member, which has an odd id. Only its asker may retry such a
+ * request or receive its answer.
+ */
 export function isToOne({ id }: Pick<QuestionId, "id">): boolean {
   return id % 2 === 1;
 }
 
-/** A random id: a member that could guess it could fetch the answer, or cancel the question. */
+/**
+ * Generates a random even id. It must be unguessable, because a member that knew it could fetch the answer or cancel
+ * the request.
+ */
 export function drawQuestionId(random: Random): number {
   return 2 + 2 * Math.floor(random() * 2 ** 51);
 }
@@ -35,20 +47,23 @@ export interface Hop {
   readonly address: string;
   /** The number of following hops that are below this one in the tree. */
   readonly below: number;
-  /** Whether it only forwards the question. */
+  /** Whether this member only forwards the question, and does not run it. */
   readonly relaysOnly: boolean;
-  /** The boot that may already have the question, so that a later boot refuses it. 0 for any boot. */
+  /**
+   * The generation of the member to which the question was first sent. If the member has restarted since, it refuses
+   * the question, which may already have run. 0 means any generation.
+   */
   readonly generation: number;
 }
 
-/** The key that a request is routed by. */
+/** The key by which a request was routed, so that the receiver can check that it owns the key. */
 export interface RequestOwnership {
-  /** The set of owners by which the asker chose; see `OwnerSet`. */
+  /** Identifies the set of owners from which the asker chose the receiver; see `OwnerSet`. */
   readonly epoch: string;
   readonly keyHash: number;
-  /** The filter of the members that share the keys. */
+  /** The filter that selects the members among which the keys are distributed. */
   readonly where?: string | undefined;
-  /** The receiver checks only that it owns the key. */
+  /** If true, the receiver does not compare epochs, and checks only that it owns the key. */
   readonly isAnyEpoch?: boolean | undefined;
   /** The key itself, in a request to a shard. */
   readonly key?: string | undefined;
@@ -60,20 +75,20 @@ export const MAX_OWNERSHIP_TEXT_LENGTH = 4_096;
 /** The maximum length of an epoch. */
 export const MAX_EPOCH_LENGTH = 64;
 
-/** Asks the handlers of that name at members, each of which answers once. */
+/** Calls the handler with the given name at one or more members. Each member answers once. */
 export interface Request extends QuestionId {
   readonly type: "request";
-  /** The peer that asks; empty for the one at the other end of the link. */
+  /** The address of the asking peer. Empty if it is the peer at the other end of the link. */
   readonly asker: string;
   readonly name: string;
   readonly payload: Payload;
   /** Encoded by the asker; opaque here. */
   readonly headers?: Uint8Array | undefined;
-  /** Set if the key's owner must run the request, by a set of owners that both sides see. */
+  /** Set if only the key's owner may run the request, according to a set of owners on which both sides agree. */
   readonly ownership?: RequestOwnership | undefined;
-  /** How long the asker still waits. */
+  /** The time remaining until the asker's deadline. */
   readonly timeoutMs: number;
-  /** The ids of this process's questions whose answers the receiver no longer needs to keep. */
+  /** The ids of the asker's completed requests, whose cached answers the receiver may drop. */
   readonly ended: readonly number[];
   /** The recipients, as a tree rooted at the receiver. Each hop is followed by the hops below it. */
   readonly route: readonly Hop[];
@@ -83,19 +98,19 @@ export interface Request extends QuestionId {
 export type Outcome =
   | { readonly type: "answered"; readonly payload: Payload }
   | FailedOutcome
-  /** The route to this hop and all below it is broken, so the asker must find another. */
+  /** The route to this hop and all hops below it is broken, so the asker must find another route. */
   | { readonly type: "lost" };
 
-/** The recipient did not answer the question. */
+/** The recipient did not run the request, or its handler failed. */
 export interface FailedOutcome {
   readonly type: "no-handler" | "refused" | "handler-failed" | "restarted";
   /** A machine-readable code, such as that of a handler's error. */
   readonly code: string;
-  /** A readable reason. */
+  /** A human-readable reason. */
   readonly reason: string;
 }
 
-/** The outcome at one member. An empty address means the sender. */
+/** The outcome at one member. An empty address stands for the sender of the frame. */
 export interface Answer {
   readonly address: string;
   readonly outcome: Outcome;
@@ -107,7 +122,7 @@ export interface Answers extends QuestionId {
   readonly answers: readonly Answer[];
 }
 
-/** The asker has stopped waiting. */
+/** Cancels a request, because the asker has stopped waiting for it. */
 interface Cancel extends QuestionId {
   readonly type: "cancel";
 }
@@ -121,7 +136,7 @@ export const MAX_REQUEST_NAME_LENGTH = 256;
 export const MAX_REASON_LENGTH = 1_024;
 export const MAX_CODE_LENGTH = 64;
 
-/** The request by which a peer learns who has its update. Every peer handles it. */
+/** The built-in request with which a peer finds out which members have received its update. Every peer handles it. */
 export const SEEN_QUESTION = "gossip/seen";
 /** The request that every peer answers with a report on itself, for `gossip doctor`. */
 export const DIAGNOSIS_QUESTION = "gossip/diagnosis";
@@ -129,7 +144,7 @@ export const DIAGNOSIS_QUESTION = "gossip/diagnosis";
 export const STORES_QUESTION = "gossip/stores";
 /** The request by which a peer compares its maps with another's. */
 export const MAP_REQUEST = "gossip/map";
-/** The askers of these expect members to leave, so a leave does not wait for them. */
+/** A leave does not wait for these requests, because their askers expect that members may leave. */
 export const BUILT_IN_REQUESTS: readonly string[] = [
   SEEN_QUESTION,
   DIAGNOSIS_QUESTION,
@@ -137,11 +152,14 @@ export const BUILT_IN_REQUESTS: readonly string[] = [
   MAP_REQUEST,
 ];
 
-/** A request of the protocol itself, without a value. */
+/** Builds an internal request of the protocol, which has no payload. */
 export function emptyRequest(question: QuestionId, name: string, route: readonly Hop[]): Request {
   const rest = { asker: "", payload: NO_PAYLOAD, timeoutMs: REQUEST_TIMEOUT_MS, ended: [] };
   return { type: "request", ...question, name, route, ...rest };
 }
 
-/** Maximum number of ended questions that one request reports. Any others are forgotten when they expire. */
+/**
+ * Maximum number of ids in a request's `ended` list. The receiver drops the answers of unlisted requests when they
+ * expire.
+ */
 export const MAX_ENDED = 1_024;

@@ -13,7 +13,7 @@ import {
 const ANSWERED: Outcome = { type: "answered", payload: NO_PAYLOAD };
 const LOST: Outcome = { type: "lost" };
 
-/** The outcome of a question, by member. */
+/** Returns the reply type or failure reason that the effects report for each member. */
 function replies(effects): Record<string, string> {
   return Object.fromEntries(
     effects.flatMap((effect) => {
@@ -42,7 +42,7 @@ function addressOf(number: number): string {
   return `10.0.1.${number}:7946`;
 }
 
-test("the next request tells the receiver that it may forget a cancelled one", () => {
+test("the next request to a member carries the id of a cancelled request, so that the member can forget it", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const { id } = lone.ask([OTHER]);
@@ -51,7 +51,7 @@ test("the next request tells the receiver that it may forget a cancelled one", (
   expect(requests(lone.ask([OTHER]).effects).get(1)?.ended).toEqual([id]);
 });
 
-test("a peer releases the requests that it answered itself", () => {
+test("a peer does not accumulate the cached answers of its requests to itself", () => {
   const lone = new LoneMessagesCore();
   lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 1 });
   for (let count = 0; count < 5; count += 1) {
@@ -84,7 +84,7 @@ test("a request that timed out during a stall is not sent again", () => {
   expect(replies(lone.wait(0))).toEqual({ [OTHER]: "timed-out" });
 });
 
-test("a request from before a sleep is not sent again, because the receiver has forgotten its answer", () => {
+test("a request sent before a long suspension is not retried, because the receiver may have dropped its cached answer", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   lone.ask([OTHER]);
@@ -95,7 +95,7 @@ test("a request from before a sleep is not sent again, because the receiver has 
   expect(replies(lone.wait(10_000))).toEqual({ [OTHER]: "timed-out" });
 });
 
-describe("a question to one member", () => {
+describe("a request to one member", () => {
   test("requests a link if there is none, and is sent once the link is ready", () => {
     const lone = new LoneMessagesCore();
     expect(lone.ask([OTHER]).effects).toEqual([]);
@@ -103,7 +103,7 @@ describe("a question to one member", () => {
     expect(requests(lone.link())).toHaveLength(1);
   });
 
-  test("is sent again over the next link, naming the generation that may have received it", () => {
+  test("is retried on a new link, with the generation of the member that may already have received it", () => {
     const lone = new LoneMessagesCore();
     lone.link();
     expect(requests(lone.ask([OTHER]).effects).get(1)?.route[0]?.generation).toBe(0);
@@ -129,7 +129,7 @@ describe("a question to one member", () => {
     expect(lone.core.requests.outgoing.size).toBe(0);
   });
 
-  test("reports whether it was sent when it times out or the member dies", () => {
+  test("fails with not-sent if it was never sent, and otherwise with timed-out, member-left or member-failed", () => {
     const failure = (isLinked: boolean, end: (lone: LoneMessagesCore) => unknown[]) => {
       const lone = new LoneMessagesCore();
       if (isLinked) lone.link();
@@ -147,7 +147,7 @@ describe("a question to one member", () => {
     expect(failure(true, dead("failed"))).toBe("member-failed");
   });
 
-  test("fails at once if it cannot be answered", () => {
+  test("fails immediately if the member is unknown, has failed, does not support requests or is this peer without a handler", () => {
     const lone = new LoneMessagesCore();
     lone.statuses.set(addressOf(3), "legacy");
     lone.statuses.set(addressOf(4), "failed");
@@ -171,7 +171,7 @@ describe("a question to one member", () => {
     expect(replies(lone.ask([OTHER]).effects)).toEqual({ [OTHER]: "not-sent" });
   });
 
-  test("is cancelled at the member that it was sent to", () => {
+  test("sends a cancel to the member when the caller cancels it, and ignores a late answer", () => {
     const lone = new LoneMessagesCore();
     lone.link();
     const { id } = lone.ask([OTHER]);
@@ -205,8 +205,11 @@ test("the id of a relayed question cannot be predicted from the previous id", ()
   expect(steps.size).toBe(ids.length - 1);
 });
 
-describe("a question to many", () => {
-  /** Two members are linked to us. Each is linked to half of the others, and those to the other half. */
+describe("a question to many members", () => {
+  /**
+   * Builds an overlay in which two members are linked to this peer. Each of the two is linked to one half of the
+   * remaining members, and the two halves are linked pairwise.
+   */
   function overlay() {
     const lone = new LoneMessagesCore();
     const all = Array.from({ length: 2 * MAX_ASKED_BY_OWN_LINK + 4 }, (_, index) =>
@@ -241,7 +244,7 @@ describe("a question to many", () => {
     expect(lone.wait(1_000)).toEqual([]);
   });
 
-  test("uses direct links for a few members, and relays for more", () => {
+  test("opens direct links to a few unlinked members, but uses relays when there are more than MAX_ASKED_BY_OWN_LINK", () => {
     const { lone, others } = overlay();
     const few = others.slice(0, MAX_ASKED_BY_OWN_LINK);
     expect(requests(lone.ask(few).effects)).toEqual(new Map());
@@ -259,14 +262,14 @@ describe("a question to many", () => {
     expect(requests(lone.ask(far).effects)).toEqual(new Map());
   });
 
-  test("marks members that are not asked as relays only", () => {
+  test("marks the members on the route that are not recipients as relaysOnly", () => {
     const { lone, others, first } = overlay();
     const route = requests(lone.ask(others).effects).get(1)?.route;
     const relays = route?.filter(({ relaysOnly }) => relaysOnly).map(({ address }) => address);
     expect(relays).toEqual([first]);
   });
 
-  test("is rerouted only to the members below a lost hop", () => {
+  test("is sent again only to the members behind a relay whose link broke", () => {
     const { lone, all, first, others, half } = overlay();
     const { id, effects } = lone.ask(all);
     expect(requests(effects)).toHaveLength(2);
@@ -277,11 +280,11 @@ describe("a question to many", () => {
     );
     expect(asked.map(({ address }) => address).sort()).toEqual(others.slice(0, half).sort());
     expect(asked.every(({ generation }) => generation !== 0)).toBe(true);
-    // A member that may have crashed is asked over its own link.
+    // The relay itself may have crashed, so it is asked over a direct link.
     expect(lone.wait(0)).toEqual([{ type: "use-link", address: first, isAwaited: true }]);
   });
 
-  test("uses direct links for members without a route", () => {
+  test("opens a direct link to a member that a relay reports as lost", () => {
     const { lone, all, others } = overlay();
     const { id } = lone.ask(all);
     const [lost = ""] = others;
@@ -309,8 +312,8 @@ describe("a question to many", () => {
   });
 });
 
-describe("a burst", () => {
-  test("to an older release is held back once it exceeds that release's handler queue", () => {
+describe("a burst of requests", () => {
+  test("to an older release is queued at the asker when it exceeds that release's default handler queue", () => {
     const lone = new LoneMessagesCore();
     lone.link(1, OTHER, 3);
     const asked = Array.from({ length: OLDER_RELEASE_WINDOW + 1 }, () => lone.ask([OTHER]));
@@ -319,7 +322,7 @@ describe("a burst", () => {
     expect(requests(effects).get(1)?.id).toBe(asked.at(-1)?.id);
   });
 
-  test("is bounded in bytes", () => {
+  test("fails with not-sent when the pending payloads exceed MAX_ASKED_BYTES", () => {
     const lone = new LoneMessagesCore();
     const payload = { encoding: "bytes", data: new Uint8Array(MAX_ASKED_BYTES / 512) } as const;
     for (let count = 0; count < 512; count++)
@@ -328,21 +331,21 @@ describe("a burst", () => {
   });
 });
 
-test("headers are not sent to a release that would drop them", () => {
+test("a request with headers fails as unsupported if the member's release would drop them", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, OTHER, 3);
   const { effects } = lone.ask([OTHER], { headers: Buffer.from('{"a":"b"}') });
   expect(replies(effects)).toEqual({ [OTHER]: "unsupported" });
 });
 
-test("an unanswered request is repeated on a fresh link while the old one is still open", () => {
+test("an unanswered request is retried on a new link to the member, even if the old link is still open", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, OTHER, OWN_CAPABILITIES);
   const { id } = lone.ask([OTHER]);
   expect(requests(lone.link(2, OTHER, OWN_CAPABILITIES)).get(2)?.id).toBe(id);
 });
 
-describe("a request to a member of 0.2.0 without a link", () => {
+describe("a request to an unreachable member that runs 0.2.0", () => {
   const relay = addressOf(3);
 
   function searching() {
@@ -358,7 +361,7 @@ describe("a request to a member of 0.2.0 without a link", () => {
     return { lone, id, trialId: trial?.id ?? 0 };
   }
 
-  test("goes through a third member once a trial on that route is answered", () => {
+  test("is relayed through a third member after a test request on that route has been answered", () => {
     const { lone, id, trialId } = searching();
     const outcome: Outcome = { type: "no-handler", code: "", reason: "" };
     const sent = requests(lone.hear(answers(trialId, { address: OTHER, outcome }), 3)).get(3);
@@ -368,7 +371,7 @@ describe("a request to a member of 0.2.0 without a link", () => {
     expect(requests(lone.ask([OTHER]).effects).has(3)).toBe(true);
   });
 
-  test("counts as not sent if the member has crashed", () => {
+  test("fails with not-sent if the test request is lost and the member is then declared failed", () => {
     const { lone, trialId } = searching();
     lone.hear(answers(trialId, { address: OTHER, outcome: LOST }), 3);
     const effects = lone.tell("onFact", { type: "member-dead", address: OTHER, status: "failed" });

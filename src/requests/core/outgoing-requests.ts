@@ -29,32 +29,40 @@ import { dead, excess, type Failure, late, leaving, noMember, tooOld } from "./r
 import { RequestWindows } from "./request-windows.js";
 import { treesOf } from "./routes.js";
 
-/** The dependencies of {@link OutgoingRequests}. */
 export interface OutgoingContext extends ServiceContext {
-  /** Whether the member at the other end of a link takes no new requests, because it leaves. */
+  /** Whether the member at the other end of a link is leaving, and so accepts no new requests. */
   isLeaving(link: ReadyLink): boolean;
-  /** Asks our own handlers. */
+  /** Delivers a message to this peer's own handlers. */
   sendToSelf(message: RequestMessage, now: number): void;
   onReply(id: number, reply: Reply): void;
-  /** No request to the member is under way any more. */
+  /** Called when the last pending request to a member has completed. */
   onIdle(address: string): void;
 }
 
-/** Up to this many recipients without a link get one. More are asked through other members. */
+/**
+ * If at most this many recipients have no link, a link is opened to each. If there are more, the question is relayed
+ * through other members.
+ */
 export const MAX_ASKED_BY_OWN_LINK = 8;
-/** The values of all questions under way, queued ones included. */
+/** The maximum total size of the payloads of all pending questions, including queued ones. */
 export const MAX_ASKED_BYTES = 512 * 1_024 * 1_024;
-/** A handler of an older release queues this many requests by default, and refuses more. */
+/**
+ * The window size for a member of an older release, whose handlers queue this many requests by default and refuse the
+ * rest.
+ */
 export const OLDER_RELEASE_WINDOW = 1_024;
 
-/** The questions of this peer that are under way. */
+/** Sends this peer's requests and questions, retries them, and collects their replies. */
 export class OutgoingRequests {
   readonly #context: OutgoingContext;
   readonly #asked = new BusyMap<number, Asked>();
   readonly #windows: RequestWindows<Target>;
   readonly #detours: Detours;
   readonly #acks = new AnswerAcks();
-  /** Recipients that this peer may still learn of while it joins. */
+  /**
+   * Recipients that are not in the member list yet. They wait here, because this peer may still discover them while it
+   * joins.
+   */
   readonly #unknown = new Set<Target>();
   #checkedMembers: unknown;
   #bytes = 0;
@@ -82,17 +90,17 @@ export class OutgoingRequests {
     this.#detours = new Detours(context);
   }
 
-  /** The number of questions under way. */
+  /** The number of pending questions. */
   get size(): number {
     return this.#asked.size;
   }
 
-  /** The number of requests that are queued for a member, or that it has not answered. */
+  /** The number of requests to a member that are queued or in flight. */
   loadOf(address: string): number {
     return this.#windows.loadOf(address);
   }
 
-  /** Each target ends with one reply, which is reported under the returned id. */
+  /** Starts a question and returns its id. `onReply` is called with that id exactly once for each target. */
   ask(question: Question, now: number): number {
     const asked = newAsked(drawQuestionId(this.#context.random), question, now);
     this.#asked.set(asked.id, asked);
@@ -109,7 +117,7 @@ export class OutgoingRequests {
     return asked.id;
   }
 
-  /** Nobody waits for the answers any longer. */
+  /** Cancels a question at all its recipients. No further replies are reported. */
   cancel(id: number, now: number): void {
     const asked = this.#asked.get(id);
     if (asked === undefined) return;
@@ -118,7 +126,10 @@ export class OutgoingRequests {
     this.#windows.admit(now);
   }
 
-  /** The process slept until others forgot their answers, so no request may be repeated. */
+  /**
+   * Called after the process was suspended for so long that recipients may have dropped their cached answers. Requests
+   * that were already sent must not be retried, because they could run twice.
+   */
   onSlept(): void {
     for (const target of targetsOf(this.#asked.values())) {
       if (target.generation !== undefined) target.asked.isForgotten = true;
@@ -126,8 +137,9 @@ export class OutgoingRequests {
   }
 
   /**
-   * Unanswered requests are repeated on a fresh link, because the older link may be silently dead. Older releases
-   * are left out: they do not remember a refusal, and might run the second copy after refusing the first.
+   * Sends waiting requests on the new link, and retries unanswered ones, because the old link may be dead without our
+   * knowledge. Unanswered requests to older releases are not retried here: those releases do not remember a refusal,
+   * and might run the second copy after refusing the first.
    */
   onLinkReady({ address }: ReadyLink, now: number): void {
     for (const id of this.#acks.abandonedAt(address, now)) this.#cancelAt(id, [address]);
@@ -137,7 +149,7 @@ export class OutgoingRequests {
     this.#windows.admit(now);
   }
 
-  /** Requests that used the link are repeated. So are those whose answer may have used it. */
+  /** Retries the requests that were sent on the closed link, and those whose answer may have been sent on it. */
   onLinkOver({ linkId, address }: ReadyLink, now: number): void {
     const isCurrent = this.#isCurrent(address);
     this.#detours.avoid(address);
@@ -152,7 +164,7 @@ export class OutgoingRequests {
     if (this.loadOf(address) > 0) this.#detours.search(address);
   }
 
-  /** The member leaves, so requests that were not sent yet fail and can go elsewhere. */
+  /** Fails the unsent requests to a leaving member, so that their callers can try another member. */
   onMemberLeaving(address: string, now: number): void {
     for (const target of targetsOf(this.#asked.values())) {
       if (target.address !== address || target.generation !== undefined) continue;
@@ -173,7 +185,7 @@ export class OutgoingRequests {
     this.#windows.admit(now);
   }
 
-  /** Answers that came from a member: its own, and those of the members to which it forwarded the question. */
+  /** Handles answers received from a member: its own, and those of the members to which it forwarded the question. */
   onAnswers(from: string, message: Answers, now: number): void {
     if (message.process !== this.#context.process) return;
     const asked = this.#asked.get(message.id);
@@ -184,7 +196,7 @@ export class OutgoingRequests {
     this.#windows.admit(now);
   }
 
-  /** The member list may have changed. */
+  /** Sends the requests that were waiting for their recipient to appear in the member list. */
   update(now: number): void {
     if (this.#unknown.size === 0) return;
     const { membership } = this.#context;
@@ -209,12 +221,15 @@ export class OutgoingRequests {
     this.#windows.admit(now);
   }
 
-  /** The deadline of an ended question stays: one idle wake-up costs less than a timer for each request. */
+  /**
+   * This may be the deadline of a question that has already completed. One needless wake-up is cheaper than resetting
+   * the timer for each request.
+   */
   nextAtMs(): number {
     return this.#dueAtMs;
   }
 
-  /** Whether a member knows headers and remembers its refusals. */
+  /** Whether a member's release supports headers, which also means that it remembers the requests that it refused. */
   #isCurrent(address: string): boolean {
     const { membership, links } = this.#context;
     if (address === membership.address) return true;
@@ -228,7 +243,10 @@ export class OutgoingRequests {
     return excess(this.#asked.size > maxRequests ? "limits.maxRequests" : "512 MiB");
   }
 
-  /** Whether the target can be asked now. Otherwise it fails, or waits until it is a member. */
+  /**
+   * Returns true if the target is a live member. Otherwise it fails the target, or parks it until it appears in the
+   * member list.
+   */
   #checkMember(target: Target): boolean {
     const { membership } = this.#context;
     const { address } = target;
@@ -253,7 +271,10 @@ export class OutgoingRequests {
     }
   }
 
-  /** Returns the ways to the members that a tree can reach. Those that are targets were asked. */
+  /**
+   * Sends the question along trees of relays, and returns the path to each reachable member. All targets in the result
+   * have been asked. Returns undefined if few enough targets lack a link to ask them directly.
+   */
   #askAsTree(
     asked: Asked,
     targets: readonly Target[],
@@ -264,7 +285,7 @@ export class OutgoingRequests {
     const unlinked = others.filter((address) => links.to(address) === undefined);
     if (unlinked.length <= MAX_ASKED_BY_OWN_LINK) return undefined;
     const overlay = membership.overlay();
-    // An older release would drop the headers.
+    // If the question has headers, avoid members of older releases, which would drop them.
     const hasHeaders = asked.question.headers !== undefined;
     const older = hasHeaders ? [...overlay.keys()].filter((each) => !this.#isCurrent(each)) : [];
     const avoided = new Set([...asked.avoided, ...older, membership.address]);
@@ -287,7 +308,10 @@ export class OutgoingRequests {
     return ways;
   }
 
-  /** Sends the requests in a member's window that wait for a link, and optionally those that were sent before. */
+  /**
+   * Sends the requests in a member's window that are waiting for a link. With `isRepeating`, it also resends those that
+   * were already sent.
+   */
   #sendAdmitted(address: string, isRepeating: boolean, now: number): void {
     if (this.loadOf(address) === 0) return;
     for (const asked of this.#asked.values()) {
@@ -297,7 +321,9 @@ export class OutgoingRequests {
     }
   }
 
-  /** Sends over the link to the target or over a detour. Without either, the target waits. */
+  /**
+   * Sends the request on the link to the target, or through relays. If neither is available, the request keeps waiting.
+   */
   #send(target: Target, now: number): void {
     const { asked, address } = target;
     const { links, membership, process, send } = this.#context;
@@ -313,7 +339,7 @@ export class OutgoingRequests {
     send(link.linkId, requestOf(process, asked, route, this.#acks.take(address), now));
   }
 
-  /** Whether a member takes a new request. Otherwise the target fails. */
+  /** Returns true if the member can accept this new request. Otherwise it fails the target. */
   #checkFit(target: Target, link: ReadyLink | undefined): boolean {
     const { asked, address } = target;
     if (link !== undefined && !knowsRequests(link)) {
@@ -331,7 +357,7 @@ export class OutgoingRequests {
     const { membership, process } = this.#context;
     const request = requestOf(process, asked, [hopTo(target)], this.#acks.take(address), now);
     target.generation = membership.generation();
-    // Our handler may change its bytes, and the other recipients must not see that.
+    // Copy the payload, because our handler may modify the bytes that are still to be sent to other recipients.
     const payload = { encoding: request.payload.encoding, data: request.payload.data.slice() };
     this.#context.sendToSelf({ ...request, payload }, now);
   }
@@ -353,7 +379,7 @@ export class OutgoingRequests {
     });
   }
 
-  /** The question did not get through some members, so the concerned targets are asked another way. */
+  /** Retries the affected targets on another route, after the question failed to get through the members in `lost`. */
   #askAgain(
     asked: Asked,
     lost: Iterable<string>,
@@ -374,7 +400,7 @@ export class OutgoingRequests {
     this.#askAll(asked, concerned, now);
   }
 
-  /** Tells the members that run or forward a question to stop. */
+  /** Sends a cancel to the members that are running or forwarding the question. */
   #sendCancels({ id, firstHops, targets }: Asked, now: number): void {
     const { membership, process } = this.#context;
     const sent = [...targets.values()].filter(
@@ -424,7 +450,8 @@ export class OutgoingRequests {
     this.#asked.take(asked.id);
     this.#bytes -= bytesOf(asked.question);
     if (asked.firstHops.length === 0) return;
-    // A member that was bypassed may still wait for an answer that came another way.
+    // If the question was retried, cancel it at the relays. A bypassed relay may still be waiting for an answer that
+    // arrived by another route.
     if (asked.isRepeated) this.#cancelAt(asked.id, asked.firstHops);
     else this.#acks.addForwarded(asked.id);
   }

@@ -1,4 +1,4 @@
-// A question of this peer while it is under way, and the state of each of its recipients.
+// The asker's state for a pending question, and for each of its recipients.
 
 import type { FailureReason } from "../../base/core/errors.js";
 import type { Payload } from "../../base/core/payload.js";
@@ -7,14 +7,14 @@ import type { Membership } from "../../mesh/core/member-lookup.js";
 import type { Hop, Outcome, Request, RequestOwnership } from "./message.js";
 import type { Slot } from "./request-windows.js";
 
-/** What the application asks. */
+/** A request from the application, addressed to one or more members. */
 export interface Question {
   readonly name: string;
   readonly payload: Payload;
   readonly headers?: Uint8Array | undefined;
   readonly ownership?: RequestOwnership | undefined;
   readonly timeoutMs: number;
-  /** Without duplicates. */
+  /** The recipients' addresses, without duplicates. */
   readonly targets: readonly string[];
   /** Whether to wait for a target that is not a known member, because this peer is still joining. */
   readonly awaitsMembers?: boolean | undefined;
@@ -32,18 +32,24 @@ export type Reply =
       readonly message: string;
     };
 
-/** A question that is under way. */
+/** The state of a pending question. */
 export interface Asked {
   readonly id: number;
   readonly question: Question;
   readonly deadlineMs: number;
   /** The recipients that have not replied. */
   readonly targets: Map<string, Target>;
-  /** Set after a long sleep: recipients may have forgotten the question, and would run it again. */
+  /**
+   * Set after the process was suspended for a long time. Recipients may have forgotten the question and would run it
+   * again, so it must not be retried.
+   */
   isForgotten: boolean;
-  /** Whether a recipient may get two copies. It must then remember the question after we have its answer. */
+  /**
+   * Whether the question was retried, so that a recipient may receive it twice. The recipient must then remember it for
+   * deduplication even after we have its answer.
+   */
   isRepeated: boolean;
-  /** Linked members that were told to forward the question. */
+  /** The linked members to which the question was sent for forwarding. */
   firstHops: readonly string[];
   /** Members that failed to forward the question or its answers. */
   avoided: readonly string[];
@@ -53,22 +59,26 @@ export interface Asked {
 export interface Target {
   readonly asked: Asked;
   readonly address: string;
-  /** The link over which it was last asked; undefined while there is none. */
+  /** The link on which the question was last sent to this target. Undefined if it is waiting for a link. */
   linkId: number | undefined;
-  /** The members that forward the question to it, beginning with the one at the end of that link. */
+  /** The relays on the path to this target, starting with the member at the other end of that link. */
   way: readonly string[];
-  /** Every first hop that was told to forward the question to it. These may bring its answer. */
+  /**
+   * All first hops through which the question was ever sent to this target. Its answer is accepted from any of them.
+   */
   bearers: readonly string[];
-  /** The boot of the member that may have the question; undefined until it was sent. */
+  /** The member's generation when the question was first sent to it. Undefined until then. */
   generation: number | undefined;
-  /** Its place in the member's window; undefined while it is asked as a part of a tree. */
+  /**
+   * The request's slot in the member's flow-control window. Undefined while the target is asked through a tree of
+   * relays.
+   */
   slot: Slot<Target> | undefined;
 }
 
-/** An empty list of addresses. */
 export const NOBODY: readonly string[] = [];
 
-/** The state of a question that has not been sent. */
+/** Creates the initial state of a question. */
 export function newAsked(id: number, question: Question, now: number): Asked {
   const asked: Asked = {
     id,
@@ -94,22 +104,25 @@ export function newAsked(id: number, question: Question, now: number): Asked {
   return asked;
 }
 
-/** The hop to a target, for the boot of it that may have the question. */
+/** Returns the route entry for a target, with the generation to which the question was first sent. */
 export function hopTo({ address, generation = 0 }: Target): Hop {
   return { address, below: 0, relaysOnly: false, generation };
 }
 
-/** The size of what the application sends. */
+/** Returns the combined size of the payload and the headers. */
 export function bytesOf({ payload, headers }: Pick<Question, "payload" | "headers">): number {
   return payload.data.length + (headers?.length ?? 0);
 }
 
-/** Whether a question must not be sent any more. A process that was stalled learns of the deadline late. */
+/**
+ * Whether a question must not be sent any more. The deadline is checked here too, because after a stall its timer may
+ * not have fired yet.
+ */
 export function isOver({ deadlineMs, isForgotten }: Asked, now: number): boolean {
   return isForgotten || now >= deadlineMs;
 }
 
-/** The reply for an outcome that a member sent. */
+/** Converts an outcome received from a member into a reply. */
 export function replyOf(from: string, outcome: Exclude<Outcome, { type: "lost" }>): Reply {
   if (outcome.type === "answered") return { type: "answered", from, payload: outcome.payload };
   const { type, code, reason: message } = outcome;
@@ -142,7 +155,7 @@ export function requestOf(
   };
 }
 
-/** Records that the question is sent to a target, which may run it from now on. */
+/** Records that the question is being sent to a target. From this point on, the target may have run it. */
 export function markSent(
   target: Target,
   link: ReadyLink,
@@ -159,7 +172,7 @@ export function markSent(
   target.asked.firstHops = including(target.asked.firstHops, link.address);
 }
 
-/** The list with that address in it. */
+/** Returns the list with `address` appended, unless it already contains that address. */
 export function including(addresses: readonly string[], address: string): readonly string[] {
   return addresses.includes(address) ? addresses : [...addresses, address];
 }

@@ -19,7 +19,7 @@ function hop(address: string, below = 0, relaysOnly = false): Hop {
   return { address, below, relaysOnly, generation: 0 };
 }
 
-/** Relays to a child that has one child of its own, and to a second child. */
+/** A route on which this peer relays to two children. The first child has one child of its own. */
 const ROUTE = [hop(OWN, 3, true), hop(CHILD, 1), hop(BELOW), hop(SECOND)];
 
 function answered(address: string, bytes = 1): Answer {
@@ -68,7 +68,7 @@ describe("a question that this peer relays", () => {
     expect(sentOn(5, effects)).toMatchObject([{ asker: OTHER, route: [hop(SECOND)] }]);
   });
 
-  test("is answered in one frame once all have answered, including the local handler", () => {
+  test("returns all answers, including the local handler's, in one frame when the last one arrives", () => {
     lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 0 });
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");
@@ -85,7 +85,7 @@ describe("a question that this peer relays", () => {
     expect(lone.core.requests.relayed.size).toBe(0);
   });
 
-  test("does not hold back answers while slow members are pending", () => {
+  test("returns the answers received so far after ANSWERS_FLUSH_MS, without waiting for slow members", () => {
     lone.hear(requestOf(1, { route: ROUTE }));
     lone.hear(answersOf(answered("")), 5);
     expect(told(lone.wait(ANSWERS_FLUSH_MS - 1))).toEqual([]);
@@ -145,7 +145,7 @@ describe("a question that this peer relays", () => {
     ]);
   });
 
-  test("counts against its asker's share, weighted by its number of hops", () => {
+  test("counts towards its sender's maxRequestsPerMember, weighted by its number of hops", () => {
     lone = new LoneMessagesCore({ maxRequestsPerMember: 4 });
     lone.link(1, OTHER);
     lone.link(2, BELOW);
@@ -161,7 +161,7 @@ describe("a question that this peer relays", () => {
     expect(isHandedOn(8, 1, 250)).toBe(true);
   });
 
-  test("counts against the total limit by its number of hops, whoever asks", () => {
+  test("counts towards maxRequests across all senders, weighted by its number of hops", () => {
     lone = new LoneMessagesCore({ maxRequests: 6 });
     lone.link(3, CHILD);
     const isHandedOn = (linkId: number, hops: number): boolean => {
@@ -175,7 +175,7 @@ describe("a question that this peer relays", () => {
     expect(isHandedOn(7, 250)).toBe(true);
   });
 
-  test("is answered at once by the local handler if the asker repeats it directly", () => {
+  test("has the local handler's answer sent without batching if the asker retries it directly", () => {
     lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 0 });
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");
@@ -197,7 +197,7 @@ function relaying(lone = new LoneMessagesCore()): LoneMessagesCore {
   return lone;
 }
 
-test("a partly answered question is forgotten at its deadline", () => {
+test("a relay forgets a partly answered question at its deadline", () => {
   const lone = relaying();
   lone.hear(answersOf(answered("")), 5);
   lone.wait(ANSWERS_FLUSH_MS);
@@ -205,7 +205,7 @@ test("a partly answered question is forgotten at its deadline", () => {
   expect(lone.core.requests.relayed.size).toBe(0);
 });
 
-test("answers that exactly fill a frame are returned together", () => {
+test("a relay returns answers that exactly fill a frame together", () => {
   const lone = relaying();
   const rest = MAX_WAITING_ANSWER_BYTES - SECOND.length - BELOW.length - 1;
   lone.hear(answersOf(answered("", rest)), 5);
@@ -213,7 +213,7 @@ test("answers that exactly fill a frame are returned together", () => {
   expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} answered`, `${BELOW} answered`]]);
 });
 
-test("a question that ends frees only its own part of the asker's share", () => {
+test("a completed relayed question frees only its own weight from the sender's limit", () => {
   const lone = relaying(new LoneMessagesCore({ maxRequestsPerMember: 2 }));
   lone.hear(requestOf(2, { route: ROUTE }));
   lone.hear(answersOf(answered(""), answered(BELOW)), 3);

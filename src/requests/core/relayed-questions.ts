@@ -1,4 +1,4 @@
-// Relays a question to many: passes it down the tree, and sends the answers back up together.
+// Relays a question to many members: forwards it down the tree, and sends the answers back up in batches.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
@@ -16,29 +16,32 @@ import { treesBelow } from "./routes.js";
 
 /** A question that we forwarded. */
 interface Relayed extends QuestionId {
-  /** The member that sent it to us, and that gets the answers. */
+  /** The member that sent us the question, and to which the answers are returned. */
   readonly replyTo: string;
   readonly deadlineMs: number;
   /** The recipients that have not answered, by the child (or our own handler) through which we asked them. */
   readonly waiting: Map<string, Set<string>>;
-  /** Its charge against the request limits. */
+  /** How many requests this question counts as towards the request limits. */
   weight: number;
   answers: Answer[];
   byteLength: number;
-  /** When the answers so far are sent back, complete or not. */
+  /** When the buffered answers are sent back, even if others are still missing. */
   flushAtMs: number;
 }
 
-/** A question counts as one request for each this many hops. */
+/** Towards the request limits, a question counts as one request for every this many hops in its route. */
 const HOPS_OF_ONE = 100;
 
-/** Answers are sent back without waiting for more once they reach this size. */
+/** Buffered answers are flushed before their total size would exceed this. */
 export const MAX_WAITING_ANSWER_BYTES = 65_536;
 
 /** The questions that this peer relays. */
 export class RelayedQuestions {
   readonly #context: ServiceContext;
-  /** By question, then by sender: an asker that loses one route finds others, which may meet here. */
+  /**
+   * Keyed by question, and then by sender. An asker whose route breaks retries on other routes, so one question may
+   * arrive from several senders.
+   */
   readonly #relayed = new Map<string, Map<string, Relayed>>();
   /** The total weight of each sender's questions. */
   readonly #weights = new Map<string, number>();
@@ -71,7 +74,10 @@ export class RelayedQuestions {
     this.#settle(relayed);
   }
 
-  /** Our own handler has answered. Returns false if the caller must send that answer separately. */
+  /**
+   * Adds the outcome of our own handler to the batched answers. Returns false if it was not added, in which case the
+   * caller must send it.
+   */
   onOwnOutcome(replyTo: string, question: QuestionId, outcome: Outcome, now: number): boolean {
     if (this.size === 0) return false;
     const { address } = this.#context.membership;
@@ -87,14 +93,14 @@ export class RelayedQuestions {
     return isTaken;
   }
 
-  /** Answers from one of our children. */
+  /** Handles answers from one of our children in the tree. */
   onAnswers(from: string, message: Answers, now: number): void {
     if (this.size === 0) return;
     for (const relayed of this.#ofQuestion(message))
       this.#take(relayed, from, message.answers, now);
   }
 
-  /** The asker has stopped waiting. */
+  /** Forgets a cancelled question, and forwards the cancel to the children that have not answered. */
   onCancel({ process, id }: QuestionId): void {
     for (const relayed of this.#ofQuestion({ process, id })) {
       this.#forget(relayed);
@@ -105,7 +111,10 @@ export class RelayedQuestions {
     }
   }
 
-  /** Questions or answers on this link may be lost. Report that, so that the asker finds another route. */
+  /**
+   * Reports a child as `lost` when its link closes, because questions or answers on that link may be lost. The asker
+   * then finds another route.
+   */
   onLinkOver({ address }: ReadyLink, now: number): void {
     for (const relayed of this.#all()) {
       if (!relayed.waiting.delete(address)) continue;
@@ -128,7 +137,7 @@ export class RelayedQuestions {
     return this.size === 0 ? Number.POSITIVE_INFINITY : this.#dueAtMs;
   }
 
-  /** Stores a question. Returns undefined if there is no room for it. */
+  /** Starts tracking a question. Returns undefined if that would exceed a request limit. */
   #hold(replyTo: string, request: Request, now: number): Relayed | undefined {
     const { process, id, timeoutMs, route } = request;
     const { maxRequests, maxRequestsPerMember } = this.#context.limits;
@@ -164,7 +173,10 @@ export class RelayedQuestions {
     return relayed;
   }
 
-  /** A sender that asks only us wants our answer at once, not batched with those that we still wait for. */
+  /**
+   * Called for a request that is addressed only to us. If we are also relaying the same question, our own answer is
+   * taken out of the batch, so that it is sent without waiting for the other answers.
+   */
   #answerAlone(question: QuestionId): void {
     for (const relayed of this.#ofQuestion(question)) {
       if (relayed.waiting.delete(this.#context.membership.address)) this.#settle(relayed);
@@ -176,7 +188,8 @@ export class RelayedQuestions {
     if (child === undefined) return;
     const { links, hasRoom } = this.#context;
     const link = links.to(child.address);
-    // A link that stays full gets cut, and other peers' questions must not cost us a neighbour.
+    // Do not forward on a full link. A link that stays full is closed, and other peers' questions must not make us lose
+    // a neighbour.
     if (link === undefined || !knowsRequests(link) || !hasRoom(link.linkId)) {
       return this.#add(relayed, lost(child.address), now);
     }
@@ -185,7 +198,10 @@ export class RelayedQuestions {
     this.#context.send(link.linkId, request);
   }
 
-  /** Accepts answers only for the recipients that `from` was told to ask. */
+  /**
+   * Buffers the answers from the child `from`. Only those for recipients that we routed through that child are
+   * accepted.
+   */
   #take(relayed: Relayed, from: string, answers: readonly Answer[], now: number): void {
     const waiting = relayed.waiting.get(from);
     if (waiting === undefined) return;
@@ -208,7 +224,7 @@ export class RelayedQuestions {
     this.#dueBy(relayed.flushAtMs);
   }
 
-  /** Finishes a question once no answer is outstanding. */
+  /** Flushes and forgets a question if no answer is outstanding. */
   #settle(relayed: Relayed): void {
     if (relayed.waiting.size > 0) return;
     this.#flush(relayed);

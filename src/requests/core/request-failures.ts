@@ -1,11 +1,11 @@
-// The failures that an asker finds out by itself. Each reason tells whether the request may have run.
+// The failures that the asker detects locally. Each failure's reason shows whether the request may have run.
 
 import { bracketsHint } from "../../base/core/address.js";
 import type { FailureReason } from "../../base/core/errors.js";
 import type { PeerStatus } from "../../mesh/core/member-lookup.js";
 import type { Target } from "./question-target.js";
 
-/** Why a target has no answer. */
+/** Why a request to a target failed. */
 export type Failure = readonly [reason: FailureReason, message: string];
 
 /** The target is not a live member that speaks the native protocol. */
@@ -29,7 +29,7 @@ export function leaving(address: string): Failure {
   return ["not-sent", `${address} is leaving: nothing was sent`];
 }
 
-/** The target failed or left. */
+/** The failure for a target that has failed or left. */
 export function dead({ address, generation }: Target, status: "failed" | "left"): Failure {
   if (generation === undefined) {
     return ["not-sent", `${address} has ${status} before the request was sent`];
@@ -37,7 +37,7 @@ export function dead({ address, generation }: Target, status: "failed" | "left")
   return [`member-${status}`, `${address} has ${status} before it answered`];
 }
 
-/** The deadline has passed. */
+/** The failure for a request whose deadline has passed. */
 export function late({ asked, address, generation, slot }: Target): Failure {
   const within = `within ${asked.question.timeoutMs} ms`;
   if (generation !== undefined) return ["timed-out", `${address} did not answer ${within}`];
@@ -48,7 +48,7 @@ export function late({ asked, address, generation, slot }: Target): Failure {
   return ["not-sent", `${why} ${within}: nothing was sent`];
 }
 
-/** The asker's queue is full. */
+/** The failure for a request that would exceed the asker's limit on pending requests. */
 export function excess(limit: string): Failure {
   return [
     "not-sent",

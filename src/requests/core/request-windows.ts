@@ -1,19 +1,18 @@
-// Flow control at the asker. Each member has a window of unanswered requests; the rest of a burst waits here in
-// order, so that the member never has to refuse it.
+// Flow control at the asker. Each member has a window that limits the unanswered requests to it. The rest of a burst is
+// queued here in order, so that the member does not have to refuse it.
 
 import type { Limits } from "../../base/core/limits.js";
 import { LinkedQueue, type QueueNode } from "../../base/core/linked-queue.js";
 
-/** What the windows need from the asker. */
 export interface WindowsContext<Item> {
   readonly limits: Pick<Limits, "maxUnsentBytesOfAll">;
   /** How many unanswered requests the member accepts. */
   sizeOf(address: string): number;
   /** The item has entered its window, and may be sent. */
   onAdmitted(item: Item, now: number): void;
-  /** The member has its first item. */
+  /** Called when a member that had no items gets its first. */
   onBusy(address: string, now: number): void;
-  /** The member has no item any more. */
+  /** Called when a member's last item has been released. */
   onIdle(address: string): void;
 }
 
@@ -22,7 +21,7 @@ export interface Slot<Item> {
   readonly item: Item;
   readonly window: Window<Item>;
   readonly bytes: number;
-  /** Undefined once the item is admitted. */
+  /** The item's node in the queue. Undefined after the item has been admitted to the window. */
   node: QueueNode<Slot<Item>> | undefined;
 }
 
@@ -33,14 +32,17 @@ interface Window<Item> {
   admittedBytes: number;
 }
 
-/** The windows share this part of `maxUnsentBytesOfAll`, so that our own requests never get a link closed. */
+/**
+ * All windows together may use this fraction of `maxUnsentBytesOfAll`, so that our own requests never cause a link to
+ * be closed for overflow.
+ */
 const UNSENT_BYTES_SHARE = 1 / 4;
 
-/** The windows of all members that have requests under way. */
+/** The flow-control windows of all members that have pending requests. */
 export class RequestWindows<Item> {
   readonly #context: WindowsContext<Item>;
   readonly #windows = new Map<string, Window<Item>>();
-  /** Windows that may have room for a queued item. */
+  /** Windows that may have capacity for a queued item. */
   #changed: Window<Item>[] = [];
   #isAdmitting = false;
 
@@ -54,7 +56,7 @@ export class RequestWindows<Item> {
     return window === undefined ? 0 : window.admitted + window.queue.size;
   }
 
-  /** Queues an item until the next {@link admit} that finds room for it. */
+  /** Queues an item. A later call of {@link admit} moves it into the window when there is capacity. */
   add(address: string, item: Item, bytes: number, now: number): Slot<Item> {
     let window = this.#windows.get(address);
     if (window === undefined) {
@@ -80,13 +82,13 @@ export class RequestWindows<Item> {
     }
   }
 
-  /** The size of the member's window may have grown. */
+  /** Call this when the member's window size may have grown. */
   onResized(address: string): void {
     const window = this.#windows.get(address);
     if (window !== undefined) this.#changed.push(window);
   }
 
-  /** Admits queued items while there is room. `onAdmitted` may release slots and call this again. */
+  /** Admits queued items while their windows have capacity. `onAdmitted` may release slots and re-enter this method. */
   admit(now: number): void {
     if (this.#isAdmitting || this.#changed.length === 0) return;
     this.#isAdmitting = true;

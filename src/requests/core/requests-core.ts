@@ -1,4 +1,4 @@
-// Requests as a service: it routes inputs to the asking, answering and relaying sides.
+// The mesh service for requests. It dispatches frames and events to the asking, serving and relaying sides.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type {
@@ -21,17 +21,20 @@ import { OutgoingRequests } from "./outgoing-requests.js";
 import type { Reply } from "./question-target.js";
 import { RelayedQuestions } from "./relayed-questions.js";
 
-/** What requests report to the application, after their step. */
+/** Callbacks to the application's side of requests. They are called after the core's current step, never during it. */
 export interface RequestsListener {
-  /** Run a handler. */
+  /** Runs the handler for a request. */
   onServe(served: ServedRequest): void;
-  /** Nobody waits for that answer any longer. */
+  /** Aborts a running handler, because no caller is waiting for its answer. */
   onAbort(serveId: number, reason: string): void;
-  /** The result of a question of the application at one member. */
+  /** Reports one member's reply to a question of the application. */
   onReply(id: number, reply: Reply): void;
 }
 
-/** A stalled member delays a leave for this part of the drain time at most. */
+/**
+ * A leaving peer waits at most this fraction of the drain timeout for its leave notices to be acknowledged, so that a
+ * stalled member cannot use up all of it.
+ */
 const ACKNOWLEDGEMENT_SHARE = 1 / 5;
 
 /** The requests and questions of one peer. */
@@ -83,7 +86,8 @@ export class RequestsCore implements Service<RequestMessage> {
     this.relayed = new RelayedQuestions(context);
     this.outgoing = new OutgoingRequests({
       ...context,
-      // A leaving member stays while it waits for one of our handlers, so that handler can still call it.
+      // A leaving member stays up while it waits for one of our handlers, so requests to it are still allowed then.
+      // That handler may need to call it.
       isLeaving: ({ linkId, address }) =>
         this.#notices.isLeaving(linkId) && !this.incoming.isAwaited(address),
       sendToSelf: (message, now) => this.#onMessage(membership.address, message, now),
@@ -99,9 +103,9 @@ export class RequestsCore implements Service<RequestMessage> {
   }
 
   /**
-   * The peer is about to leave. Calls back once its own requests and those of others have ended,
-   * or after `withinMs`. If the application has had a handler, members are first told to send no more. Returns
-   * false, and does not call back, if there is nothing to wait for.
+   * Prepares for a leave. Calls `onDrained` when all outgoing and incoming requests have completed, or after
+   * `withinMs`. If the application has ever had a handler, members are first notified to stop sending requests. Returns
+   * false, and does not call `onDrained`, if there is nothing to wait for.
    */
   drain(withinMs: number, onDrained: () => void, now: number): boolean {
     if (!this.incoming.hasServed && this.outgoing.size === 0) return false;
@@ -174,7 +178,10 @@ export class RequestsCore implements Service<RequestMessage> {
     }
   }
 
-  /** Without a link the outcome is not sent: the asker repeats its request on the next one. */
+  /**
+   * Sends an outcome to the asker. If there is no link, nothing is sent: the asker retries on the next link, and then
+   * gets the cached outcome.
+   */
   #reply(replyTo: string, question: QuestionId, outcome: Outcome, now: number): void {
     if (this.relayed.onOwnOutcome(replyTo, question, outcome, now)) return;
     const { membership, links, send } = this.#context;

@@ -13,7 +13,7 @@ function depthsOf(tree: readonly Hop[], depth = 1): number[] {
   return [depth, ...treesBelow(tree).flatMap((below) => depthsOf(below, depth + 1))];
 }
 
-test("a question reaches each of 1,000 members once, over five links at most", () => {
+test("the routing trees reach each of 1,000 members exactly once, in at most five hops", () => {
   const linked = OVERLAY.get(OWN) ?? [];
   const ways = shortestWays(linked, OVERLAY, (address) => address !== OWN);
   const trees = treesOf(new Set(OTHERS), ways);
@@ -42,7 +42,7 @@ test("no route leads to or through an avoided member", () => {
   ]);
 });
 
-test("a route that claims more descendants than it has is read to its end", () => {
+test("treesBelow stops at the end of a route whose hops claim more descendants than it contains", () => {
   const hop = (address: string, below: number) => ({
     address,
     below,

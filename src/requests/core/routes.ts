@@ -1,10 +1,13 @@
-// Routes a question to many members: a tree along the overlay's links, without the branches that have no
+// Builds the routes of a question to many members: trees along the overlay's links, pruned of branches that have no
 // recipient.
 
 import type { Way } from "../../mesh/core/ways.js";
 import type { Hop } from "./message.js";
 
-/** The tree to send to each first hop. It is built from the farthest hop, each hop followed by its subtree. */
+/**
+ * Returns the route to send to each first hop. A route lists a tree in pre-order: each hop is followed by its subtree.
+ * The trees are built from the farthest hops inwards.
+ */
 export function treesOf(targets: ReadonlySet<string>, ways: ReadonlyMap<string, Way>): Hop[][] {
   const trees: Hop[][] = [];
   const hopsBelow = new Map<string, Hop[]>();
