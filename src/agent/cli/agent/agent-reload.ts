@@ -17,7 +17,7 @@ export interface ConfigSource {
   readonly gather: () => Promise<GivenSettings>;
 }
 
-/** The settings that change without a restart. */
+/** The settings of the service check. Like all of `RELOADABLE`, they take effect without a restart. */
 const CHECK_KEYS = [
   "checkCommand",
   "checkHttp",
@@ -46,7 +46,7 @@ export interface AgentReloadSetup {
   readonly config: ConfigSource | undefined;
 }
 
-/** Reloads one agent. */
+/** Applies reloads to a running agent. */
 export class AgentReload {
   readonly #setup: AgentReloadSetup;
   /** The settings in force. Those that need a restart keep their old values here. */
@@ -62,8 +62,9 @@ export class AgentReload {
   }
 
   /**
-   * Rereads the config file, the keys and the certificates. Reloads run one at a time, and requests
-   * during a reload are merged into one more. A fault is logged and changes nothing; never rejects.
+   * Rereads the config file, the keys and the certificates. Reloads run one at a time, and all requests made during a
+   * reload are merged into one follow-up reload. A step that fails is logged and changes nothing. The promise never
+   * rejects.
    */
   reload(): Promise<void> {
     this.#next ??= this.#last.then(async () => {
@@ -94,7 +95,7 @@ export class AgentReload {
     ]);
   }
 
-  /** Logs a failed reload, so that the agent keeps running. */
+  /** Runs a reload step, and logs its failure instead of throwing, so that the agent keeps running. */
   async #guard(fault: string, reload: () => Promise<void>): Promise<void> {
     try {
       await reload();
@@ -143,7 +144,7 @@ export class AgentReload {
 }
 
 interface ReloadPlan {
-  /** The settings that change at once, and those that wait for a restart. */
+  /** `now` lists the changed settings that apply immediately, and `later` lists those that need a restart. */
   readonly now: readonly SettingKey[];
   readonly later: readonly SettingKey[];
   /** The settings in force after the reload; those that need a restart are unchanged. */
@@ -153,7 +154,7 @@ interface ReloadPlan {
 function planReload(before: FullSettings, wanted: FullSettings): ReloadPlan {
   const changed = SETTING_KEYS.filter((key) => !isDeepStrictEqual(before[key], wanted[key]));
   const removedSeeds = before.seeds.filter((seed) => !wanted.seeds.includes(seed));
-  // A running peer takes new addresses, but no new sources.
+  // A running peer accepts new seed addresses, but not new seed sources.
   const applied = wanted.seeds.filter((seed) => before.seeds.includes(seed) || parseAddress(seed));
   const hasNewSeeds = applied.some((seed) => !before.seeds.includes(seed));
   const isNow = (key: SettingKey): boolean => {

@@ -1,5 +1,5 @@
-// A running agent: its peer, its admin service, the check of the service beside it, and the signals
-// that reload and end it.
+// Runs an agent: its peer, its admin service, the health check of the accompanying service, and the signal handling for
+// reload and shutdown.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -32,21 +32,21 @@ import type { GivenSettings } from "./settings-precedence.js";
 
 /** How long shutdown may take after the leave has finished or timed out. */
 export const STOP_GRACE_MS = 5_000;
-/** How much longer the leave of an agent with stores may take, to hand over and save its copies. */
+/** Extra time for the leave of an agent with stores, to hand over and save its copies. */
 export const STORES_HAND_OVER_MS = 120_000;
-/** How long saving the last change of the info may take. */
+/** How long shutdown waits for the last change of the peer's info to be saved. */
 const KEEPING_MS = 2_000;
 /** How long flushing the log may take. */
 const FLUSH_MS = 1_000;
 
-/** Runs an agent until it has left, and ends the process then; throws when it cannot start. */
+/** Runs an agent until it has left the cluster, and then exits the process. Throws if the agent cannot start. */
 export async function runAgent(
   { settings, projectDir }: GivenSettings,
   config: ConfigSource | undefined,
 ): Promise<void> {
   const output = new LogOutput();
   const logger = createLogger(settings.logFormat, settings.logLevel, output);
-  // Listen first: otherwise a signal during startup would end the process silently.
+  // Listen for signals first: otherwise a signal during startup would end the process silently.
   const signals: EndSignals = new EndSignals(() => exit(EXIT_OK, signals));
   const hangups = new Hangups(logger);
   // Validate the admin options before other members see the peer.
@@ -61,14 +61,18 @@ export async function runAgent(
   exit(EXIT_OK, signals);
 }
 
-/** Throws what a start would throw for the settings and their files. It can run beside a running agent. */
+/**
+ * Validates the settings and their files, and throws the error that a real start would throw. It is safe to run next to
+ * a running agent.
+ */
 export async function checkAgent(settings: FullSettings): Promise<void> {
   if (settings.admin !== "none") resolveAdminOptions(await adminOptionsOf(settings));
   const options = peerOptionsOf(settings);
   await checkStart(options);
   const [handlers, listeners] = [Object.keys(settings.handlers), Object.keys(settings.listeners)];
   if (handlers.length + listeners.length === 0) return;
-  // Only a running peer applies all rules for their names and number.
+  // Start a temporary peer, because only a running peer enforces all rules on the names and number of handlers and
+  // topics.
   const { limits, failureDetection } = options;
   const peer = await Peer.start({ address: "127.0.0.1:0", limits, failureDetection });
   try {
@@ -108,7 +112,10 @@ interface Heard {
   readonly hangups: Hangups;
 }
 
-/** Leaves on any failure: other members know the peer, and would otherwise suspect it. */
+/**
+ * Runs the agent, and leaves the cluster on any error. Other members already know the peer, and would otherwise suspect
+ * it.
+ */
 async function runOrLeave(started: Started, heard: Heard): Promise<void> {
   try {
     await run(started, heard);
@@ -123,7 +130,7 @@ async function run(
   { config, signals, hangups }: Heard,
 ): Promise<void> {
   for (const [name, options] of Object.entries(settings.stores)) peer.store(name, options);
-  // Programs and checks are external, and may fail in the same way repeatedly.
+  // Collapse repeated log lines, because external programs and checks may fail in the same way many times.
   const repeating = collapsed(logger, monotonicMs);
   for (const [name, program] of Object.entries(settings.handlers)) {
     const handler = programHandler(name, program, settings.handleTimeout);
@@ -150,7 +157,7 @@ async function run(
   repeating.tellRepeats?.();
 }
 
-/** Ends the process, whatever is still running. A signal during the exit takes effect immediately. */
+/** Exits the process, even if work is still running. A signal during the exit takes effect immediately. */
 function exit(code: ExitCode, signals: EndSignals): never {
   signals.release();
   process.exit(code);
@@ -194,9 +201,9 @@ interface Running {
   readonly check: AgentCheck;
   /** Resolves once the last change of the info is saved. */
   readonly keeping: Promise<void> | undefined;
-  /** Each resolves once an `--on` program has run for the last message. */
+  /** One promise per `--on` program, which resolves after the program has run for its last message. */
   readonly listening: readonly Promise<void>[];
-  /** Ends the `--on` programs. */
+  /** Aborted when the shutdown runs out of time, which kills the `--on` programs. */
   readonly outOfTime: AbortController;
   readonly settings: FullSettings;
   readonly logger: PinoLogger;
@@ -218,7 +225,7 @@ async function end(reason: string, running: Running): Promise<void> {
   const { peer, admin, check, keeping, listening, outOfTime, settings, logger, signals } = running;
   const { address } = peer;
   const leaveMs = leaveTimeoutMsOf(settings);
-  // Running requests finish before the peer announces its leave.
+  // Allow time for running requests, which finish before the peer announces its leave.
   const drainMs = Object.keys(settings.handlers).length > 0 ? leaveMs : 0;
   const handOverMs = Object.keys(settings.stores).length > 0 ? STORES_HAND_OVER_MS : 0;
   const boundMs = drainMs + handOverMs + leaveMs + STOP_GRACE_MS;

@@ -138,10 +138,9 @@ const SETTINGS = {
   logLevel: choice({ flag: "--log-level <level>", description: "what to log" }, LOG_LEVELS),
 } as const;
 
-/** The key of a setting. */
 export type SettingKey = keyof typeof SETTINGS;
 
-/** Values of settings; those that are missing have their defaults. */
+/** The values of the settings. A missing setting uses its default. */
 export type AgentSettings = SettingValues<typeof SETTINGS>;
 
 /** All keys, in the order of the help. */
@@ -179,7 +178,7 @@ export function topicOf(key: string): string | undefined {
   return /^topic:(.+)$/s.exec(key)?.[1];
 }
 
-/** A setting, without the type of its value. */
+/** Returns the definition of a setting, with its value type erased. */
 export function settingOf(key: SettingKey): Setting<unknown> {
   return SETTINGS[key] as Setting<unknown>;
 }

@@ -43,7 +43,6 @@ as it is given. --forget-info starts without.
 With --check-command, --check-http or --check-grpc the metadata key health tells the cluster whether
 the service behind the agent is passing or failing, and health-reason why it fails.`;
 
-/** The command, to be added to the program. */
 export function agentCommand(): Command {
   const command = addSettingFlags(
     new Command("agent").description("run one peer until SIGINT or SIGTERM, and log its steps"),

@@ -8,7 +8,7 @@ import { commandCheck } from "./command-check.js";
 
 const NEVER = new AbortController().signal;
 
-/** The process of that id, if it is there. */
+/** Whether a process with this PID exists. */
 function isRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);
@@ -18,8 +18,8 @@ function isRunning(pid: number): boolean {
   }
 }
 
-describe("a check by a command", () => {
-  test("passes when the command ends with 0", async () => {
+describe("command check", () => {
+  test("passes when the command exits with 0", async () => {
     expect(await commandCheck("exit 0")(NEVER)).toEqual({ type: "passing" });
   });
 
@@ -28,19 +28,19 @@ describe("a check by a command", () => {
     ["echo first; echo last >&2; exit 1", "exit code 1: last"],
     ["kill -TERM $$", "ended by SIGTERM"],
     ["gossip-no-such-command 2>/dev/null", "exit code 127"],
-  ])("fails with the end of the command and its last words: %s", async (command, reason) => {
+  ])("fails with the exit status and the last line of output for: %s", async (command, reason) => {
     needsPosix("/bin/sh");
     expect(await commandCheck(command)(NEVER)).toEqual({ type: "failing", reason });
   });
 
-  test("keeps only the end of what the command says", async () => {
+  test("reports only the end of a very long output", async () => {
     needsPosix("/bin/sh");
     const command = "i=0; while [ $i -lt 20000 ]; do echo 0123456789; i=$((i+1)); done; exit 1";
     const result = await commandCheck(command)(NEVER);
     expect(result).toEqual({ type: "failing", reason: "exit code 1: 0123456789" });
   });
 
-  test("ends the command, and what that has started, when it is told to", async () => {
+  test("kills the command and its child processes when aborted", async () => {
     needsPosix("/bin/sh");
     const folder = mkdtempSync(join(tmpdir(), "gossip-check-"));
     const file = join(folder, "pids");
@@ -57,9 +57,9 @@ describe("a check by a command", () => {
     rmSync(folder, { recursive: true });
   });
 
-  test("ends when the command has, also while what that has started still runs", async () => {
+  test("completes when the command exits, even if a child process is still running", async () => {
     needsPosix("/bin/sh");
-    // Were it waited for, the time of the test would end first.
+    // If the check waited for the child, the test would time out.
     expect(await commandCheck("sleep 600 & true")(NEVER)).toEqual({ type: "passing" });
   });
 });

@@ -8,7 +8,7 @@ import type { Check, CheckResult } from "./service-health.js";
 /** Only the end of the output is kept, for the failure reason. */
 const MAX_OUTPUT_CHARACTERS = 1_024;
 
-/** Runs `command` in a shell. The command and its children end with the check. */
+/** Returns a check that runs `command` in a shell. The command and its children are killed when the check ends. */
 export function commandCheck(command: string): Check {
   return async (signal) => {
     const child = spawn(command, {

@@ -1,4 +1,4 @@
-// Keys that every object has, like `constructor`, get no special treatment.
+// Tests the config file parser, including keys such as `constructor` that every object inherits.
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ async function configOf(text: string | Buffer) {
   return readConfigFile(path);
 }
 
-test("metadata may have any key", async () => {
+test("accepts any metadata key, including constructor and __proto__", async () => {
   const text = "metadata:\n  constructor: a\n  __proto__: b\n  prototype: c\n  role: d\n";
   const { settings } = await configOf(text);
   expect(Object.entries(settings.metadata ?? {})).toEqual([
@@ -23,23 +23,26 @@ test("metadata may have any key", async () => {
   ]);
 });
 
-test("a fault in the metadata is told with its line and key", async () => {
+test("reports invalid metadata with its line and key", async () => {
   const fault = configOf("name: a\nmetadata:\n  constructor: ok\n  role: [1]\n");
   await expect(fault).rejects.toThrow(/agent\.yaml:4: metadata\.role must be/);
   await expect(configOf("metadata: [1]\n")).rejects.toThrow(/metadata must be keys with values/);
 });
 
-test("more aliases than anybody needs are refused with the line where they begin", async () => {
+test("rejects more than 100 YAML aliases, and names the line of the first", async () => {
   const aliases = Array.from({ length: 101 }, (_, index) => `  k${index}: *a`).join("\n");
   const fault = configOf(`name: &a x\nmetadata:\n${aliases}\n`);
   await expect(fault).rejects.toThrow(/agent\.yaml:3: more than 100 aliases/);
 });
 
-test.each(["constructor", "toString", "__proto__"])("%s is no setting", async (key) => {
-  await expect(configOf(`${key}: x\n`)).rejects.toThrow(`${key} is not a setting of the agent`);
-});
+test.each(["constructor", "toString", "__proto__"])(
+  "rejects %s as an unknown setting",
+  async (key) => {
+    await expect(configOf(`${key}: x\n`)).rejects.toThrow(`${key} is not a setting of the agent`);
+  },
+);
 
-test("a value keeps its digits, a scalar stands for a list, and an empty key is unset", async () => {
+test("keeps numbers as written, accepts a scalar for a list, and treats a key without a value as unset", async () => {
   const { settings } = await configOf(
     'metadata: { version: 1.10, zip: 007, on: True }\nseeds: a, b:1\nminMembers: "2"\nreadOnly: Yes\ncluster:\nlimits: [maxSeeds=3]\n',
   );
@@ -59,11 +62,11 @@ test.each([
   ["UTF-16", Buffer.from(`\ufeff${SAVED}`, "utf16le")],
   ["big-endian UTF-16", Buffer.from(`\ufeff${SAVED}`, "utf16le").swap16()],
   ["CR line ends", Buffer.from(SAVED.replaceAll("\n", "\r"))],
-])("a file with %s reads like a plain one", async (_, bytes) => {
+])("reads a file with %s like a plain UTF-8 file", async (_, bytes) => {
   expect((await configOf(bytes)).settings).toEqual({ name: "Müller", cluster: "prod" });
 });
 
-test("a value in Latin-1 is refused with its line", async () => {
+test("rejects a Latin-1 value, and names its line", async () => {
   await expect(configOf(Buffer.from(SAVED, "latin1"))).rejects.toThrow(":1: name must be UTF-8");
 });
 
@@ -78,7 +81,7 @@ test.each([
   await expect(configOf(text)).rejects.toThrow(cause);
 });
 
-test("a no-break space in a value is kept, and is not blamed for another error", async () => {
+test("keeps a no-break space inside a value, and does not blame it for an unrelated error", async () => {
   expect((await configOf("name: a\u00a0b\n")).settings).toEqual({ name: "a\u00a0b" });
   await expect(configOf("name: a\u00a0b\nname: c\n")).rejects.toThrow(/give name once$/);
 });

@@ -17,11 +17,17 @@ import { fileText } from "../common/file-text.js";
 import { usage } from "../common/usage.js";
 import { type AgentSettings, SETTING_KEYS, type SettingKey, settingOf } from "./agent-settings.js";
 
-/** A word, a sign, a space or the end of a line: enough for 25,000 list items. */
+/**
+ * The size limit of the file in lexer tokens (words, punctuation, spaces and line ends). It is enough for 25,000 list
+ * items.
+ */
 const MAX_CONFIG_TOKENS = 131_072;
 const MAX_ALIASES = 100;
 const FENCE = /^\s*(```|~~~)/;
-/** Only where YAML needs a space: in the indentation, and after a dash or a key. A value may hold one. */
+/**
+ * Matches a no-break space only where YAML needs an ordinary space: in the indentation, or after a dash or a key.
+ * Values may contain no-break spaces.
+ */
 const NO_BREAK_SPACE = /^ *(- +)?([\w.-]+:?)?[\u00a0\u2007\u202f]/;
 
 /** What a config file holds. */
@@ -59,7 +65,10 @@ export async function readConfigFile(path: string): Promise<ConfigFile> {
   }
 }
 
-/** Names what pasting from a web page has left in the file, which the parser's message does not reveal. */
+/**
+ * Returns a hint if the file contains leftovers from pasting from a web page, which the parser's own error would not
+ * reveal.
+ */
 function pasteHint(text: string): string {
   const lines = text.split("\n");
   const fence = lines.findIndex((line) => FENCE.test(line));
@@ -99,12 +108,16 @@ function schemaOf(key: SettingKey): v.GenericSchema {
   return isSecret ? v.custom(() => false, advice) : schema;
 }
 
-/** Settings read text, so YAML's types are undone: `1.10` and `007` keep their digits. A key without a value is unset. */
+/**
+ * Converts YAML numbers and booleans back to their source text, because settings parse text: `1.10` and `007` keep
+ * their digits. Also removes settings that have no value.
+ */
 function useWrittenText(document: Document.Parsed): void {
   visit(document, {
     Pair(_, { key, value }, ancestors) {
       const isEmpty = value === null || (isScalar(value) && value.value === null);
-      // An empty keysFile must not turn encryption off.
+      // Keep empty key and TLS settings so that they are rejected: an empty `keysFile` must not silently turn
+      // encryption off.
       const isOptional =
         isScalar(key) &&
         SETTING_KEYS.includes(key.value as SettingKey) &&
@@ -128,7 +141,7 @@ function useCurrentKeys({ contents }: Document.Parsed): void {
   }
 }
 
-/** The parser's own check takes quadratic time. */
+/** Rejects duplicate keys. The parser's own check is disabled because it takes quadratic time. */
 function checkUniqueKeys(
   document: Document.Parsed,
   path: string,
@@ -159,7 +172,10 @@ function hasAtMostTokens(text: string, most: number): boolean {
   return true;
 }
 
-/** The document as plain values. An alias may be unresolved, and aliases may expand enormously. */
+/**
+ * Converts the document to plain values. Rejects aliases that are unresolved or too many, because they can expand
+ * enormously.
+ */
 function plainOf(
   document: Document.Parsed,
   path: string,
@@ -171,7 +187,7 @@ function plainOf(
     Alias(_, alias) {
       aliases += 1;
       line ??= lineAt(alias.range?.[0] ?? 0);
-      // Resolving an alias searches the whole document.
+      // Limit the number of aliases, because resolving each one searches the whole document.
       if (aliases > MAX_ALIASES)
         throw usage(`${path}:${line}: more than ${MAX_ALIASES} aliases: write them out`);
       if (alias.resolve(document) !== undefined) return undefined;

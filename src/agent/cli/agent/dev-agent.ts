@@ -4,7 +4,10 @@ import { isDev, projectDataDir, type Variables } from "gossip/internal/peer.js";
 import type { AgentSettings, SettingKey } from "./agent-settings.js";
 import type { GivenSettings } from "./settings-precedence.js";
 
-/** An agent with one of these has a place of its own, and may be reachable from other machines. */
+/**
+ * Any of these settings disables the development defaults: the agent is then configured explicitly, and may be
+ * reachable from other machines.
+ */
 const PLACING_KEYS: readonly SettingKey[] = [
   "listen",
   "advertise",
@@ -22,7 +25,9 @@ const DEV_DEFAULTS: AgentSettings = {
   ownsKeys: "never",
 };
 
-/** Adds the defaults of development to the settings of an agent without a config file, if they apply. */
+/**
+ * Applies the development defaults to an agent without a config file, if GOSSIP_DEV is set and nothing rules them out.
+ */
 export function withDevDefaults(given: GivenSettings, variables: Variables): GivenSettings {
   const isPlaced = PLACING_KEYS.some((key) => given.origins.has(key));
   if (isPlaced || variables["NODE_ENV"] === "production" || !isDev(variables)) return given;

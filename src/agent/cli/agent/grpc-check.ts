@@ -13,7 +13,7 @@ import type { CheckResult } from "./service-health.js";
 
 const MAX_ANSWER_BYTES = 4_096;
 
-/** Asks `host:port` about the whole server, or `host:port/service` about one service. */
+/** Checks the whole server for a target `host:port`, or one service for `host:port/service`. */
 export async function checkByGrpc(target: string, signal: AbortSignal): Promise<CheckResult> {
   const { host, hostname, port, pathname } = new URL(`grpc://${target}`);
   const baseUrl = `http://${host}`;
@@ -39,7 +39,7 @@ export async function checkByGrpc(target: string, signal: AbortSignal): Promise<
   }
 }
 
-/** Needs no timeout: the check has its own, which aborts `signal`. */
+/** Opens the connection. It needs no timeout, because the check's own timeout aborts `signal`. */
 function connect(host: string, port: string, signal: AbortSignal): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     directConnection({ timeoutMs: MAX_TIMER_MS, signal })({ host, port }, (error, socket) => {

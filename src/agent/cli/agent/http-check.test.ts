@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { httpCheck } from "./http-check.js";
 import type { CheckResult } from "./service-health.js";
 
-/** What the check finds at a server that answers so. */
+/** Runs the check against a temporary server with the given request listener. */
 async function checkOf(listener: RequestListener, signal?: AbortSignal): Promise<CheckResult> {
   const server = createServer(listener).listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -16,8 +16,8 @@ async function checkOf(listener: RequestListener, signal?: AbortSignal): Promise
   return result;
 }
 
-describe("a check by HTTP", () => {
-  test("passes with a status of 200 to 299, and asks for what the URL says", async () => {
+describe("HTTP check", () => {
+  test("requests the URL's path and query, and passes on a 2xx status", async () => {
     let asked = "";
     const result = await checkOf((request, response) => {
       asked = `${request.method} ${request.url}`;
@@ -34,7 +34,7 @@ describe("a check by HTTP", () => {
     expect(result).toEqual({ type: "failing", reason: `HTTP ${status}` });
   });
 
-  test("fails where the server wants to speak another protocol", async () => {
+  test("fails if the server switches to another protocol", async () => {
     const server = createServer(() => {}).listen(0, "127.0.0.1");
     server.on("request", ({ socket }) => {
       socket.write("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n");
@@ -47,14 +47,14 @@ describe("a check by HTTP", () => {
     expect(result).toEqual({ type: "failing", reason: "HTTP 101" });
   });
 
-  test("does not read a body that has no end", async () => {
+  test("passes without waiting for an endless response body", async () => {
     const result = await checkOf((_request, response) => {
       response.writeHead(200).write("x");
     });
     expect(result).toEqual({ type: "passing" });
   });
 
-  test("fails when nothing listens, when the connection breaks, and when it is ended", async () => {
+  test("fails if the connection is refused, the connection breaks, or the check is aborted", async () => {
     const server = createServer().listen(0, "127.0.0.1");
     await once(server, "listening");
     const { port } = server.address() as AddressInfo;

@@ -11,7 +11,7 @@ const CONNECT_TIMEOUT_MS = MAX_TIMER_MS;
 /** Requests the URL. Redirects are not followed, because they may lead to another service. */
 export function httpCheck(url: string): Check {
   const isSecure = url.startsWith("https:");
-  // Loaded here: most agents have no such check.
+  // Load the client lazily, because most agents have no HTTP check.
   const client: Pick<typeof import("node:https"), "request"> = createRequire(import.meta.url)(
     isSecure ? "node:https" : "node:http",
   );

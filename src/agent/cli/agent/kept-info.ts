@@ -1,5 +1,5 @@
-// Saves the changes of `gossip info set` in the data directory, with the settings of that time. A
-// setting that has changed since then wins after a restart, as it does in a reload.
+// Saves the changes made by `gossip info set` in the data directory, together with the settings at that time. After a
+// restart, a setting that has changed since the save overrides the saved value, as it does in a reload.
 
 import { unlink } from "node:fs/promises";
 import { join } from "node:path";
@@ -57,7 +57,7 @@ export async function readKeptInfo(
     if (found.type === "unfit") throw new TypeError(found.fault);
     const kept = v.parse(KEPT, JSON.parse(found.bytes.toString("utf8")));
     const info = infoAfter(kept.info, kept.settings, settings);
-    // A limit may have been lowered since the info was saved.
+    // Validate the saved info, because a limit may have been lowered since it was saved.
     resolveOptions({ ...peerOptionsOf(settings), info });
     return { info, file };
   } catch (error) {
@@ -87,7 +87,6 @@ export async function withKeptInfo(given: GivenSettings): Promise<GivenSettings>
   };
 }
 
-/** The dependencies of `keepInfo`. */
 export interface KeptInfoContext {
   readonly peer: Pick<Peer, "address" | "info" | "watch">;
   readonly dataDir: string;

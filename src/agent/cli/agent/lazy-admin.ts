@@ -9,14 +9,15 @@ import type { newServers } from "../../admin/admin-servers.js";
 const SERVERS = new URL("../admin/admin-servers.js", import.meta.url);
 
 /**
- * `newServers`, loaded on first use. Node never retries a failed `import`, which opens a hundred files at once, too
- * many for an agent in trouble. `require` opens one at a time. Without `require(esm)`, it loads now.
+ * Returns a `newServers` that loads its module on first use. It uses `require`, which opens one file at a time.
+ * `import` opens about a hundred files at once, which may fail in an overloaded agent, and Node never retries a failed
+ * `import`. Without `require(esm)` support, the module is loaded immediately.
  */
 export async function lazyServers(): Promise<typeof newServers> {
   if (Reflect.get(process.features, "require_module") !== true)
     return (await import(SERVERS.href)).newServers;
   return (setup) => {
-    // If no descriptor is free, this fails before anything is half loaded.
+    // Open a file first, so that a lack of file descriptors fails here and not halfway through loading.
     closeSync(openSync(SERVERS, "r"));
     return createRequire(SERVERS)(fileURLToPath(SERVERS)).newServers(setup);
   };

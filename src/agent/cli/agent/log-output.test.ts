@@ -7,7 +7,7 @@ import { fileWriter, LogOutput, type LostLines, type WriteLine } from "./log-out
 
 const MAX_WAITING_BYTES = 1_048_576;
 
-/** Lines that a reader has not taken yet. */
+/** Lines that were written, but that the reader has not consumed yet. */
 let waiting: { readonly line: string; readonly onEnd: Parameters<WriteLine>[1] }[] = [];
 let lost: LostLines[] = [];
 let output: LogOutput;
@@ -22,7 +22,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** The reader takes so many lines. */
+/** Simulates the reader consuming `count` lines, and returns them. */
 function take(count: number): string[] {
   return waiting.splice(0, count).map(({ line, onEnd }) => {
     onEnd();
@@ -30,7 +30,7 @@ function take(count: number): string[] {
   });
 }
 
-test("as many bytes wait for a reader as may, and what comes then is lost, and told of once there is room", () => {
+test("drops lines while the buffer is full, and reports their number when it has drained to half", () => {
   const line = "x".repeat(MAX_WAITING_BYTES / 4);
   for (let count = 0; count < 4; count += 1) output.write(line);
   expect(waiting).toHaveLength(4);
@@ -45,7 +45,7 @@ test("as many bytes wait for a reader as may, and what comes then is lost, and t
   expect(lost).toHaveLength(1);
 });
 
-test("a line that cannot be written is lost, and told of once one can be", () => {
+test("drops a line whose write fails, and reports the loss after the next successful write", () => {
   output.write("a");
   waiting.shift()?.onEnd(new Error("ENOSPC: no space left on device"));
   output.write("b");
@@ -54,7 +54,7 @@ test("a line that cannot be written is lost, and told of once one can be", () =>
   expect(lost).toEqual([{ count: 1, reason: "ENOSPC: no space left on device" }]);
 });
 
-test("the logger itself tells what was lost", () => {
+test("the logger writes a warning about lost lines", () => {
   const logger = createLogger("json", "info", output);
   logger.info("a");
   waiting.shift()?.onEnd(new Error("EPIPE"));
@@ -67,7 +67,7 @@ test("the logger itself tells what was lost", () => {
   });
 });
 
-test("a line for people is the time, the level, the address and the message", () => {
+test("a pretty line consists of the time, the level, the address and the message", () => {
   createLogger("pretty", "info", output).info({ address: "a:1", other: 5 }, "listed b:1");
   expect(take(1)[0]).toMatch(/^\[\d\d:\d\d:\d\d\.\d{3}\] INFO: a:1 listed b:1\n$/);
 });
@@ -82,7 +82,7 @@ test("remote text cannot add a log line or control the terminal", () => {
   expect(line).toContain("all is well");
 });
 
-test("the end waits for the reader, and no longer than it may", async () => {
+test("flush waits until the reader has consumed all lines, but not beyond its timeout", async () => {
   vi.useFakeTimers();
   await output.flush(1_000);
   output.write("a");
@@ -101,7 +101,7 @@ test("the end waits for the reader, and no longer than it may", async () => {
   expect(ends).toBe(2);
 });
 
-test("lines of a file stay in their order", async () => {
+test("writes lines to a file in order", async () => {
   const path = join(testFolder(), "log");
   const descriptor = openSync(path, "a");
   const write = fileWriter(descriptor);

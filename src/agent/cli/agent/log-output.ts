@@ -1,5 +1,5 @@
-// Writes an agent's log to standard output without blocking. Lines that the reader does not take in
-// time, or that cannot be written, are dropped, counted and reported later.
+// Writes an agent's log to standard output without blocking. Lines are dropped if the reader is too slow or the write
+// fails; they are counted and reported later.
 
 import { fstatSync, writeFile } from "node:fs";
 
@@ -75,12 +75,14 @@ function standardOutput(): WriteLine {
   if (isFile()) return fileWriter(STANDARD_OUTPUT);
   const { stdout } = process;
   if (stdout.isTTY) unblock(stdout);
-  // Each write's callback receives its own error.
+  // Ignore the stream's error events, because each write's callback receives its own error.
   stdout.removeAllListeners("error").on("error", () => {});
   return (line, onEnd) => void stdout.write(line, onEnd);
 }
 
-/** Runs one write at a time, so that lines stay in order. Each write takes all waiting lines. */
+/**
+ * Returns a writer that runs one write at a time, so that lines stay in order. Each write includes all queued lines.
+ */
 export function fileWriter(descriptor: number): WriteLine {
   let waiting: { readonly line: string; readonly onEnd: Parameters<WriteLine>[1] }[] = [];
   let isWriting = false;
@@ -109,8 +111,8 @@ function isFile(): boolean {
 }
 
 /**
- * Node's terminal writes block, for example after Ctrl-S. Unblocks the terminal only if libuv has
- * reopened it for this process, so that other processes are not affected.
+ * Makes terminal writes non-blocking. By default they block, for example after Ctrl-S. This is done only if libuv has
+ * reopened the terminal for this process, so that other processes are not affected.
  */
 function unblock(terminal: NodeJS.WriteStream): void {
   const handle: unknown = Reflect.get(terminal, "_handle");

@@ -1,4 +1,4 @@
-// A program that answers requests: what bounds it, and how its end is told.
+// Tests programs that answer requests: their limits, and how their failures are reported.
 
 import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ const LONG_MS = 30_000;
 const NOTHING = new Uint8Array(0);
 const MIB = 1_048_576;
 
-/** A shell script as a program. */
+/** Writes an executable shell script, and returns its path. */
 function script(text: string): string {
   needsPosix("/bin/sh");
   const path = join(testFolder(), "program.sh");
@@ -27,23 +27,23 @@ function run(program: string, signal = new AbortController().signal) {
   return programHandler("task", program, LONG_MS)(NOTHING, { from: "10.0.0.1:7946", signal });
 }
 
-describe("a program that answers", () => {
-  test("may write so many bytes, and not one more", async () => {
+describe("program handler", () => {
+  test("accepts 1 MiB of output, and fails with TOO_MUCH_OUTPUT above that", async () => {
     expect(await run(script(`head -c ${MIB} /dev/zero`))).toHaveLength(MIB);
     const tooMuch = run(script(`head -c ${MIB + 1} /dev/zero; sleep 60`));
     await expect(tooMuch).rejects.toMatchObject({ code: "TOO_MUCH_OUTPUT" });
   });
 
-  test("gives JSON where it writes JSON, and no value where it writes nothing", async () => {
+  test("parses JSON output, and returns undefined for empty output", async () => {
     expect(await run(script("echo '{\"size\": 7}'"))).toEqual({ size: 7 });
     expect(await run(script("exit 0"))).toBeUndefined();
   });
 
-  test("that is not there is told of", async () => {
+  test("fails with NOT_RUN if the program does not exist", async () => {
     await expect(run("/nowhere/program")).rejects.toMatchObject({ code: "NOT_RUN" });
   });
 
-  test("ends with all that it started once nobody waits for it", async () => {
+  test("kills the program and its children when the request is aborted", async () => {
     const mark = join(testFolder(), "begun");
     const program = script(`(touch ${mark}; sleep 60) & wait`);
     const aborter = new AbortController();
@@ -53,7 +53,7 @@ describe("a program that answers", () => {
     await expect(ended).rejects.toMatchObject({ code: "EXIT_SIGKILL" });
   });
 
-  test("runs as many at once as it may, and the others in their turn", async () => {
+  test("runs at most PROGRAM_CONCURRENCY programs at a time, and queues further requests", async () => {
     const folder = testFolder();
     const program = script(`touch ${folder}/$$; while [ ! -e ${folder}/go ]; do sleep 0.05; done`);
     const marks = () => readdirSync(folder).filter((name) => /^\d+$/.test(name)).length;
@@ -73,7 +73,7 @@ describe("a program that answers", () => {
   });
 });
 
-test("a program that fails for each message does not write a line for each", async () => {
+test("collapses the log lines of a program that fails for every message", async () => {
   const logger = new RecordingLogger();
   const runs = join(testFolder(), "runs");
   const command = script(`echo >> ${runs}; exit 1`);

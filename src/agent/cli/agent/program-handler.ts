@@ -13,7 +13,7 @@ import { formatDuration } from "../output/output.js";
 import { failureText } from "./command-check.js";
 import { programEnd, SUPERVISED } from "./program-run.js";
 
-/** Programs of one handler that run at once; further requests wait for their turn. */
+/** The number of programs that one handler runs concurrently. Further requests are queued. */
 export const PROGRAM_CONCURRENCY = 4;
 /** The size limit of one answer. */
 const MAX_ANSWER_BYTES = 1_048_576;
@@ -45,7 +45,10 @@ export interface ListenerParts {
   readonly command: string;
   readonly timeoutMs: number;
   readonly logger: KindLogger;
-  /** Ends the running program when the agent has no time left. The remaining messages are counted in the log. */
+  /**
+   * Aborts when the agent's shutdown runs out of time, and kills the running program. The number of unhandled messages
+   * is logged.
+   */
   readonly signal?: AbortSignal;
 }
 

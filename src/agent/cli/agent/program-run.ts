@@ -7,7 +7,10 @@ const OUTPUT_GRACE_MS = 100;
 const HAS_GROUPS = process.platform !== "win32";
 const KILLED = { code: null, signalName: "SIGKILL" } as const;
 
-/** Gives a program its own process group. On Windows, `detached` would open a console window instead. */
+/**
+ * Spawn options that give a program its own process group, except on Windows, where `detached` would open a console
+ * window.
+ */
 export const SUPERVISED = { detached: HAS_GROUPS, windowsHide: true } satisfies SpawnOptions;
 
 /** How a program ended, or why it never ran. */
@@ -59,7 +62,10 @@ function killGroup({ pid }: ChildProcess): void {
   }
 }
 
-/** Windows finds the children only while the program runs. Afterwards its id may belong to another process. */
+/**
+ * Kills a program and its children on Windows. This works only while the program is running; after it exits, its PID
+ * may belong to another process.
+ */
 function killTree(child: ChildProcess): void {
   if (child.pid === undefined || (child.exitCode ?? child.signalCode) !== null) return;
   const flags = ["/pid", String(child.pid), "/t", "/f"];

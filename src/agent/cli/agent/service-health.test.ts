@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { eventually } from "../../../../test/support/eventually.js";
 import { type Check, type CheckResult, ServiceHealth, withdrawHealth } from "./service-health.js";
 
-/** A peer that keeps all infos that it was given. */
+/** A fake peer that records every info and health update. */
 class Told {
   readonly address = "127.0.0.1:1";
   readonly infos: PeerInfo[] = [];
@@ -20,7 +20,7 @@ class Told {
   }
 }
 
-/** Gives these results, one a check, and then hangs until it is ended. */
+/** Returns a check that yields the given results one per call, and then hangs until it is aborted. */
 function scripted(results: CheckResult[]): Check {
   return async (signal) => {
     const result = results.shift();
@@ -38,8 +38,8 @@ function start(peer: Told, check: Check, timeoutMs = 60_000): ServiceHealth {
   return new ServiceHealth(peer, { check, intervalMs: 1, timeoutMs, logger: SILENT_LOGGER });
 }
 
-describe("the health of a service", () => {
-  test("is told when it changes, with the reason for which it began to fail", async () => {
+describe("service health", () => {
+  test("is published only when it changes, with the reason of the first failure", async () => {
     const peer = new Told();
     const passing: CheckResult = { type: "passing" };
     const results = [passing, passing, failing("a"), failing("b"), passing];
@@ -55,7 +55,7 @@ describe("the health of a service", () => {
     expect(peer.faults).toEqual([undefined, "a", undefined]);
   });
 
-  test("fails when the check takes too long; a check that is stopped tells nothing", async () => {
+  test("is failing if the check times out, and is not published if the check is stopped", async () => {
     const peer = new Told();
     const late = start(peer, scripted([]), 5);
     await eventually(() => expect(peer.infos).toHaveLength(1));
@@ -66,7 +66,7 @@ describe("the health of a service", () => {
     expect(stopped.infos).toEqual([]);
   });
 
-  test("is told again when someone else took it away", async () => {
+  test("is published again after another update removed it from the metadata", async () => {
     const peer = new Told();
     const health = start(peer, async () => ({ type: "passing" }));
     await eventually(() => expect(peer.infos).toHaveLength(1));
@@ -77,7 +77,7 @@ describe("the health of a service", () => {
     expect(peer.info).toEqual({ name: "b", metadata: {} });
   });
 
-  test("has a reason of one line and of bounded length", async () => {
+  test("has a failure reason of one line and at most 200 characters", async () => {
     const peer = new Told();
     const health = start(peer, scripted([failing(`two\n  lines ${"x".repeat(1_000)}\ud800`)]));
     await eventually(() => expect(peer.infos).toHaveLength(1));
@@ -87,7 +87,7 @@ describe("the health of a service", () => {
     expect(Array.from(reason)).toHaveLength(200);
   });
 
-  test("fails when the check cannot even be made, and is checked on", async () => {
+  test("is failing if the check throws, and recovers on a later check", async () => {
     const peer = new Told();
     let checks = 0;
     const health = start(peer, async () => {
@@ -101,7 +101,7 @@ describe("the health of a service", () => {
     expect(peer.info.metadata).toMatchObject({ health: "passing" });
   });
 
-  test("that cannot be told is checked on", async () => {
+  test("is still checked periodically after publishing it fails", async () => {
     const peer = new Told();
     let refusals = 0;
     peer.updateInfo = () => {

@@ -19,7 +19,7 @@ const END_GRACE_MS = 1_000;
 /** What a check needs of the peer. */
 export type CheckedPeer = Pick<Peer, "address" | "info" | "updateInfo" | "setHealth">;
 
-/** What a check found. */
+/** The outcome of one check. */
 export type CheckResult =
   | { readonly type: "passing" }
   | { readonly type: "failing"; readonly reason: string };
@@ -87,8 +87,8 @@ export class ServiceHealth {
   }
 
   /**
-   * Publishes the result if its type changed. The reason stays that of the first failure: each
-   * change is sent to every peer, and a varying reason would cause endless updates.
+   * Publishes the result if it changed between passing and failing. The reason of the first failure is kept, because
+   * each update is sent to every peer, and a varying reason would cause endless updates.
    */
   #tell(result: CheckResult): void {
     const { address, info } = this.#peer;

@@ -33,11 +33,11 @@ import { HEALTH_KEY, REASON_KEY } from "./service-health.js";
 export interface GivenSettings {
   readonly settings: FullSettings;
   readonly origins: ReadonlyMap<SettingKey, string>;
-  /** In development: the data directory of the processes that the agent joins. */
+  /** Set in development mode: the data directory of the project whose processes the agent joins. */
   readonly projectDir?: string;
 }
 
-/** Texts of flags by the key of their setting. */
+/** The raw values of the given flags, keyed by setting. */
 export type FlagTexts = ReadonlyMap<SettingKey, readonly string[]>;
 
 const PREFIX = "GOSSIP_";
@@ -58,10 +58,11 @@ function flagOf(key: SettingKey): Option {
   ];
   const note = notes.filter((part) => part !== "").join("; ");
   const option = new Option(flag, `${description} (${note})`);
-  // Collected as text, and parsed later like a variable: commander would parse each value separately.
+  // Collect the values as text and parse them later, like an environment variable, because commander would parse each
+  // value separately.
   if (flag.includes("<")) option.argParser((text, texts: string[] = []) => collect(text, texts));
   if (choices !== undefined) option.argChoices = [...choices];
-  // Declared, because the error for an unknown flag would repeat its value.
+  // A secret's flag is declared but hidden, because commander's error for an unknown flag would print its value.
   return option.hideHelp(isSecret === true);
 }
 
@@ -99,7 +100,7 @@ export function mistypedVariables(variables: Variables): string[] {
   return [...strayCharacterHints(variables), ...misspelt];
 }
 
-/** All settings, validated. Rejects with a usage error that says where the fault is. */
+/** Merges and validates all settings. Rejects with a usage error that names the flag, variable or line at fault. */
 export async function gatherSettings(
   flags: FlagTexts,
   variables: Variables,
@@ -126,7 +127,7 @@ export async function gatherSettings(
     given[key] = parseSetting(key, setting, typed.text, typed.name);
     origins.set(key, typed.name);
   }
-  // Each value came through the schema or the parser of its key.
+  // The cast is safe: each value has passed its setting's schema or parser.
   const settings = given as FullSettings;
   checkTogether(settings, origins);
   return { settings, origins };

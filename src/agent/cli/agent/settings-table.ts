@@ -17,7 +17,7 @@ import {
 } from "./agent-settings.js";
 import type { GivenSettings } from "./settings-precedence.js";
 
-/** A table for people. */
+/** Formats the settings as a human-readable table. */
 export function settingsTable({ settings, origins }: GivenSettings): string {
   const effective = effectiveSettings(settings);
   const rows = SETTING_KEYS.map((key) => {
@@ -28,7 +28,7 @@ export function settingsTable({ settings, origins }: GivenSettings): string {
   return plainTable(["SETTING", "VALUE", "FROM"], rows);
 }
 
-/** JSON for programs; durations are in milliseconds. */
+/** Formats the settings as JSON, with durations in milliseconds. */
 export function settingsJson({ settings, origins }: GivenSettings): string {
   const effective = effectiveSettings(settings);
   const entries = SETTING_KEYS.flatMap((key) => {

@@ -20,9 +20,12 @@ test.each([
     "a: { ttlMs: Infinity, recoveryMs: 0, maxBytes: 1000 }",
     { a: { ttlMs: Infinity, recoveryMs: 0, maxBytes: 1_000 } },
   ],
-])("reads %s over the adapters' defaults", async (yaml, stores) => {
-  expect(await storesIn(yaml)).toEqual(stores);
-});
+])(
+  "parses the stores setting %s, and merges it with the adapters' defaults",
+  async (yaml, stores) => {
+    expect(await storesIn(yaml)).toEqual(stores);
+  },
+);
 
 test.each([
   ["a:\n    maxbytes: 1", ":3: stores.a.maxbytes is not an option of a store"],
@@ -32,6 +35,6 @@ test.each([
   ["a: evict", ":2: stores.a must be empty, or have options"],
   ["- name: a", ":1: stores must be a list of names"],
   ['[""]', ":1: stores must have names"],
-])("refuses %j with its line", async (yaml, fault) => {
+])("rejects the stores setting %j, and names its line", async (yaml, fault) => {
   await expect(storesIn(yaml)).rejects.toThrow(fault);
 });

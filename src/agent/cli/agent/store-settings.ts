@@ -97,7 +97,8 @@ function milliseconds(least: number, most: number): v.GenericSchema<unknown, num
 
 function size(least: number): v.GenericSchema<unknown, number> {
   const read = (typed: string): number | undefined => {
-    // Three decimals would be a group of thousands in many locales. Kubernetes leaves out the B.
+    // At most two decimals are allowed, because three would be a thousands group in many locales. The B is optional, as
+    // in Kubernetes.
     const [, number, unit] = /^(\d+(?:\.\d\d?)?)\s*([kmg]i?)b?$/.exec(typed.toLowerCase()) ?? [];
     const bytes =
       wholeNumberOf(typed, least) ?? Math.round(Number(number) * (UNIT_BYTES[`${unit}b`] ?? 0));

@@ -1,5 +1,5 @@
-// Makes the certificates of a development CA: the authority's own, and those that it signs for
-// peers and clients. Does no file I/O.
+// Creates the certificates of a development CA: the CA's own certificate, and the certificates that it signs for peers
+// and clients. It does no file I/O.
 
 import "reflect-metadata";
 import { webcrypto } from "node:crypto";
@@ -22,7 +22,7 @@ import {
 import { PEER_ID_PREFIX } from "gossip/internal/peer.js";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
-/** Within the serial number size that RFC 5280 requires readers to accept, and enough to be unique. */
+/** Large enough to be unique, and within the serial number size that RFC 5280 requires readers to accept. */
 const SERIAL_BYTES = 16;
 
 /** A certificate and its private key, as PEM. */
@@ -39,15 +39,15 @@ export interface Validity {
 
 /** The contents of a certificate. */
 export interface CertificateSubject extends Validity {
-  /** Its common name, for people. */
+  /** The certificate's common name, which is only informational. */
   readonly name: string;
-  /** DNS names and IP addresses of its holder. */
+  /** The DNS names and IP addresses of the certificate's holder. */
   readonly hosts: readonly string[];
-  /** The only advertised addresses that its holder may use. If empty, any address on its hosts. */
+  /** The peer addresses that the holder may advertise. If empty, it may advertise any address on its hosts. */
   readonly peerIds: readonly string[];
 }
 
-/** Makes a self-signed authority. */
+/** Creates a self-signed CA certificate and its key. */
 export async function makeAuthority(name: string, validity: Validity): Promise<CertificateAndKey> {
   const keys = await newKeys();
   const certificate = await X509CertificateGenerator.createSelfSigned({
@@ -65,7 +65,7 @@ export async function makeAuthority(name: string, validity: Validity): Promise<C
   return { cert: certPem(certificate), key: await keyPem(keys.privateKey) };
 }
 
-/** Makes a certificate that the authority signs. */
+/** Creates a key and a certificate that is signed by `authority`. */
 export async function issueCertificate(
   authority: CertificateAndKey,
   subject: CertificateSubject,
@@ -102,7 +102,7 @@ export async function leafExtensions(
     new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
     // A peer is both a server and a client.
     new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
-    // Omitted without names: some versions of Node cannot read an empty extension.
+    // Omit the extension if there are no names, because some versions of Node cannot parse it when it is empty.
     ...(names.length > 0 ? [new SubjectAlternativeNameExtension(names)] : []),
     await SubjectKeyIdentifierExtension.create(publicKey),
   ];

@@ -12,7 +12,7 @@ import type { CertificateAndKey, Validity } from "./certificates.js";
 const DEFAULT_FOLDER = "certs";
 const AUTHORITY = "ca";
 const DAY_MS = 86_400_000;
-/** For machines whose clocks are behind. */
+/** Certificates are backdated by this much, to allow for machines whose clocks are behind. */
 const CLOCK_SLACK_MS = 300_000;
 
 /** The flags of the commands that write certificates. */
@@ -47,7 +47,7 @@ export function validityOf(days: number): Validity {
   };
 }
 
-/** The files of one certificate. */
+/** The paths of a certificate file and its key file. */
 export interface CertsFiles {
   readonly cert: string;
   readonly key: string;

@@ -1,4 +1,4 @@
-// `gossip certs init`: makes the authority.
+// `gossip certs init`: creates the certificate authority.
 
 import type { Command } from "commander";
 import { teach } from "../common/help.js";
@@ -11,7 +11,6 @@ interface InitFlags extends CertsFlags {
   readonly name: string;
 }
 
-/** The command, to be added to its group. */
 export function certsInitCommand(): Command {
   const command = certsWriter("init", DAYS)
     .description("make an authority that signs the certificates of a cluster")

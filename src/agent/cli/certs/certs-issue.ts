@@ -1,4 +1,4 @@
-// `gossip certs issue`: makes a certificate that the authority signs.
+// `gossip certs issue`: creates a certificate that is signed by the authority.
 
 import { type Command, InvalidArgumentError } from "commander";
 import { parseAddress, thrownText } from "gossip/internal/peer.js";
@@ -25,7 +25,6 @@ interface IssueFlags extends CertsFlags {
   readonly peer: readonly string[];
 }
 
-/** The command, to be added to its group. */
 export function certsIssueCommand(): Command {
   const command = certsWriter("issue", DAYS)
     .description("make a certificate and its key, signed by the authority")

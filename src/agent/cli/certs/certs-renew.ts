@@ -16,7 +16,6 @@ import { printCertificate } from "./certs-show.js";
 
 const DAYS = 90;
 
-/** The command, to be added to its group. */
 export function certsRenewCommand(): Command {
   const command = certsWriter("renew", DAYS)
     .description("reissue a certificate for the same names, with a new key")

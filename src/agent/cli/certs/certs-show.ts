@@ -9,7 +9,6 @@ import { teach } from "../common/help.js";
 import { formatDuration } from "../output/output.js";
 import type { CertsFiles } from "./certs-folder.js";
 
-/** The command, to be added to its group. */
 export function certsShowCommand(): Command {
   const command = new Command("show")
     .description("print what a certificate says, and how long it is valid")

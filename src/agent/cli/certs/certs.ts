@@ -12,7 +12,6 @@ It is meant for development and for small clusters: the key of the authority is 
 can be any peer, so keep it off the machines of the peers. A CA that you have already does as well: each
 peer's certificate must name the host that it advertises, and be for server and client use.`;
 
-/** The command, to be added to the program. */
 export function certsCommand(): Command {
   const command = new Command("certs")
     .description("make the certificates of a cluster: an authority, and one for each peer")

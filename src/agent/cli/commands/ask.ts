@@ -1,4 +1,4 @@
-// `gossip ask`: asks the handlers of all members, or of some, and prints each reply as it comes.
+// `gossip ask`: sends a request to all members, or to those that match a filter, and prints each reply as it arrives.
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
@@ -18,7 +18,6 @@ interface AskFlags extends ClientFlags, ValueFlags, HeaderFlags {
   readonly where?: string;
 }
 
-/** The command, to be added to the program. */
 export function askCommand(): Command {
   const command = clientCommand("ask", { timeoutMs: ANSWER_TIMEOUT_MS })
     .description("send a request to all members, and print each reply as it arrives")

@@ -6,10 +6,9 @@ import { AGENT_GRACE_MS, ask, type ClientFlags, clientCommand } from "../common/
 import { teach } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
-/** Other members may still be starting. */
+/** The default timeout of `gossip ready`. It allows for other members that are still starting. */
 const READY_TIMEOUT_MS = 10_000;
 
-/** The command, to be added to the program. */
 export function cordonCommand(): Command {
   const command = clientCommand("cordon")
     .description("stop the agent from taking new work; it stays a member")
@@ -30,7 +29,6 @@ export function cordonCommand(): Command {
   });
 }
 
-/** The command, to be added to the program. */
 export function uncordonCommand(): Command {
   const command = clientCommand("uncordon")
     .description("let the agent take work again")
@@ -45,7 +43,6 @@ export function uncordonCommand(): Command {
   });
 }
 
-/** The command, to be added to the program. */
 export function readyCommand(): Command {
   const command = clientCommand("ready", { timeoutMs: READY_TIMEOUT_MS })
     .description("mark the agent's service as ready, and wait until its peer takes work")

@@ -9,7 +9,6 @@ import { EXIT_CRITICAL, EXIT_FAILURE } from "../common/exit-codes.js";
 import { teach } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
-/** The command, to be added to the program. */
 export function doctorCommand(): Command {
   const command = clientCommand("doctor", { timeoutMs: 60_000 })
     .description("examine the cluster, and print each fault with its member and its remedy")

@@ -11,7 +11,7 @@ import { streamPrinter } from "../output/answer-output.js";
 import { eventLine } from "../output/member-table.js";
 import { formatTime } from "../output/output.js";
 
-/** Asks for all the events that the agent holds. */
+/** A value for `latest` that requests all events that the agent holds. */
 const ALL_EVENTS = 2 ** 32 - 1;
 
 interface EventsFlags extends ClientFlags {
@@ -21,7 +21,6 @@ interface EventsFlags extends ClientFlags {
   readonly follow: boolean;
 }
 
-/** The command, to be added to the program. */
 export function eventsCommand(): Command {
   const command = clientCommand("events")
     .description("print events: joins, updates, suspicions, refutations, failures and leaves")
@@ -70,7 +69,7 @@ async function showEvents(flags: EventsFlags): Promise<void> {
   for await (const answer of answers) {
     const { event } = answer;
     if (event === undefined) continue;
-    // The agent's clock offset is known after its first response.
+    // Compute the start time only now, because the agent's clock offset is known after its first response.
     fromMs ??= agoMs === undefined ? 0 : agentNowMs(flags) - agoMs;
     const atMs = event.at === undefined ? agentNowMs(flags) : timestampMs(event.at);
     if (atMs < fromMs) continue;

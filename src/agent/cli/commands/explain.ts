@@ -1,4 +1,4 @@
-// `gossip explain`: what an agent knows of a member, and why.
+// `gossip explain`: shows an agent's view of a member, and the steps that led to it.
 
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import type { Command } from "commander";
@@ -12,7 +12,6 @@ import { printAnswer } from "../output/answer-output.js";
 import { metadataText, statusText } from "../output/member-table.js";
 import { formatDuration, formatTime, spanMs } from "../output/output.js";
 
-/** The command, to be added to the program. */
 export function explainCommand(): Command {
   const command = clientCommand("explain")
     .description("explain a member's status: the probes, the watchers' results and the decision")
@@ -33,7 +32,7 @@ export function explainCommand(): Command {
   });
 }
 
-/** The explanation, as lines. */
+/** Formats the response as lines of text. */
 function explanation(answer: ExplainResponse, nowMs: number): string[] {
   const { member, steps, watchers } = answer;
   const lines = member === undefined ? [] : memberLines(member, nowMs);

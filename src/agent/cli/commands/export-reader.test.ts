@@ -6,7 +6,7 @@ const HEADER = '{"format":"gossip-store","version":1}';
 const ENTRY = '{"key":"é😀","value":"a\u2028b\ufffd"}';
 const FILE = `${HEADER}\n \n${ENTRY}\n{"end":true,"keys":1}\n`;
 
-/** The numbered lines, and then the failure. */
+/** Reads an export, and returns its numbered lines, followed by the error message if it fails. */
 async function read(chunks: Iterable<Uint8Array>): Promise<string[]> {
   const seen = [];
   try {
@@ -25,7 +25,7 @@ test.each([
   ["big-endian UTF-16", Buffer.from(`\ufeff${FILE}`, "utf16le").swap16()],
   ["UTF-16 without a byte order mark", Buffer.from(FILE, "utf16le")],
   ["no header and no end", Buffer.from(`\n\n${ENTRY}`)],
-])("reads a file with %s, however it is split", async (_, bytes) => {
+])("reads a file with %s, both in one chunk and byte by byte", async (_, bytes) => {
   expect(await read([bytes])).toEqual([`3 ${ENTRY}`]);
   expect(await read(Array.from(bytes, (byte) => Uint8Array.of(byte)))).toEqual([`3 ${ENTRY}`]);
 });
@@ -46,19 +46,22 @@ test.each([
   ["version", '{"format":"gossip-store","version":2}'],
   ["had 2 keys", '{"end":true,"keys":2}'],
   ["cut off", HEADER],
-])("gives the lines before a bad one, and then its number: %s", async (fault, line) => {
-  const seen = await read([Buffer.from(`${HEADER}\n${ENTRY}\n`), Buffer.from(line, "latin1")]);
-  expect(seen).toEqual([`2 ${ENTRY}`, expect.stringMatching(`^line 3: .*${fault}`)]);
-  expect(seen[1]).not.toContain("secret");
-});
+])(
+  "yields the lines before an invalid line, and then fails with its line number and the text: %s",
+  async (fault, line) => {
+    const seen = await read([Buffer.from(`${HEADER}\n${ENTRY}\n`), Buffer.from(line, "latin1")]);
+    expect(seen).toEqual([`2 ${ENTRY}`, expect.stringMatching(`^line 3: .*${fault}`)]);
+    expect(seen[1]).not.toContain("secret");
+  },
+);
 
-test("refuses an export that is cut off at any byte", async () => {
+test("rejects an export that is truncated at any byte", async () => {
   const bytes = Buffer.from(FILE.trim());
   for (let length = 0; length < bytes.length; length += 1)
     expect((await read([bytes.subarray(0, length)])).at(-1)).toMatch(/^line \d: /);
 });
 
-test("stops reading a line without an end", async () => {
+test("stops reading an endless line when it exceeds the size limit", async () => {
   function* endless() {
     for (;;) yield Buffer.alloc(65_536, "x");
   }

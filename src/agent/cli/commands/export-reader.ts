@@ -1,4 +1,4 @@
-// Reads a store's export from a stream, in batches of checked lines.
+// Reads a store's export from a stream, in batches of validated lines.
 
 import { isUtf8 } from "node:buffer";
 import { TextDecoder } from "node:util";
@@ -8,7 +8,7 @@ import { CommandFailed } from "../common/command-failed.js";
 
 /** Well below the default `maxRequestBytes`. */
 const BATCH_BYTES = 300_000;
-/** By the first two bytes: a byte order mark, or an opening brace. */
+/** Detects UTF-16 from the first two bytes in hex, which are a byte order mark or an opening brace. */
 const WIDE_ENCODINGS = new Map([
   ["fffe", "utf-16le"],
   ["feff", "utf-16be"],
@@ -16,14 +16,16 @@ const WIDE_ENCODINGS = new Map([
   ["007b", "utf-16be"],
 ]);
 
-/** A line with a key. */
+/** An entry line of an export, with its line number. */
 export interface NumberedLine {
   readonly number: number;
   readonly key: string;
   readonly text: string;
 }
 
-/** At a bad line it gives all lines before it, and then fails with its number. */
+/**
+ * Yields batches of entry lines. On an invalid line, it yields all earlier lines and then throws with the line number.
+ */
 export async function* readExport(
   input: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<NumberedLine[]> {
@@ -50,13 +52,16 @@ export async function* readExport(
   yield batch;
 }
 
-/** A header promises an end that counts the keys. Lines from another program need neither. */
+/**
+ * Checks that an export is complete: a header line requires an end line with the matching key count. Input from another
+ * program may have neither.
+ */
 class FileCheck {
   #isEmpty = true;
   #needsEnd = false;
   #keys = 0;
 
-  /** Undefined for a blank line, a header and an end. */
+  /** Validates a line and returns its key. Returns undefined for a blank line, a header line or an end line. */
   keyOf(text: string): string | undefined {
     if (text === "") return undefined;
     this.#isEmpty = false;
@@ -83,7 +88,10 @@ class FileCheck {
   }
 }
 
-/** Checks the bytes, because a sound value may hold the replacement character. */
+/**
+ * Decodes a line as UTF-8. It validates the bytes instead of searching for U+FFFD, because a valid value may contain
+ * that character.
+ */
 function decoded(line: string): string {
   if (line.length > MAX_LINE_BYTES)
     throw new CommandFailed(`it has more than ${MAX_LINE_BYTES} bytes: give one key on each line`);
@@ -93,7 +101,10 @@ function decoded(line: string): string {
   throw new CommandFailed("it is damaged, compressed or in another encoding: give text in UTF-8");
 }
 
-/** Lines with one character for each byte. Unlike `node:readline`, it stops at an oversized line. */
+/**
+ * Splits the input into latin1 lines, with one character per byte. Unlike `node:readline`, it stops at an oversized
+ * line.
+ */
 async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let rest = "";
   let isAfterReturn = false;
@@ -110,7 +121,7 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<strin
   if (rest !== "") yield rest;
 }
 
-/** Recodes UTF-16, and passes all else on. */
+/** Converts UTF-16 input to UTF-8, and passes any other input through unchanged. */
 async function* asUtf8(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let start = Buffer.alloc(0);
   let decoder: TextDecoder | undefined;

@@ -7,7 +7,6 @@ import { teach } from "../common/help.js";
 import { addressOf } from "../common/member-argument.js";
 import { printAnswer } from "../output/answer-output.js";
 
-/** The command, to be added to the program. */
 export function forgetCommand(): Command {
   const command = clientCommand("forget")
     .description("remove a failed or left member from every list now")

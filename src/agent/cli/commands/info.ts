@@ -17,7 +17,6 @@ interface SetFlags extends ClientFlags {
 
 type Pairs = Readonly<Record<string, string>>;
 
-/** The command with its subcommands, to be added to the program. */
 export function infoCommand(): Command {
   const command = new Command("info")
     .description("read and change a peer's name and metadata")
@@ -84,7 +83,7 @@ async function getInfo(key: string | undefined, flags: ClientFlags): Promise<voi
       `${printable(answer.address)} has no metadata ${JSON.stringify(key)}: gossip info get shows what it has`,
     );
   }
-  // Print the raw value only if the output is not a terminal, which it could control.
+  // Print the raw value only if the output is not a terminal, because the value could contain terminal control codes.
   const isRaw = value.kind.case === "text" && !process.stdout.isTTY;
   const text = isRaw ? value.kind.value : valueText(value);
   console.log(flags.format === "json" ? JSON.stringify(text) : text);

@@ -12,7 +12,6 @@ import { plainTable } from "../output/table.js";
 /** Long enough for a silent seed to time out. */
 const JOIN_TIMEOUT_MS = 15_000;
 
-/** The command, to be added to the program. */
 export function joinCommand(): Command {
   const command = clientCommand("join", { timeoutMs: JOIN_TIMEOUT_MS })
     .description("add seeds, and wait until each has answered or failed")

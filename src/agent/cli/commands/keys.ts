@@ -14,7 +14,6 @@ const TEXT = `
 To rotate, put the new key before the old one at every member and reload with SIGHUP. Then remove the
 old one everywhere, and reload again.`;
 
-/** The command, to be added to the program. */
 export function keysCommand(): Command {
   const generate = new Command("generate")
     .description("print a new random key")

@@ -8,7 +8,6 @@ import { printAnswer } from "../output/answer-output.js";
 /** The agent's leave timeout, plus a margin. */
 const LEAVE_TIMEOUT_MS = 15_000;
 
-/** The command, to be added to the program. */
 export function leaveCommand(): Command {
   const command = clientCommand("leave", { timeoutMs: LEAVE_TIMEOUT_MS })
     .description("make the agent leave the cluster and exit")

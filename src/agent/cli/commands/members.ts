@@ -1,4 +1,4 @@
-// `gossip members`: the members that an agent lists, once or as they change.
+// `gossip members`: prints an agent's member list, and with `--watch` each later change.
 
 import util from "node:util";
 import { type Command, Option } from "commander";
@@ -38,7 +38,6 @@ interface MembersFlags extends ClientFlags {
   readonly requireMatch?: true;
 }
 
-/** The command, to be added to the program. */
 export function membersCommand(): Command {
   const command = clientCommand("members")
     .description("list the members of the cluster, as one agent sees them")
@@ -89,7 +88,7 @@ async function listMembers(flags: MembersFlags): Promise<void> {
 /** Warns if a lone agent is cut off or has not found its cluster, which the list does not show. */
 async function tellWhyAlone(flags: MembersFlags): Promise<void> {
   const asked = ask(flags, (client, options) => client.getHealth({}, options));
-  // The list has already arrived, so this call may fail.
+  // Ignore a failure of this extra call, because the list has already arrived.
   const health = await asked.catch(() => undefined);
   if (health?.joined !== false) return;
   console.error(`gossip: this agent is part of no cluster: ${printable(health.reason)}`);
@@ -130,15 +129,20 @@ async function watchMembers(flags: MembersFlags): Promise<void> {
   }
 }
 
-/** What was printed so far. */
+/** The state of `--watch` between responses. */
 interface Watched {
   /** The members of an incomplete snapshot. */
   snapshot: readonly Member[];
-  /** The last line for each address: the agent also reports changes that a line does not show. */
+  /**
+   * The last line printed for each address. It suppresses duplicates, because the agent also reports changes that a
+   * line does not show.
+   */
   readonly shown: Map<string, string>;
 }
 
-/** Prints one response, and returns the members of an incomplete snapshot. */
+/**
+ * Prints one response. If it is part of an incomplete snapshot, prints nothing and returns the members received so far.
+ */
 function showAnswer(
   { kind }: WatchMembersResponse,
   { snapshot, shown }: Watched,
@@ -176,7 +180,7 @@ function showAnswer(
 function shownTable(members: readonly Member[], flags: MembersFlags): string {
   const { header } = flags;
   const lines = fitted(memberTable(members, agentNowMs(flags), { header })).split("\n");
-  // Node.js has `styleText` from 20.12 on.
+  // `styleText` exists only in Node.js 20.12 and later.
   if (!hasColors() || util.styleText === undefined) return lines.join("\n");
   const offset = header ? 1 : 0;
   return lines.map((line, index) => colored(line, members[index - offset]?.status)).join("\n");

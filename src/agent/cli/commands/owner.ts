@@ -14,7 +14,6 @@ interface OwnerFlags extends ClientFlags {
   readonly spread?: string;
 }
 
-/** The command, to be added to the program. */
 export function ownerCommand(): Command {
   const command = clientCommand("owner")
     .description("print which member owns a key")

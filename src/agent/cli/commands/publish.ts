@@ -13,7 +13,6 @@ interface PublishFlags extends ClientFlags, ValueFlags, HeaderFlags {
   readonly flush?: true;
 }
 
-/** The command, to be added to the program. */
 export function publishCommand(): Command {
   const command = clientCommand("publish")
     .description("publish a value on a topic, for its subscribers at all members")

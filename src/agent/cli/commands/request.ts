@@ -1,4 +1,4 @@
-// `gossip request`: asks the handler of one member, and prints its answer.
+// `gossip request`: sends a request to one member, and prints its answer.
 
 import { isUint8Array } from "node:util/types";
 import type { Command } from "commander";
@@ -23,7 +23,6 @@ interface RequestFlags extends ClientFlags, ValueFlags, HeaderFlags {
 /** The default timeout of a request. */
 export const ANSWER_TIMEOUT_MS = 10_000;
 
-/** The command, to be added to the program. */
 export function requestCommand(): Command {
   const command = clientCommand("request", { timeoutMs: ANSWER_TIMEOUT_MS })
     .description("send a request to one member, and print its answer")
@@ -41,7 +40,6 @@ export function requestCommand(): Command {
   });
 }
 
-/** `gossip request-any`, to be added to the program. */
 export function requestAnyCommand(): Command {
   const command = clientCommand("request-any", { timeoutMs: ANSWER_TIMEOUT_MS })
     .description("ask one of the members that handle a request, and print its answer")
@@ -84,7 +82,7 @@ async function request(
   throw new CommandFailed(`${reason}: ${printable(message)}`);
 }
 
-/** Prints the raw value, unless the output is a terminal, which it could control. */
+/** Prints the raw value. On a terminal it is sanitized first, because it could contain control codes. */
 function printValue(value: Value): void {
   const { isTTY } = process.stdout;
   if (value.kind.case === "data" && !isTTY) process.stdout.write(value.kind.value);

@@ -1,4 +1,4 @@
-// `gossip rtt`: the links of a peer, with the latest round trip of a probe over each.
+// `gossip rtt`: lists a peer's links, with the round-trip time of the latest probe on each.
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
@@ -15,7 +15,6 @@ const HEAD = ["TO", "ROUND TRIP", "SILENT FOR", "DIALLED BY", "NEIGHBOUR"];
 /** Long enough for the agent to report that a member did not send its links. */
 const RTT_TIMEOUT_MS = 7_000;
 
-/** The command, to be added to the program. */
 export function rttCommand(): Command {
   const command = clientCommand("rtt", { timeoutMs: RTT_TIMEOUT_MS })
     .description("show the links of a peer, and the latest round trip over each")

@@ -15,7 +15,6 @@ interface ShardsFlags extends ClientFlags {
   readonly moves?: boolean;
 }
 
-/** The command, to be added to the program. */
 export function shardsCommand(): Command {
   const command = clientCommand("shards")
     .description("show who holds the shards and singletons")

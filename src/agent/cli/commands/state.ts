@@ -24,7 +24,6 @@ interface StateFlags extends ClientFlags, ValueFlags {
 const PREFIX = ["--prefix <text>", "only the keys that begin with this text"] as const;
 const SEEN = ["--seen-by-all", "wait until every live member has the write"] as const;
 
-/** The command with its subcommands, to be added to the program. */
 export function mapCommand(): Command {
   const get = subcommand("get", "print the value of a key", "gossip map get flags checkout")
     .argument("<key>", "the key")
@@ -57,7 +56,6 @@ export function mapCommand(): Command {
   });
 }
 
-/** The command, to be added to the program. */
 export function presenceCommand(): Command {
   const command = clientCommand("presence")
     .description("list the entries of a presence set, or all sets")

@@ -11,7 +11,6 @@ interface StatsFlags extends ClientFlags {
   readonly filter?: string;
 }
 
-/** The command, to be added to the program. */
 export function statsCommand(): Command {
   const command = clientCommand("stats")
     .description("print the agent's counters and queue lengths")

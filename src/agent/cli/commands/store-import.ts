@@ -25,7 +25,7 @@ export async function importStore(store: string, flags: ImportFlags): Promise<vo
     };
     return ask(flags, (client, options) => client.importStore(request, options));
   };
-  // A wrong name or a missing token fails before any input is consumed.
+  // Send an empty batch first, so that a wrong store name or a missing token fails before any input is consumed.
   const total = await send([]);
   const evictedBefore = await evictionsOf(store, flags);
   const progress = startProgress("keys read:", { hasTotal: false });
@@ -51,13 +51,13 @@ export async function importStore(store: string, flags: ImportFlags): Promise<vo
     console.error(`warning: the store is full, and evicted ${evicted} of its keys: raise maxBytes`);
 }
 
-/** Undefined for a store that does not evict. */
+/** Returns the store's eviction count, or undefined if the store does not evict. */
 async function evictionsOf(name: string, flags: ClientFlags): Promise<number | undefined> {
   const { stores } = await ask(flags, (client, options) => client.listStores({}, options));
   return stores.find((store) => store.name === name && store.evicting)?.evictions;
 }
 
-/** Writes two batches at once, so that the agent prepares one while the holders store the other. */
+/** Keeps two batches in flight, so that the agent prepares one batch while the holders store the other. */
 async function forEachBatch(
   input: Readable,
   write: (batch: readonly NumberedLine[]) => Promise<void>,
@@ -69,19 +69,19 @@ async function forEachBatch(
   try {
     for await (const batch of readExport(input)) {
       await older;
-      // The lines of one key keep their order.
+      // Wait for the batch in flight if it shares a key with this batch, so that writes to one key stay in order.
       if (batch.some(({ key }) => newerKeys.has(key))) await newer;
       if (hasFailed) break;
       [older, newer] = [newer, write(batch)];
       newerKeys = new Set(batch.map(({ key }) => key));
       newer.catch(() => {
         hasFailed = true;
-        // The next line may be long in coming.
+        // Stop reading immediately, because the next line may take a long time to arrive.
         input.destroy();
       });
     }
   } finally {
-    // The count must be complete, and the earliest failure is reported.
+    // Wait for both batches so that the counts are complete, and then throw the earlier failure.
     await Promise.allSettled([older, newer]);
     await older;
     await newer;

@@ -15,7 +15,7 @@ interface UsageFlags extends ClientFlags {
   readonly top: number;
 }
 
-/** Without a terminal, the progress is one line for this many keys. */
+/** Without a terminal, a progress line is printed after each this many keys. */
 const KEYS_PER_LINE = 100_000;
 
 export function parseTop(text: string): number {
@@ -52,7 +52,9 @@ async function measure(store: string, flags: UsageFlags): Promise<StoreUsage> {
   throw new CommandFailed("the agent ended its answer before the result: try again");
 }
 
-/** Keys stand in the last column, so that a long key does not push the figures off the screen. */
+/**
+ * Prints the usage tables. Keys are in the last column, so that a long key does not push the figures off the screen.
+ */
 function printTables(usage: StoreUsage, flags: UsageFlags): void {
   if (usage.keys > 0) {
     const groups = usage.groups.map((group) => groupRow(group, usage, flags));

@@ -128,7 +128,7 @@ async function listKeys(store: string, flags: StoreFlags): Promise<void> {
 async function exportStore(store: string, flags: StoreFlags): Promise<void> {
   const request = { store, prefix: flags.prefix ?? "" };
   const pieces = download(flags, (client, options) => client.exportStore(request, options));
-  // The count would garble lines that go to the same terminal.
+  // Show no progress if the export goes to the terminal, where the counter would garble its lines.
   const progress = process.stdout.isTTY
     ? undefined
     : startProgress("keys exported:", { hasTotal: false });

@@ -1,4 +1,4 @@
-// `gossip stores`: the size, the use and the safety of each store.
+// `gossip stores`: shows the size, hit counts and backup state of each store.
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
@@ -11,7 +11,6 @@ import { plainTable } from "../output/table.js";
 const FIGURES = ["keys", "bytes", "hits", "misses", "evictions"] as const;
 const HEAD = ["name", "holders", ...FIGURES, "open", "no-backup", "lost", "full", "when-full"];
 
-/** The command, to be added to the program. */
 export function storesCommand(): Command {
   const command = clientCommand("stores")
     .description("show the size, the fullness, the hits and the backups of each store")

@@ -17,7 +17,6 @@ interface SubscribeFlags extends ClientFlags {
   readonly ready?: true;
 }
 
-/** The command, to be added to the program. */
 export function subscribeCommand(): Command {
   const command = clientCommand("subscribe")
     .description("print what is published on a topic, by any member")

@@ -29,12 +29,11 @@ interface TopFlags extends ClientFlags {
 }
 
 const DEFAULT_INTERVAL_MS = 1_000;
-/** Enough to fill a tall terminal. */
+/** The number of events to keep: enough to fill a tall terminal. */
 const KEPT_EVENTS = 50;
 /** The size to use without a terminal. */
 const PLAIN_SIZE = { columns: 160, rows: 60 };
 
-/** The command, to be added to the program. */
 export function topCommand(): Command {
   const command = clientCommand("top")
     .description("watch the members, the agent's figures and the events, live")
@@ -106,7 +105,7 @@ async function look(flags: TopFlags, events: readonly Event[]): Promise<TopView>
   return { health, list, events, links: stats.figures["links"] ?? 0 };
 }
 
-/** The newest view, or the previous one and the error if the agent does not answer. */
+/** Fetches a new view. If the agent does not answer, returns the previous view and the error message. */
 async function lookAgain(
   flags: TopFlags,
   events: readonly Event[],
@@ -120,7 +119,7 @@ async function lookAgain(
   }
 }
 
-/** Keeps the latest events, also across a restart of the agent. */
+/** Collects the latest events into `events`, and reconnects if the agent restarts. */
 async function keepEvents(flags: TopFlags, events: Event[], quit: AbortSignal): Promise<void> {
   while (!quit.aborted) {
     try {

@@ -4,7 +4,6 @@ import { Command } from "commander";
 import { VERSION } from "gossip/internal/peer.js";
 import { teach } from "../common/help.js";
 
-/** The command, to be added to the program. */
 export function versionCommand(): Command {
   const command = new Command("version")
     .description("print the versions of gossip and its runtime")

@@ -1,5 +1,5 @@
-// The commands' client for an agent's admin service. A call has one deadline, and each failure
-// becomes one line that says what to do.
+// The client through which commands call an agent's admin service. Each call has one deadline, and each failure becomes
+// a one-line message with advice.
 
 import type { SecureContextOptions } from "node:tls";
 import {
@@ -39,10 +39,9 @@ export interface ConnectionFlags {
   readonly adminTokenFile?: string;
 }
 
-/** The flags of every command that asks an agent. */
+/** The flags of every command that calls an agent. */
 export interface ClientFlags extends ConnectionFlags, OutputFlags {}
 
-/** A client of the admin service. */
 export type AdminClient = Client<typeof AdminService>;
 
 /** Creates a command that calls an agent, with the flags that such commands share. */
@@ -90,7 +89,10 @@ export async function ask<T>(
   }
 }
 
-/** An agent of an earlier release answers a method that it lacks with 404, as any other HTTP server would. */
+/**
+ * Converts a call's error to a command failure. An older agent answers an unknown method with 404, like any other HTTP
+ * server, so a health call is used to tell them apart.
+ */
 async function failureOf(error: unknown, flags: ConnectionFlags): Promise<CommandFailed> {
   if (ConnectError.from(error).rawMessage !== "HTTP 404") return adminFailure(error, flags);
   try {
@@ -126,7 +128,10 @@ export async function* follow<T>(
   }
 }
 
-/** Reads a stream that must end. While it is quiet, the agent has to answer other calls. */
+/**
+ * Reads a finite stream. Whenever the stream is silent for longer than the timeout, a health call checks that the agent
+ * is still alive.
+ */
 export async function* download<T>(
   flags: ConnectionFlags,
   open: (client: AdminClient, options: CallOptions) => AsyncIterable<T>,
@@ -167,7 +172,7 @@ async function newClient(flags: ConnectionFlags): Promise<AdminClient> {
   const { admin, adminTokenFile } = flags;
   const tls = await tlsOf(flags);
   const token = adminTokenFile === undefined ? undefined : await readToken(adminTokenFile);
-  // HTTP/1.1, since its sockets end with their call: an idle HTTP/2 session would hold the process.
+  // Use HTTP/1.1, whose sockets close after each call. An idle HTTP/2 session would keep the process alive.
   const transport = createConnectTransport({
     baseUrl: `${tls === undefined ? "http" : "https"}://${admin}`,
     httpVersion: "1.1",
@@ -199,14 +204,17 @@ async function tlsOf({
   };
 }
 
-/** An agent takes PEM text in the same variables. */
+/**
+ * Reads PEM from a file, or returns `source` if it is PEM text itself, which an agent accepts in the same environment
+ * variables.
+ */
 async function readPem(source: string, flag: string): Promise<string> {
   if (source.includes("-----BEGIN ")) return source;
   return await readText(source, `name a file as PEM with ${flag}`);
 }
 
 function bearing(token: string): Interceptor {
-  // The error of `Headers` would repeat the value.
+  // Validate the token here, because the error from `Headers` would print it.
   if (!/^[\x20-\x7e]*$/.test(token)) {
     throw usage(
       "--admin-token-file names no token, which is one line of ASCII: name the right file",
@@ -218,7 +226,10 @@ function bearing(token: string): Interceptor {
   };
 }
 
-/** Smaller offsets are ignored: the Date header has whole seconds, and takes time to arrive. */
+/**
+ * Clock offsets up to this size are ignored, because the Date header has a resolution of one second and takes time to
+ * arrive.
+ */
 const NEAR_MS = 3_000;
 /** How far each agent's clock is ahead of ours, according to its last response. */
 const clockLeadsMs = new Map<string, number>();

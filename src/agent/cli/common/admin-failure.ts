@@ -1,4 +1,4 @@
-// Turns a failed call to an agent into one line that says what to do.
+// Converts a failed call to an agent into a one-line message with advice.
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { printable, thrownCause, thrownCode, thrownTogether } from "gossip/internal/peer.js";
@@ -27,7 +27,7 @@ const REFUSALS: ReadonlySet<Code> = new Set([
   Code.Unimplemented,
 ]);
 
-/** The failure of a call to the agent at that address. */
+/** Converts the error of a call to the agent at `admin` into a command failure with a suitable exit code. */
 export function adminFailure(
   error: unknown,
   { admin, timeout }: { readonly admin: string; readonly timeout: number },
@@ -50,7 +50,8 @@ export function adminFailure(
   const tlsFault = tlsFaultOf(systemCode);
   if (tlsFault !== undefined)
     return absent(`TLS with ${admin} failed (${systemCode}): ${tlsFault}`);
-  // The client of a stream does not read the body of a refusal.
+  // For a streaming call, the client does not read the body of a 401 response, so the agent's own message is
+  // unavailable.
   if (rawMessage === "HTTP 401" && metadata.get("content-type")?.startsWith("application/json")) {
     const message =
       "this agent requires authentication for actions: give its token (--admin-token-file), or a certificate of its CA (--tls-cert and --tls-key)";
@@ -112,10 +113,10 @@ function systemCodeOf(error: unknown): string | undefined {
   return cause === undefined ? undefined : systemCodeOf(cause);
 }
 
-/** The error messages that result from the responses of other servers. */
+/** Matches the error messages that the client produces when the response did not come from an admin service. */
 const FOREIGN_MESSAGE = /^(|HTTP \d+|unsupported content type .*)$/;
 
-/** Whether the service wrote that error. */
+/** Whether the error came from the admin service, and not from another kind of server. */
 function isOfService(metadata: Headers, message: string): boolean {
   const contentType = metadata.get("content-type") ?? "";
   return /^application\/(json|connect)/.test(contentType) && !FOREIGN_MESSAGE.test(message);

@@ -1,4 +1,4 @@
-// Values of flags, parsed and checked.
+// Parses and validates the values of command-line flags.
 
 import { InvalidArgumentError } from "commander";
 import {
@@ -20,19 +20,22 @@ export function parseDuration(text: string): number {
   throw new InvalidArgumentError(`Write ${DURATION_RULE}.`);
 }
 
-/** A duration, or 0 for a lifetime without an end. It needs no timer, so it may be longer than other durations. */
+/**
+ * Parses a duration, or 0 for an unlimited lifetime. A lifetime needs no timer, so it may exceed the limit on other
+ * durations.
+ */
 export function parseLifetime(text: string): number {
   const lifetimeMs = text === "0" ? 0 : durationMsOf(text, Number.MAX_SAFE_INTEGER);
   if (lifetimeMs !== undefined) return lifetimeMs;
   throw new InvalidArgumentError("Write a duration with its unit, like 90s or 30d, or 0 for ever.");
 }
 
-/** Adds the address of a peer to those given before. */
+/** Parses a peer address, and appends it to the addresses that were given earlier. */
 export function collectAddress(text: string, addresses: readonly string[] = []): string[] {
   return [...addresses, hostAndPort(text, "10.0.0.5", DEFAULT_PORT)];
 }
 
-/** The admin address of an agent. */
+/** Parses an agent's admin address, and adds the default port if it is missing. */
 export function parseAdminAddress(text: string): string {
   return hostAndPort(text, "127.0.0.1", DEFAULT_ADMIN_PORT);
 }
@@ -67,7 +70,7 @@ function faultOf(read: () => unknown): string | undefined {
   }
 }
 
-/** For a flag that can be given several times. */
+/** Collects the values of a repeatable flag. */
 export function collect(value: string, values: readonly string[]): string[] {
   return [...values, value];
 }

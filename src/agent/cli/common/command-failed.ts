@@ -2,7 +2,7 @@
 
 import { EXIT_FAILURE, type ExitCode } from "./exit-codes.js";
 
-/** The message is the one line that is printed. */
+/** A command's failure with its exit code. The message is printed as a single line. */
 export class CommandFailed extends Error {
   override readonly name = "CommandFailed";
 

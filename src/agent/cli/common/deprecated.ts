@@ -1,4 +1,4 @@
-// The flags of earlier releases. They work, and the help omits them.
+// Supports the flag names of earlier releases. They still work, but are hidden from the help.
 
 import { type Command, Option } from "commander";
 

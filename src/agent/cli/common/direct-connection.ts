@@ -12,13 +12,16 @@ export interface DirectSetup {
   readonly timeoutMs: number;
   /** Cancels the attempt. */
   readonly signal?: AbortSignal | undefined;
-  /** Enables TLS. Trusts Node's authorities unless `ca` is set. */
+  /** Enables TLS. Node's default CAs are trusted unless `ca` is set. */
   readonly tls?: SecureContextOptions | undefined;
 }
 
 type CreateConnection = NonNullable<ClientRequestArgs["createConnection"]>;
 
-/** A request's `createConnection`. Such a request uses no HTTP agent, and therefore no proxy. */
+/**
+ * Returns a `createConnection` function for an HTTP request. A request that has one uses no HTTP agent, and therefore
+ * no proxy.
+ */
 export function directConnection({ timeoutMs, signal, tls }: DirectSetup): CreateConnection {
   return ({ host, port }, onCreated) => {
     const name = (host ?? "").replace(/^\[(.*)\]$/, "$1");
@@ -29,8 +32,8 @@ export function directConnection({ timeoutMs, signal, tls }: DirectSetup): Creat
     };
     const succeed = (socket: Socket): void => {
       stop();
-      // A request's head and body go out in one write. A server may answer the head alone and close the connection,
-      // and later writes would then fail with EPIPE before the answer is read.
+      // Cork the socket so that the request's headers and body go out in one write. Otherwise a server could respond to
+      // the headers and close the connection, and the next write would fail with EPIPE before the response is read.
       socket.cork();
       setImmediate(() => socket.uncork());
       onCreated(null, socket);
@@ -66,8 +69,8 @@ interface HandshakeEnd {
 }
 
 /**
- * Always verifies the server, whatever NODE_TLS_REJECT_UNAUTHORIZED says. The socket is handed over
- * only once it is secure: a waiting request could see it close before it sees the error.
+ * Performs the TLS handshake, and always verifies the server regardless of NODE_TLS_REJECT_UNAUTHORIZED. The socket is
+ * handed over only after the handshake, because a waiting request could otherwise see the close before the error.
  */
 function secured(
   socket: Socket,
@@ -85,7 +88,7 @@ function secured(
   return secure;
 }
 
-/** A name may have several addresses, each with its own failure. */
+/** Combines the connection errors for a host name's addresses into one error. */
 function together(errors: readonly Error[]): Error {
   const [first, ...others] = errors;
   if (first !== undefined && others.length === 0) return first;

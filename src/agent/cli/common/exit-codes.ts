@@ -8,12 +8,11 @@ export const EXIT_FAILURE = 1;
 export const EXIT_USAGE = 2;
 /** No agent answered at the admin address. */
 export const EXIT_NO_AGENT = 3;
-/** The agent answered, and refused. */
+/** The agent answered, but refused the call. */
 export const EXIT_REFUSED = 4;
 /** `gossip doctor` found a critical fault. */
 export const EXIT_CRITICAL = 5;
 
-/** One of the exit codes. */
 export type ExitCode =
   | typeof EXIT_OK
   | typeof EXIT_FAILURE

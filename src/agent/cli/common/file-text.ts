@@ -10,10 +10,10 @@ import {
 import { CommandFailed } from "./command-failed.js";
 import { pipeText } from "./pipe-text.js";
 
-/** A file of settings is far smaller. */
+/** The size limit of a file. Real settings files are far smaller. */
 const MAX_TEXT_BYTES = 1_048_576;
 
-/** A file's text, or a fault that is worded to follow the file's name. */
+/** A file's text, or a description of the problem that reads correctly after the file's name. */
 export type FileText =
   | { readonly type: "text"; readonly text: string }
   | { readonly type: "fault"; readonly fault: string; readonly cause?: unknown };
@@ -32,7 +32,7 @@ export async function fileText(path: string): Promise<FileText> {
   }
 }
 
-/** Reads a key, certificate or token file. Fails with the fault and `advice`. */
+/** Reads a key, certificate or token file. The error message of a failure ends with `advice`. */
 export async function readText(path: string, advice: string): Promise<string> {
   const piped = await pipeText(path, MAX_TEXT_BYTES).catch(() => undefined);
   if (piped?.type === "text") return strictPem(piped.text);

@@ -30,7 +30,10 @@ export function takingValue(command: Command): Command {
     .option("--raw", "send the value as bytes, even if it is JSON");
 }
 
-/** The value as a message. At most one source may be given. */
+/**
+ * Reads the value from the argument, `--file` or standard input, and converts it to a message. At most one source may
+ * be given.
+ */
 export async function givenValue(
   text: string | undefined,
   { file, raw }: ValueFlags,
@@ -39,7 +42,7 @@ export async function givenValue(
     throw usage("a value and --file cannot both be sent: give one of them");
   }
   if (text === undefined && file === undefined) {
-    // Reading it unasked could hang, or consume the input of the calling script.
+    // Only warn: reading standard input without being asked could hang, or consume the calling script's input.
     if (hasPipedInput()) warn("no value is sent: to send the standard input, give - as the value");
     return {};
   }
@@ -61,7 +64,7 @@ export async function givenValue(
   return valueMessage(value);
 }
 
-/** The value of a key, which cannot be left out. */
+/** Like `givenValue`, but throws a usage error if no value is given. */
 export async function requiredValue(
   text: string | undefined,
   flags: ValueFlags,

@@ -7,7 +7,6 @@ export interface HeaderFlags {
   readonly messageHeader?: Record<string, string>;
 }
 
-/** The flag, to be added to a command. */
 export function headerOption(): Option {
   return new Option("--message-header <name=text>", "send a header; can be repeated").argParser(
     (pair, earlier: HeaderFlags["messageHeader"]) => {

@@ -1,4 +1,4 @@
-// What `--help` says after the flags: examples to copy, and the exit codes of the command.
+// Builds the part of `--help` that follows the flags: examples, and the command's exit codes.
 
 import type { Command } from "commander";
 import {
@@ -20,10 +20,10 @@ export interface Lesson {
   readonly failure?: string;
 }
 
-/** Adds the lesson to the command's help. */
+/** Appends the examples, text and exit codes to the command's help. */
 export function teach(command: Command, lesson: Lesson): Command {
   const { examples, text, failure = EXIT_MEANINGS[EXIT_FAILURE] } = lesson;
-  // A command that asks a running agent, which may be absent or refuse, has a timeout.
+  // Only commands that call an agent have `--timeout`. They get the exit codes for an absent or refusing agent.
   const asksAgent = [command, ...command.commands].some(({ options }) =>
     options.some(({ long }) => long === "--timeout"),
   );

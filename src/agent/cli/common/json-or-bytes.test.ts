@@ -10,7 +10,7 @@ test.each(['{"id":1234567890123456789}', "[9007199254740993]", "[1e400]", "1.10"
 );
 
 test.each(['{"a\\"1234567890123456789":[1.50,-2e3]}', "[9007199254740992,1000000000000000000000]"])(
-  "reads %s as JSON, also after a byte-order mark",
+  "parses %s as JSON, with or without a byte-order mark",
   (text) => {
     expect(jsonOrBytes(Buffer.from(text))).toEqual(JSON.parse(text));
     expect(jsonOrBytes(Buffer.from(`\ufeff${text}\r\n`))).toEqual(JSON.parse(text));

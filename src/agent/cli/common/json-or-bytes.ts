@@ -1,13 +1,13 @@
-// Reads what a person or a program gave as a value.
+// Interprets a value from a user or a program as JSON if possible, and otherwise as bytes.
 
 import { changedNumberIn } from "../../admin/json-numbers.js";
 
-/** It drops a leading byte-order mark, which some editors put before JSON. */
+/** This decoder drops a leading byte-order mark, which some editors put before JSON. */
 const FROM_UTF8 = new TextDecoder("utf-8", { fatal: true });
 
 /**
- * The JSON value of the bytes, or else the bytes. JSON with a number that parsing would change stays bytes too,
- * and `onChanged` gets that number.
+ * Parses the bytes as JSON, or returns them unchanged if they are not JSON. They are also returned unchanged if they
+ * contain a number that parsing would alter; `onChanged` then receives that number.
  */
 export function jsonOrBytes(bytes: Uint8Array, onChanged?: (number: string) => void): unknown {
   let text: string;
@@ -18,7 +18,7 @@ export function jsonOrBytes(bytes: Uint8Array, onChanged?: (number: string) => v
   } catch {
     return bytes;
   }
-  // A version such as 1.10 is text.
+  // Keep a lone number as bytes unless it round-trips exactly, because it may be a version such as 1.10.
   if (typeof value === "number") return String(value) === text.trim() ? value : bytes;
   const changed = changedNumberIn(text);
   if (changed === undefined) return value;

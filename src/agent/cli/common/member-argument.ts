@@ -1,5 +1,5 @@
-// The `<member>` argument of a command: an address, or a unique name. A command prefers either live or dead
-// members, because a member that came back at a new address is still listed as dead at the old one.
+// Resolves a command's `<member>` argument, which is an address or a unique name. Each command prefers either live or
+// dead members, because a member that restarted at a new address is still listed as dead at its old address.
 
 import { bracketsHint, parseAddress, printable } from "gossip/internal/peer.js";
 import type { Member } from "../../gen/gossip/admin/v1/admin_pb.js";
