@@ -8,7 +8,10 @@ vi.mock("node:zlib", async (importOriginal) => {
   return { ...original, default: { ...original, crc32: undefined } };
 });
 
-test.each([0, 1, 200_000])("without zlib's crc32, %i bytes have the same checksum", (length) => {
-  const bytes = randomBytes(length + 3).subarray(3);
-  expect(crc32(bytes)).toBe(nativeCrc32(bytes));
-});
+test.each([0, 1, 200_000])(
+  "the fallback computes the same checksum as zlib's crc32 for %i bytes",
+  (length) => {
+    const bytes = randomBytes(length + 3).subarray(3);
+    expect(crc32(bytes)).toBe(nativeCrc32(bytes));
+  },
+);

@@ -1,4 +1,4 @@
-// CRC-32, also where `node:zlib` does not export it, as before Node.js 20.15.
+// CRC-32, with a fallback for runtimes whose `node:zlib` does not export it, such as Node.js before 20.15.
 
 import zlib from "node:zlib";
 

@@ -1,4 +1,5 @@
-// The files of a data directory, real or simulated. Every method fails with the system's error.
+// Access to the files of a data directory, real or simulated. Every method reports failure with the operating system's
+// error.
 
 import { closeSync, constants, openSync, renameSync, unlinkSync, writeSync } from "node:fs";
 import { lstat, readdir, unlink } from "node:fs/promises";
@@ -13,28 +14,42 @@ import {
 
 const FILE_MODE = 0o600;
 
-/** A new file that only grows. */
+/** A newly created, append-only file. */
 export interface GrowingFile {
-  /** Once it returns, the bytes survive a crash of the process. If it throws, some of them may be written. */
+  /**
+   * Appends synchronously. After it returns, the bytes survive a crash of the process. If it throws, some of the bytes
+   * may have been written.
+   */
   append(bytes: Uint8Array): void;
   close(): void;
 }
 
-/** One directory. */
+/** The file operations on one directory. */
 export interface Disk {
-  /** For messages. */
+  /** Returns a file's path, for use in log and error messages. */
   pathOf(name: string): string;
   list(): Promise<string[]>;
   sizeOf(name: string): Promise<number>;
-  /** Anything but a regular file fails without a code, with a phrase that follows its name. */
+  /**
+   * Reads a file in chunks. For anything but a regular file, it throws an error without a `code`, whose message is
+   * worded to follow the file's name.
+   */
   read(name: string): AsyncIterable<Uint8Array>;
-  /** Atomic, and flushed. If `beforeReplacing` throws, the old file stays. */
+  /**
+   * Replaces a file atomically, and flushes the new content to disk. If `beforeReplacing` throws, the old file is kept.
+   */
   replace(name: string, content: Iterable<Uint8Array>, beforeReplacing?: () => void): Promise<void>;
-  /** Flushed, and does not block the process. It creates a missing file. If it fails, a part may be written. */
+  /**
+   * Appends asynchronously and flushes to disk, creating the file if it is missing. On failure, part of the content may
+   * have been written.
+   */
   append(name: string, content: Iterable<Uint8Array>): Promise<void>;
-  /** Fails if the file exists. */
+  /** Creates an append-only file. Throws if the file already exists. */
   create(name: string): GrowingFile;
-  /** Makes what a file has now survive a power cut. Without a name, the same for the directory's list of files. */
+  /**
+   * Flushes a file to disk (fsync), so that it survives a power failure. Without a name, it flushes the directory's
+   * entries.
+   */
   sync(name?: string): Promise<void>;
   rename(from: string, to: string): Promise<void>;
   renameNow(from: string, to: string): void;
@@ -63,7 +78,7 @@ export function realDisk(dir: string): Disk {
         close: () => closeSync(descriptor),
       };
     },
-    // Some systems cannot open a directory.
+    // Errors for the directory are ignored, because some systems cannot open a directory.
     sync: (name) =>
       name === undefined
         ? flushPath(dir, "directory").catch(() => {})
@@ -85,7 +100,7 @@ export async function readWhole(disk: Disk, name: string): Promise<Buffer> {
 const LEAST_SAVE_MS = 2_000;
 const SLOW_BYTES_PER_MS = 2_000;
 
-/** How long a stop waits for a slow disk to save that much. */
+/** How long a stopping peer waits for this many bytes to be saved. It allows for a slow disk. */
 export function saveTimeoutMs(bytes: number): number {
   return Math.ceil(LEAST_SAVE_MS + bytes / SLOW_BYTES_PER_MS);
 }

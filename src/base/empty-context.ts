@@ -5,7 +5,10 @@ import { AsyncResource } from "node:async_hooks";
 
 const EMPTY_CONTEXT = newResource();
 
-/** It lives until it is collected, because cls-hooked forgets the context of a resource that has been destroyed. */
+/**
+ * Holds a captured async context. It is never destroyed explicitly, only garbage collected, because cls-hooked discards
+ * the context of a destroyed resource.
+ */
 class KeptContext extends AsyncResource {
   /** Without this method, Jest reports an open handle. */
   hasRef(): boolean {
@@ -13,12 +16,18 @@ class KeptContext extends AsyncResource {
   }
 }
 
-/** Runs code that may call the application. Each run gets its own resource, because `enterWith` writes to the current one. */
+/**
+ * Runs `call`, which may invoke application code, in an empty async context. Each run gets its own AsyncResource,
+ * because `enterWith` modifies the current resource.
+ */
 export function inEmptyContext<Result>(call: () => Result): Result {
   return EMPTY_CONTEXT.runInAsyncScope(newResource).runInAsyncScope(call);
 }
 
-/** Binds a callback to the context of the call that supplies it. Here too, each run gets its own resource. */
+/**
+ * Binds a callback to the current async context. Each run gets its own AsyncResource, because `enterWith` modifies the
+ * current resource.
+ */
 export function keepContext<Given extends unknown[], Result>(
   callback: (...given: Given) => Result,
 ): (...given: Given) => Result {
@@ -28,7 +37,10 @@ export function keepContext<Given extends unknown[], Result>(
   };
 }
 
-/** Wraps a function that only schedules a callback, so that the callback inherits no context. It makes no resource. */
+/**
+ * Wraps a function that only schedules a callback, so that the callback does not inherit the caller's async context.
+ * Unlike `inEmptyContext`, it allocates no AsyncResource.
+ */
 export function detached<Given extends unknown[], Result>(
   schedule: (...given: Given) => Result,
 ): (...given: Given) => Result {
@@ -37,7 +49,8 @@ export function detached<Given extends unknown[], Result>(
 
 function newResource(): AsyncResource {
   const resource = new AsyncResource("Gossip");
-  // Or Jest reports an open handle. In Bun this call returns nothing.
+  // Destroy the resource at once, or Jest reports an open handle. The call is not chained, because in Bun it returns
+  // nothing.
   resource.emitDestroy();
   return resource;
 }

@@ -1,25 +1,25 @@
-// What the peer needs of a logger: the part of pino's interface that others share.
+// The logger interface that a peer needs: the subset of pino's interface that other loggers also offer.
 
 /**
  * A logger with pino's four methods. `fields` is structured data, and `message` is readable text.
  */
 export interface Logger {
-  /** Routine activity. */
+  /** Logs routine activity. */
   debug(fields: object, message: string): void;
-  /** Changes of state. */
+  /** Logs a change of state. */
   info(fields: object, message: string): void;
-  /** Problems that the peer handles. */
+  /** Logs a problem that the peer handles by itself. */
   warn(fields: object, message: string): void;
-  /** Problems that the peer cannot handle. */
+  /** Logs a problem that the peer cannot handle by itself. */
   error(fields: object, message: string): void;
 }
 
-/** A logger whose lines can be given a kind. It may write only a few of many lines of one kind. */
+/** A logger that accepts a `kind` for each line, and may suppress repeated lines of the same kind. */
 export interface KindLogger extends Logger {
   info(fields: object, message: string, kind?: string): void;
   warn(fields: object, message: string, kind?: string): void;
   error(fields: object, message: string, kind?: string): void;
-  /** Writes summaries of all the lines that it suppressed. */
+  /** Logs a summary for each kind of line that has been suppressed. */
   tellRepeats?(): void;
 }
 
@@ -31,11 +31,17 @@ export const SILENT_LOGGER: Logger = {
   error: () => {},
 };
 
-/** Names in a warning may come from data, so the warnings of one logger are bounded. */
+/**
+ * The maximum number of distinct warnings per logger. It is bounded because a warning may contain names that come from
+ * application data.
+ */
 const MAX_WARNINGS = 256;
 const WARNED = new WeakMap<Logger, Set<string>>();
 
-/** Warns of a mistake in the application, once for each `kind`. Without a logger it is a process warning. */
+/**
+ * Warns about a mistake in the application, once for each `kind`. If no logger is configured, it emits a process
+ * warning instead.
+ */
 export function warnOnce(logger: Logger, message: string, kind = message): void {
   const kinds = WARNED.get(logger) ?? new Set();
   if (kinds.has(kind) || kinds.size >= MAX_WARNINGS) return;

@@ -41,10 +41,13 @@ test.each([
   ],
   ["another limit", 99, { "memory.max": "max\n", "memory.stat": "anon 500\n" }],
   ["hidden files", 99, {}],
-])("a process of 99 bytes in a control group with %s counts %i as used", (_, usedBytes, texts) => {
-  mockGroups(texts);
-  expect(ownLimit()).toMatchObject({ usedBytes, limitBytes: 1_000 });
-});
+])(
+  "for a process with an RSS of 99 bytes in a cgroup with %s, reports %i bytes as used",
+  (_, usedBytes, texts) => {
+    mockGroups(texts);
+    expect(ownLimit()).toMatchObject({ usedBytes, limitBytes: 1_000 });
+  },
+);
 
 test.each([
   ["0::/a/b\n", { "a/b/memory.max": "max", "a/memory.max": "700", "a/memory.stat": "anon 500" }],
@@ -53,27 +56,33 @@ test.each([
     { "memory/a/memory.limit_in_bytes": "700", "memory/a/memory.stat": "total_rss 500" },
   ],
   ["4:memory:/hidden\n", { "memory/memory.stat": "hierarchical_memory_limit 700\ntotal_rss 500" }],
-])("a parent's limit is shared: %j", (memberships, texts) => {
-  mockGroups(texts, memberships);
-  expect(sharedLimits()).toMatchObject([{ usedBytes: 500, limitBytes: 700 }]);
-});
+])(
+  "reports the limit of a parent cgroup as a shared limit, for the cgroup membership %j",
+  (memberships, texts) => {
+    mockGroups(texts, memberships);
+    expect(sharedLimits()).toMatchObject([{ usedBytes: 500, limitBytes: 700 }]);
+  },
+);
 
 test.each([
   [2_000, { "memory.high": "1000", "memory.max": "2000" }],
   [8_192, { "memory/memory.soft_limit_in_bytes": "1000" }],
-])("a soft limit gives way to the hard one of %i", (limitBytes, texts) => {
-  mockGroups(texts);
-  expect(ownLimit()).toMatchObject({ limitBytes });
-});
+])(
+  "ignores a soft cgroup limit, and uses the hard limit or machine size of %i bytes",
+  (limitBytes, texts) => {
+    mockGroups(texts);
+    expect(ownLimit()).toMatchObject({ limitBytes });
+  },
+);
 
-test("on a host with version 1, the statistics of groups without a limit are not read", () => {
+test("on a cgroup v1 host, does not read memory.stat of a group that has no limit", () => {
   mockGroups({ "memory/cgroup.sane_behavior": "0\n", "memory/memory.stat": "total_rss 500" });
   const read = vi.spyOn(files, "get");
   sharedLimits();
   expect(read).not.toHaveBeenCalledWith("/sys/fs/cgroup/memory/memory.stat");
 });
 
-test("the machine's available memory counts only on Linux", () => {
+test("reports the machine's available memory as a shared limit only on Linux", () => {
   mockGroups({});
   files.set("/proc/meminfo", "MemFree:  1 kB\nMemAvailable:  2 kB\n");
   expect(sharedLimits()).toEqual([{ usedBytes: 6_144, limitBytes: 8_192, source: "machine" }]);

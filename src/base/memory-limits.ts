@@ -1,10 +1,14 @@
-// The limits that the system sets on this process's memory: those of its control groups, and its machine's size.
+// Reads the limits that the system sets on this process's memory: the limits of its control groups (cgroups), and the
+// machine's total memory.
 
 import { readFileSync } from "node:fs";
 import { totalmem } from "node:os";
 import type { MemoryLimit } from "./core/memory.js";
 
-/** Versions 2 and 1. Cached files do not count as used, because the kernel drops them in time. */
+/**
+ * The file layouts of cgroup v2 and v1. The page cache does not count as used memory, because the kernel reclaims it
+ * when needed.
+ */
 const VERSIONS = [
   {
     root: "/sys/fs/cgroup",
@@ -20,20 +24,23 @@ const VERSIONS = [
     hard: "memory.limit_in_bytes",
     soft: "memory.soft_limit_in_bytes",
     used: /^total_(?:rss|shmem) (\d+)$/gm,
-    // It includes the groups that a container cannot see.
+    // This value includes the limits of ancestor groups that are not visible inside a container.
     inherited: /^hierarchical_memory_limit (\d+)$/gm,
   },
 ];
 
 type Group = (typeof VERSIONS)[number] & { readonly folder: string };
 
-/** The container, or else this process alone in its control group or on its machine. */
+/**
+ * Returns the memory limit that applies to this process. In a container, the usage is that of the whole container.
+ * Otherwise it is this process's RSS, and the limit is `givenBytes`, the cgroup's limit or the machine's memory.
+ */
 export function ownLimit(givenBytes?: number): MemoryLimit {
   if (givenBytes !== undefined) return processLimit(givenBytes, "memoryLimitBytes");
   const machineBytes = totalmem();
   const reportedBytes = process.constrainedMemory?.() || Infinity;
   if (reportedBytes >= machineBytes) return processLimit(machineBytes, "machine");
-  // The processes of a container share its limit, as the workers of PM2 do.
+  // Count the usage of the whole container, because all its processes, such as PM2 workers, share the limit.
   const container = VERSIONS.find(({ root, hard }) => bytesIn(root, hard) === reportedBytes);
   if (container !== undefined)
     return groupLimit({ ...container, folder: container.root }, reportedBytes);
@@ -43,7 +50,10 @@ export function ownLimit(givenBytes?: number): MemoryLimit {
     : processLimit(machineBytes, "machine");
 }
 
-/** Each hard limit above this process, with what all processes under it use. Only Linux has these figures. */
+/**
+ * Returns the hard limit of each cgroup that contains this process, and of the machine, each with the usage of all
+ * processes under that limit. Only Linux provides these figures.
+ */
 export function sharedLimits(): MemoryLimit[] {
   const machineBytes = totalmem();
   const limits = controlGroups().flatMap((group) => {
@@ -56,14 +66,21 @@ export function sharedLimits(): MemoryLimit[] {
   return [...limits, { usedBytes, limitBytes: machineBytes, source: "machine" }];
 }
 
-/** Nothing is hidden above the machine's own root, whose statistics can be slow to read: they cover all groups. */
+/**
+ * Returns the limit that a cgroup v1 group inherits from ancestors that are hidden from a container. If the host's real
+ * root is visible, no ancestor is hidden, so this skips `memory.stat`, which can be slow to read at the root because it
+ * covers all groups.
+ */
 function hiddenLimitOf({ root, folder, inherited }: Group): number {
-  // Only that root has this file.
+  // Only the host's real root cgroup has the file `cgroup.sane_behavior`.
   if (inherited === undefined || textOf(`${root}/cgroup.sane_behavior`) !== "") return Infinity;
   return sumIn(`${folder}/memory.stat`, inherited) || Infinity;
 }
 
-/** libuv reports a soft limit if that is the lower one, although the kernel ends no process there. */
+/**
+ * Returns the hard limit if the limit that Node reported is a soft one. libuv reports the soft limit when it is the
+ * lower of the two, but the kernel does not kill a process at the soft limit.
+ */
 function hardLimitFor(reportedBytes: number): number {
   const groups = controlGroups();
   if (!groups.some(({ folder, soft }) => bytesIn(folder, soft) === reportedBytes))
@@ -72,7 +89,10 @@ function hardLimitFor(reportedBytes: number): number {
   return Math.min(...limits.filter((bytes) => bytes >= reportedBytes));
 }
 
-/** From the root down to this process's group. A container may see its own group as the root, and none of the others. */
+/**
+ * Lists the cgroups from the root down to this process's group. A container may see its own group as the root, and no
+ * other group.
+ */
 function controlGroups(): Group[] {
   const memberships = textOf("/proc/self/cgroup");
   return VERSIONS.flatMap((version) => {
@@ -100,7 +120,7 @@ function sumIn(path: string, lines: RegExp): number | undefined {
   return parts.length === 0 ? undefined : parts.reduce((a, b) => a + b);
 }
 
-/** Empty if the file is absent or hidden. */
+/** Reads a file. Returns an empty string if the file is missing or unreadable, or if the platform is not Linux. */
 function textOf(path: string): string {
   try {
     return process.platform === "linux" ? readFileSync(path, "utf8") : "";

@@ -23,7 +23,7 @@ describe("the captured timers", () => {
     await pause(1);
   });
 
-  test("become the current global ones when they are renewed", () => {
+  test("are replaced with the current global timers by renewTimers", () => {
     expect(setTimeout).toBe(real);
     vi.useFakeTimers();
     renewTimers();
@@ -32,7 +32,7 @@ describe("the captured timers", () => {
   });
 });
 
-test("a pause longer than the longest timer does not end at once, but by its signal", async () => {
+test("a pause longer than the maximum timer delay does not resolve at once, and resolves when its signal aborts", async () => {
   const onEnded = vi.fn();
   const stopper = new AbortController();
   const ended = pause(Number.POSITIVE_INFINITY, stopper.signal).then(onEnded);
@@ -54,7 +54,7 @@ describe("a callback given to callSurely", () => {
     expect(setTimeout).toBe(real);
   });
 
-  test("is called by the global timers if the captured ones do not fire, and those are then captured", async () => {
+  test("is called by the global timers if the captured timers do not fire, and the global timers are then captured", async () => {
     takeDoubles();
     expect(setTimeout).not.toBe(real);
     await new Promise<void>(callSurely);
@@ -75,7 +75,7 @@ test("nextTurn resolves even if the captured timers do not fire", async () => {
 });
 
 describe("a pause", () => {
-  test("ends with its signal", async () => {
+  test("resolves when its signal aborts, or if the signal is already aborted", async () => {
     const ender = new AbortController();
     const pausing = pause(3_600_000, ender.signal);
     ender.abort();
@@ -83,7 +83,7 @@ describe("a pause", () => {
     await pause(3_600_000, ender.signal);
   });
 
-  test("leaves no timer behind that holds the process", async () => {
+  test("clears its timer when aborted, so that it does not keep the process alive", async () => {
     const clear = vi.spyOn(globalThis, "clearTimeout");
     onTestFinished(() => void clear.mockRestore());
     renewTimers();

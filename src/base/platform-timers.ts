@@ -1,6 +1,6 @@
-// The platform's timers and clock, captured when this file loads. An application's test may install fake
-// timers: a timer set on those never fires once they are removed, and their clock jumps. Code that may run
-// beside such a test takes its timers from here.
+// The platform's timers and clock, captured when this module loads. An application's test may install fake timers. A
+// timer that was set on fake timers never fires after they are removed, and their clock jumps. Code that may run during
+// such a test must therefore import its timers from here.
 
 import { performance } from "node:perf_hooks";
 import * as timers from "node:timers";
@@ -8,28 +8,28 @@ import { detached } from "./empty-context.js";
 
 export let { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = timers;
 /**
- * Calls soon, outside the caller's async context. Uses a promise, which tests do not fake. The global function may be
- * faked before this file loads.
+ * Queues a microtask outside the caller's async context. It uses a promise, because tests do not fake promises, but may
+ * fake the global `queueMicrotask` before this module loads.
  */
 export const queueMicrotask: (callback: () => void) => void = detached((callback) => {
   void SOON.then(callback);
 });
 const SOON = Promise.resolve();
 
-/** Calls after the pending promise callbacks, and before any I/O. */
+/** `process.nextTick`, captured at load. The callback runs after the current operation, and before any I/O. */
 export const nextTick: (callback: () => void) => void = process.nextTick.bind(process);
 
 /** Milliseconds on a monotonic clock with an arbitrary origin. */
 export const monotonicMs: () => number = performance.now.bind(performance);
 
-/** Captures the current global timers, after the earlier ones were found to have stopped firing. */
+/** Captures the current global timers. Call it when the previously captured timers have stopped firing. */
 export function renewTimers(): void {
   ({ setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = globalThis);
 }
 
 /**
- * Calls `onTime` soon, once. Uses the captured timers or, if they no longer fire, captures and uses the current global
- * ones. The returned function cancels the call.
+ * Calls `onTime` soon, exactly once. It uses the captured timers. If they have stopped firing, it captures and uses the
+ * current global timers. Returns a function that cancels the call.
  */
 export function callSurely(onTime: () => void): () => void {
   const first = setTimeout(call, 0);
@@ -48,7 +48,7 @@ export function callSurely(onTime: () => void): () => void {
   return cancel;
 }
 
-/** Resolves on the next turn of the event loop, even if the captured timers no longer fire. */
+/** Resolves in the next event-loop iteration, even if the captured timers have stopped firing. */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve);
@@ -56,11 +56,14 @@ export function nextTurn(): Promise<void> {
   });
 }
 
-/** An idle event loop makes these turns in microseconds. A busy one is given no longer than the time. */
+/**
+ * How many event-loop iterations to wait for pending input. An idle loop runs them in microseconds. On a busy loop the
+ * wait ends after `INPUT_TURNS_MS`.
+ */
 const INPUT_TURNS = 8;
 const INPUT_TURNS_MS = 100;
 
-/** Calls after a few turns of the event loop, each of which reads the pending input. */
+/** Runs the callback after a few event-loop iterations, each of which reads pending input. */
 export function afterTurns(callback: () => void): void {
   const untilMs = monotonicMs() + INPUT_TURNS_MS;
   let turns = 0;
@@ -72,10 +75,10 @@ export function afterTurns(callback: () => void): void {
   setImmediate(onTurn);
 }
 
-/** The longest delay of a timer. Node fires a longer one at once. */
+/** The longest delay that `setTimeout` supports. Node fires a timer with a longer delay immediately. */
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 
-/** Returns a function that cancels the timer. */
+/** Sets a timer, with the delay capped at `MAX_TIMER_MS`. Returns a function that cancels the timer. */
 export function setTimer(onTimeout: () => void, delayMs: number): () => void {
   const timer = setTimeout(onTimeout, Math.min(delayMs, MAX_TIMER_MS));
   return () => clearTimeout(timer);

@@ -13,7 +13,7 @@ test("text from other peers cannot control the terminal or reverse the text dire
   expect(printable("Zoë 東京 🐢")).toBe("Zoë 東京 🐢");
 });
 
-test("no logger receives a message with an embedded newline", () => {
+test("escapes newlines and control characters in messages at every log level", () => {
   const kept = new RecordingLogger();
   const logger = new Callbacks().logger(kept);
   for (const level of ["debug", "info", "warn", "error"] as const) logger[level]({}, FORGED);

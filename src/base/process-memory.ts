@@ -1,14 +1,14 @@
-// The memory of this process, and one without limits for simulations.
+// Two implementations of `Memory`: one for the real process, and one without limits for simulations.
 
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import type { HeapUse, Memory, MemoryPage } from "./core/memory.js";
 import { ownLimit, sharedLimits } from "./memory-limits.js";
 
-/** ES2024, which Node.js 20 has. */
+/** A resizable ArrayBuffer, which is part of ES2024 and available in Node.js 20. */
 type ResizableBuffer = ArrayBuffer & { resize(bytes: number): void };
 
 const NO_LIMIT: HeapUse = { usedBytes: 0, youngBytes: 0, limitBytes: Infinity };
-/** Without a flag, about this much of the heap's limit is for the old generation. */
+/** Without `--max-old-space-size`, about this fraction of the heap limit is available to the old generation. */
 const OLD_SHARE = 0.9;
 
 class Page implements MemoryPage {
@@ -16,7 +16,8 @@ class Page implements MemoryPage {
   readonly release: () => void;
 
   constructor(buffer: ArrayBuffer, release: () => void) {
-    // `Buffer.from` gives each view of a resizable buffer a hidden class of its own, which makes every access slow.
+    // Avoid `Buffer.from`: it gives each view of a resizable buffer its own V8 hidden class, which makes every access
+    // slow.
     this.bytes = Object.setPrototypeOf(
       new Uint8Array(buffer, 0, buffer.byteLength),
       Buffer.prototype,
@@ -42,7 +43,8 @@ export const UNLIMITED_MEMORY: Memory = {
 
 export const PROCESS_MEMORY: Memory = {
   pageBytes: 256 * 1_024,
-  // A resizable buffer returns its memory at once. Any other waits for a collection, and then stays with malloc.
+  // Use a resizable buffer, because shrinking it returns its memory to the operating system at once. A normal buffer is
+  // freed only by garbage collection, and malloc then keeps the memory.
   allocate(bytes) {
     const buffer: ResizableBuffer = Reflect.construct(ArrayBuffer, [
       bytes,
@@ -74,7 +76,10 @@ function heapUse(): HeapUse {
   };
 }
 
-/** A sandbox may hide these figures, and a process without free descriptors cannot read them. */
+/**
+ * Returns undefined if reading the memory statistics fails. A sandbox may deny access to them, and a process without
+ * free file descriptors cannot read them.
+ */
 function unlessDenied<Result>(read: () => Result): Result | undefined {
   try {
     return read();

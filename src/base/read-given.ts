@@ -1,9 +1,13 @@
-// Reading an application's object, whose getters may throw. Apart from the schemas, which a worker is not to load.
+// Safely reads an object from the application, whose getters may throw. This is separate from read-once.ts, so that a
+// worker thread does not have to load the schema library.
 
 import { GossipError, type GossipErrorCode } from "./core/errors.js";
 import { thrownText } from "./core/thrown.js";
 
-/** What `read` makes of it; a {@link GossipError} of that code where reading it throws anything else. */
+/**
+ * Returns the result of `read`. If it throws anything but a {@link GossipError}, the error is wrapped in one with the
+ * given code.
+ */
 export function readGiven<T>(code: GossipErrorCode, what: string, read: () => T): T {
   try {
     return read();

@@ -1,12 +1,15 @@
-// Reads an application's input once, in one place: its getters may throw, or return another value the next
-// time.
+// Validates and copies the application's input in a single read, because its getters may throw, or return a different
+// value the next time.
 
 import * as v from "valibot";
 import type { GossipError } from "./core/errors.js";
 import { readGiven } from "./read-given.js";
 import { likelyKey } from "./typo-suggestions.js";
 
-/** A copy of options that fit the schema; the first that does not is told by `errorOf`, with what to do where nobody knows it. */
+/**
+ * Validates the options against the schema, and returns a copy. On failure it throws the error that `errorOf` builds
+ * from one issue. `advice` suggests how to fix an unknown option.
+ */
 export function checkedOptions<const Schema extends v.GenericSchema>(
   schema: Schema,
   options: unknown,
@@ -14,7 +17,8 @@ export function checkedOptions<const Schema extends v.GenericSchema>(
 ): v.InferOutput<Schema> {
   const checked = readGiven("INVALID_OPTION", "the options", () => v.safeParse(schema, options));
   if (checked.success) return checked.output;
-  // Where one is missing, and there is one that nobody knows, the name is mistyped.
+  // Report an unknown option before any other issue. If a required option is also missing, the unknown one is probably
+  // a misspelling of it.
   const unknown = checked.issues.find(({ expected }) => expected === "never");
   const likely = unknown && likelyKey(schema, unknown);
   const advice = likely === undefined ? "remove it, or check its spelling" : `is it ${likely}?`;
@@ -22,8 +26,8 @@ export function checkedOptions<const Schema extends v.GenericSchema>(
 }
 
 /**
- * Whether `value` has these methods. A getter that throws is taken for one: what it gives is called where
- * nothing that it does gets further.
+ * Whether `value` has all of these methods. A getter that throws counts as a method, because the later call is made
+ * where exceptions are caught.
  */
 export function hasMethods(value: unknown, names: readonly string[]): boolean {
   if (typeof value !== "object" || value === null) return false;

@@ -1,5 +1,5 @@
-// Warns of calls that are refused for their arguments or their size. Their rejections end no process, so a call that
-// nobody awaits would leave no other trace.
+// Logs warnings for calls that are refused because of their arguments or a size limit. Their rejected promises are
+// marked as handled, so without the warning, a call that nobody awaits would fail silently.
 
 import { GossipError, type GossipErrorCode, type GossipErrorOptions } from "./core/errors.js";
 import { type Logger, warnOnce } from "./logger.js";
@@ -12,10 +12,13 @@ const REFUSAL_CODES: readonly GossipErrorCode[] = [
   "STORE_FULL",
 ];
 
-/** What is logged in place of a message that may quote a value. */
+/** For errors whose message may quote an application value: the summary that is logged instead. */
 const SUMMARIES = new WeakMap<GossipError, string>();
 
-/** An INVALID_VALUE whose message has the words of a schema, a codec or JSON. Only its summary is logged. */
+/**
+ * Creates an INVALID_VALUE error whose message comes from a schema, a codec or JSON, and so may quote the value. Only
+ * `summary` is logged.
+ */
 export function quotingError(
   summary: string,
   message: string,
@@ -30,7 +33,10 @@ export function isRefusal(error: unknown): error is GossipError {
   return error instanceof GossipError && REFUSAL_CODES.includes(error.code);
 }
 
-/** Warns once for each kind of refusal, and ignores other errors. Messages that differ only in numbers are one kind. */
+/**
+ * Logs one warning for each kind of refusal, and ignores other errors. Messages that differ only in their numbers count
+ * as the same kind.
+ */
 export function warnOfRefusal(logger: Logger, call: string, error: unknown): void {
   if (!isRefusal(error)) return;
   const reason = SUMMARIES.get(error) ?? error.message;

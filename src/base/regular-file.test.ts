@@ -21,7 +21,7 @@ const MAX_BYTES = 100_000;
 const FOLLOWING = { maxBytes: MAX_BYTES, followsLinks: true };
 const NOT_FOLLOWING = { maxBytes: MAX_BYTES, followsLinks: false };
 
-/** Behaviour that differs between systems. */
+/** Hooks through which the tests control the mocked file system. */
 const system = vi.hoisted(() => ({
   /** Runs between the stat and the open. */
   onLooked: (): void => {},
@@ -61,7 +61,7 @@ afterEach(() => {
   system.refusedRenames = 0;
 });
 
-/** A folder with one of each kind of non-regular file. */
+/** Creates a folder with two regular files, a pipe, a directory, a socket and two symbolic links. */
 async function folderOfKinds() {
   const folder = testFolder();
   const at = (name: string): string => join(folder, name);
@@ -75,8 +75,8 @@ async function folderOfKinds() {
   return at;
 }
 
-describe("reading", () => {
-  test("returns a file up to the size limit, and refuses one byte more", async () => {
+describe("readRegularFile", () => {
+  test("reads a file of exactly the size limit, and refuses a file that is one byte larger", async () => {
     const path = join(testFolder(), "file");
     writeFileSync(path, "x");
     truncateSync(path, MAX_BYTES);
@@ -90,14 +90,14 @@ describe("reading", () => {
     );
   });
 
-  test("counts the bytes read instead of trusting the reported size", async () => {
+  test("enforces the size limit on the bytes read, even if the file reports a size of 0", async () => {
     needsLinux("/proc");
     expect(statSync("/proc/self/maps").size).toBe(0);
     const reading = await readRegularFile("/proc/self/maps", { ...FOLLOWING, maxBytes: 1_000 });
     expect(reading).toEqual({ type: "unfit", fault: "is larger than 1000 bytes" });
   });
 
-  test("neither opens nor waits for a non-regular file", async () => {
+  test("refuses a pipe, directory, socket or device without blocking", async () => {
     const at = await folderOfKinds();
     symlinkSync("/dev/zero", at("link-to-device"));
     for (const [name, kind] of [
@@ -144,7 +144,7 @@ describe("reading", () => {
   });
 });
 
-describe("replacing", () => {
+describe("replaceRegularFile", () => {
   test("creates a file and replaces it atomically, with the given mode", async () => {
     const folder = testFolder();
     const path = join(folder, "file");
@@ -163,16 +163,19 @@ describe("replacing", () => {
     ["pipe", "a pipe"],
     ["directory", "a directory"],
     ["socket", "a socket"],
-  ])("leaves a non-regular file unchanged: a %s", async (name, kind) => {
-    const at = await folderOfKinds();
-    const before = lstatSync(at(name));
-    const fault = `${at(name)} is ${kind}, not a regular file: it is left as it is`;
-    await expect(replaceRegularFile(at(name), "new", 0o600)).rejects.toThrow(fault);
-    expect(lstatSync(at(name))).toMatchObject({ ino: before.ino, mode: before.mode });
-    expect(readFileSync(at("file"), "utf8")).toBe("text");
-  });
+  ])(
+    "refuses to replace the non-regular file '%s', and leaves it unchanged",
+    async (name, kind) => {
+      const at = await folderOfKinds();
+      const before = lstatSync(at(name));
+      const fault = `${at(name)} is ${kind}, not a regular file: it is left as it is`;
+      await expect(replaceRegularFile(at(name), "new", 0o600)).rejects.toThrow(fault);
+      expect(lstatSync(at(name))).toMatchObject({ ino: before.ino, mode: before.mode });
+      expect(readFileSync(at("file"), "utf8")).toBe("text");
+    },
+  );
 
-  test("does not write through a link that appears meanwhile", async () => {
+  test("does not write through a symbolic link that is created at the path after the check", async () => {
     const at = await folderOfKinds();
     system.onLooked = () => execFileSync("ln", ["-sf", at("link"), at("new")]);
     await replaceRegularFile(at("new"), "new", 0o600);
@@ -181,7 +184,7 @@ describe("replacing", () => {
     expect(readlinkSync(at("link"))).toBe(at("file"));
   });
 
-  test("waits on Windows while another program has the file open, but not for ever", async () => {
+  test("on Windows, retries the rename while another program has the file open, and eventually gives up", async () => {
     pretendPlatform("win32");
     const path = join(testFolder(), "file");
     system.refusedRenames = 2;

@@ -1,5 +1,5 @@
-// Reads files up to a size limit, and replaces them whole. It accepts only regular files: a pipe may block for
-// ever, and a device may never end or may act when it is opened.
+// Reads files up to a size limit, and replaces files atomically. Only regular files are accepted: a pipe may block for
+// ever, and a device may never reach its end, or may have side effects when it is opened.
 
 import { randomBytes } from "node:crypto";
 import { constants, type Stats } from "node:fs";
@@ -9,7 +9,10 @@ import { pause } from "./platform-timers.js";
 
 const MIB = 1_048_576;
 const CHUNK_BYTES = 65_536;
-/** The error codes that mean flushing is not possible: Node's under `--permission`, and some file systems'. */
+/**
+ * The error codes that mean that fsync is unavailable. Node returns the first under `--permission`; the others come
+ * from file systems.
+ */
 const CANNOT_FLUSH: ReadonlySet<string | undefined> = new Set([
   "ERR_ACCESS_DENIED",
   "EINVAL",
@@ -24,14 +27,20 @@ const RENAME = { tries: 20, pauseMs: 50 };
 /** How a file is read. */
 export interface ReadRule {
   readonly maxBytes: number;
-  /** Whether a symbolic link is followed: yes for a path that the user names, no where others can plant one. */
+  /**
+   * Whether to follow a symbolic link. Use true for a path that the user supplies, and false for a location where
+   * someone else could plant a link.
+   */
   readonly followsLinks: boolean;
 }
 
 /** The result of reading a file. */
 export type FileReading =
   | { readonly type: "read"; readonly bytes: Buffer }
-  /** `fault` is a phrase that follows the file's name. */
+  /**
+   * The file is too large or not a regular file. `fault` says why, and is worded to follow the file's name in a
+   * message.
+   */
   | { readonly type: "unfit"; readonly fault: string };
 
 /** Reads a file, checking its type before opening it. Rejects with the system's error. */
@@ -45,7 +54,7 @@ export async function readRegularFile(path: string, rule: ReadRule): Promise<Fil
   }
 }
 
-/** Reads a file of any size in chunks. It follows no link. */
+/** Reads a regular file of any size in chunks. It does not follow a symbolic link. */
 export async function* readRegularChunks(path: string): AsyncGenerator<Uint8Array> {
   const file = await openRegularFile(path, false);
   if (typeof file === "string") throw new Error(file);
@@ -56,10 +65,11 @@ export async function* readRegularChunks(path: string): AsyncGenerator<Uint8Arra
   }
 }
 
-/** Returns why not, if it is no regular file. */
+/** Opens a file for reading. If it is not a regular file, returns a description of the problem instead. */
 async function openRegularFile(path: string, followsLinks: boolean): Promise<FileHandle | string> {
   const fault = kindFault(await (followsLinks ? stat(path) : lstat(path)));
-  // The file may have been replaced since the check, so the open must not block or follow a forbidden link.
+  // The file may have been replaced since the check. So the open must neither block on a pipe, nor follow a symbolic
+  // link unless that is allowed.
   const flags = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY;
   return fault ?? (await open(path, followsLinks ? flags : flags | constants.O_NOFOLLOW));
 }
@@ -72,7 +82,7 @@ async function* chunksOf(file: FileHandle, size: number): AsyncGenerator<Buffer>
   }
 }
 
-/** Does not trust the reported size, because the file may grow meanwhile. */
+/** Reads at most `maxBytes`. It counts the bytes as it reads, because the file may grow after its size was checked. */
 async function readUpTo(file: FileHandle, maxBytes: number): Promise<FileReading> {
   const stats = await file.stat();
   const fault = kindFault(stats) ?? sizeFault(stats.size, maxBytes);
@@ -89,8 +99,9 @@ async function readUpTo(file: FileHandle, maxBytes: number): Promise<FileReading
 }
 
 /**
- * Replaces a file atomically, by a rename. Anything but a regular file is left alone, and never written through.
- * Returns false if the system does not allow flushing to disk first. If `beforeReplacing` throws, the old file stays.
+ * Replaces a file atomically, by renaming a temporary file. Throws if the path exists and is not a regular file, and
+ * never writes through a link. Returns false if the system does not support flushing the content to disk before the
+ * rename. If `beforeReplacing` throws, the old file is kept.
  */
 export async function replaceRegularFile(
   path: string,
@@ -112,7 +123,10 @@ export async function replaceRegularFile(
   }
 }
 
-/** Windows refuses to rename while another program, such as a virus scanner, reads either file. This waits a second for it. */
+/**
+ * Renames a file. On Windows it retries for about a second, because Windows refuses a rename while another program,
+ * such as a virus scanner, has either file open.
+ */
 export async function renameFile(
   from: string,
   to: string,
@@ -130,7 +144,10 @@ export async function renameFile(
   }
 }
 
-/** Appends to a file, which it creates if needed, and flushes it. It follows no link, and waits for no pipe. */
+/**
+ * Appends to a file and flushes it to disk, creating the file if needed. It neither follows a symbolic link nor blocks
+ * on a pipe.
+ */
 export async function appendRegularFile(
   path: string,
   content: Iterable<Uint8Array>,
@@ -180,7 +197,7 @@ async function checkReplaceable(path: string): Promise<void> {
   if (fault !== undefined) throw new Error(`${path} ${fault}: it is left as it is`);
 }
 
-/** Why the file is not read; undefined for a regular file. */
+/** Describes why a file is not a regular file. Returns undefined for a regular file. */
 function kindFault(stats: Stats): string | undefined {
   if (stats.isFile()) return undefined;
   return `is ${kindOf(stats)}, not a regular file`;

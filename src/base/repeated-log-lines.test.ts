@@ -13,7 +13,7 @@ function started() {
   return { logger, clock, log: new RepeatedLogLines(logger, () => clock.nowMs) };
 }
 
-test("the first lines of a kind are written, and the rest are summarised once with the last one's fields", () => {
+test("writes the first few lines of a kind, and summarises the rest in one line that has the last line's fields", () => {
   const { logger, clock, log } = started();
   for (let each = 1; each <= 217; each += 1) log.warn({ each }, "refused", "refusal");
   expect(logger.messages).toEqual(Array(REPEATS_WRITTEN).fill("refused"));
@@ -29,7 +29,7 @@ test("the first lines of a kind are written, and the rest are summarised once wi
   });
 });
 
-test("a line is written again after the window ends", () => {
+test("a line that repeats once per window is written every time", () => {
   const { logger, clock, log } = started();
   for (let minute = 0; minute < 4; minute += 1) {
     log.info({}, "listed");
@@ -48,7 +48,7 @@ test("lines of different kinds and levels are counted separately", () => {
   expect(logger.lines).toHaveLength(3 * REPEATS_WRITTEN);
 });
 
-test("pending repeats are reported once at the end", () => {
+test("tellRepeats writes the summary of suppressed lines only once", () => {
   const { logger, clock, log } = started();
   for (let each = 0; each < REPEATS_WRITTEN + 2; each += 1) log.error({}, "broken");
   clock.nowMs += 7_000;
@@ -57,7 +57,7 @@ test("pending repeats are reported once at the end", () => {
   expect(logger.messages.slice(REPEATS_WRITTEN)).toEqual(["… 2 more in 7 s: broken"]);
 });
 
-test("the output is bounded for any number of kinds, and rare types still get through", () => {
+test("bounds the output however many kinds of lines there are, and still writes a line of a rare event type", () => {
   const { logger, clock, log } = started();
   const minutes = 5;
   for (let second = 0; second < 60 * minutes; second += 1) {

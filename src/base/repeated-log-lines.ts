@@ -2,7 +2,7 @@
 
 import { type KindLogger, type Logger, SILENT_LOGGER } from "./logger.js";
 
-/** Lines of one kind that are written within {@link REPEAT_WINDOW_MS}; the others are counted. */
+/** How many lines of one kind are written within {@link REPEAT_WINDOW_MS}. Further lines are only counted. */
 export const REPEATS_WRITTEN = 3;
 /** How long lines of one kind are counted together. */
 export const REPEAT_WINDOW_MS = 60_000;
@@ -16,12 +16,12 @@ interface Repeats {
   readonly level: Level;
   readonly startedAtMs: number;
   count: number;
-  /** The last one that was not written. */
+  /** The fields and message of the last suppressed line. */
   fields: object;
   message: string;
 }
 
-/** Wraps a logger to collapse its repeats. The silent logger is returned as it is. */
+/** Wraps a logger so that repeated lines are summarised. The silent logger is returned unwrapped. */
 export function collapsed(logger: Logger, now: () => number): KindLogger {
   return logger === SILENT_LOGGER ? logger : new RepeatedLogLines(logger, now);
 }
@@ -33,7 +33,7 @@ export function collapsed(logger: Logger, now: () => number): KindLogger {
 export class RepeatedLogLines implements KindLogger {
   readonly #logger: Logger;
   readonly #now: () => number;
-  /** By level and kind, the oldest first. */
+  /** The open windows, keyed by level and kind, oldest first. */
   readonly #kinds = new Map<string, Repeats>();
 
   /** @param now - milliseconds on a clock that never jumps. */
@@ -80,7 +80,10 @@ export class RepeatedLogLines implements KindLogger {
     return repeats;
   }
 
-  /** Reports the expired windows, which end in the order in which they began. */
+  /**
+   * Writes the summaries of the expired windows. Windows expire in insertion order, so the loop stops at the first that
+   * is still open.
+   */
   #tellOver(now: number): void {
     for (const [key, repeats] of this.#kinds) {
       if (now < repeats.startedAtMs + REPEAT_WINDOW_MS) return;
@@ -97,12 +100,18 @@ export class RepeatedLogLines implements KindLogger {
   }
 }
 
-/** The event type of a line. There are few types, but any number of members. */
+/**
+ * Returns a line's event type. It groups lines when too many kinds are tracked: there are few event types, but any
+ * number of members.
+ */
 function typeOf(fields: object): string {
   return "type" in fields && typeof fields.type === "string" ? fields.type : "none";
 }
 
-/** The other side's name for a `kind`. It omits the port, which differs for each connection of a host. */
+/**
+ * Returns the host of a remote address, for use in a log line's `kind`. The port is omitted, because it differs for
+ * each connection from that host.
+ */
 export function hostOf(from: string): string {
   return from.slice(0, Math.max(0, from.lastIndexOf(":"))) || from;
 }

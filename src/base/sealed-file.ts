@@ -1,6 +1,5 @@
-// The frame of a stored file:
-//
-//   a name in ASCII, the version as four bytes (lowest first), the content, the SHA-256 of all that precedes it
+// The envelope of a stored file. It consists of a magic string in ASCII, the format version as a little-endian 32-bit
+// integer, the content, and the SHA-256 of all preceding bytes.
 
 import { createHash } from "node:crypto";
 
@@ -10,11 +9,11 @@ export const CHECKSUM_BYTES = 32;
 export interface FileFormat {
   readonly magic: string;
   readonly version: number;
-  /** For messages, such as "a map file". */
+  /** The name of this kind of file in error messages, such as "a map file". */
   readonly noun: string;
 }
 
-/** The chunks of a file. The last one is the checksum. */
+/** Yields the chunks of a complete file: the header, the content, and finally the checksum. */
 export function* sealed(
   { magic, version }: FileFormat,
   content: Iterable<Uint8Array>,
@@ -30,7 +29,10 @@ export function* sealed(
   yield hash.digest();
 }
 
-/** The content of a file, or why it cannot be used, in words that follow the file's name. */
+/**
+ * Verifies a file's header and checksum, and returns its content. If the file is unusable, returns the reason as a
+ * string that is worded to follow the file's name.
+ */
 export function unsealed({ magic, version, noun }: FileFormat, file: Buffer): Buffer | string {
   const body = file.subarray(0, -CHECKSUM_BYTES);
   if (body.length < magic.length + 4 || body.toString("latin1", 0, magic.length) !== magic)

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { waitInSteps } from "./stepped-wait.js";
 
-test("a stall uses up one step of a wait, and is reported with it", () => {
+test("a process stall counts as only one step of a stepped wait, and the callback is told of the stall", () => {
   const timers = [];
   const stalls = [];
   let nowMs = 0;

@@ -1,11 +1,15 @@
-// A wait for others that a stall of this process must not end. It is counted in steps, and a stall uses up only one.
+// A timeout for waiting on other members that does not expire just because this process stalled. It is counted in timer
+// steps, and a stall of any length uses up only one step.
 
 import type { Clock } from "./clock.js";
 
 /** A timer this late means that the process has stalled or is overloaded, and may not have read its input. */
 const STALL_MS = 100;
 
-/** Calls `goesOn` with the count of steps after each, until it returns false. Returns a function that cancels the wait. */
+/**
+ * After each step of `stepMs`, calls `goesOn` with the number of steps so far, until it returns false. Returns a
+ * function that cancels the wait.
+ */
 export function waitInSteps(
   clock: Pick<Clock, "now" | "setTimer">,
   stepMs: number,

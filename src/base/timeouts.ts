@@ -19,7 +19,10 @@ export function pause(timers: Timers, delayMs: number, signal: AbortSignal): Pro
   });
 }
 
-/** Runs the work, and rejects once it has taken too long or `stopped` is aborted. Its signal then aborts too. */
+/**
+ * Runs `work`, and rejects if it takes longer than `timeoutMs` or if `stopped` is aborted. In both cases the signal
+ * that was passed to `work` is aborted too.
+ */
 export function withTimeout<T>(
   timers: Timers,
   timeoutMs: number,

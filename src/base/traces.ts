@@ -1,33 +1,49 @@
-// Reports the application's calls on node:diagnostics_channel. Nothing is built for a call while nobody subscribes.
+// Publishes the application's calls on node:diagnostics_channel. If there are no subscribers, no trace message is
+// allocated.
 
 import { channel } from "node:diagnostics_channel";
 
-/** The message of the diagnostics channels `gossip:start` and `gossip:end`. Both get the same object for one call. */
+/**
+ * The message that is published on the diagnostics channels `gossip:start` and `gossip:end`. Both channels receive the
+ * same object for one call.
+ */
 export interface TracedCall {
-  /** `request` is one attempt at one member, also for a shard; `handle` is the run of its handler. */
+  /**
+   * The kind of call. `request` is a single attempt to one member, including a request to a shard. `handle` is the run
+   * of a request's handler at the receiver.
+   */
   readonly type: "request" | "ask" | "handle" | "publish" | "store";
   /** The name of the request, topic or store. */
   readonly name: string;
-  /** The member that a request goes to, or comes from. */
+  /** The member that a request is sent to, or was received from. */
   readonly member?: string | undefined;
   /** The operation on a store, such as `get`. */
   readonly operation?: string;
-  /** What a subscriber adds at the start of a `request`, `ask` or `publish` is sent. Calls of a store send none. */
+  /**
+   * Headers that a subscriber adds here at the start of a `request`, `ask` or `publish` are sent with the call. Store
+   * calls send no headers.
+   */
   readonly headers: Record<string, string>;
-  /** At the end: what the call threw or rejected with. */
+  /** Set before `gossip:end` if the call threw or rejected: the error. */
   error?: unknown;
 }
 
 const START = channel("gossip:start");
 const END = channel("gossip:end");
 
-/** The library's own requests and topics are left out. Calls of shards are the application's. */
+/**
+ * Whether to trace a call with this name. The library's internal requests and topics are not traced. Requests to shards
+ * are traced, because the application makes them.
+ */
 export function isTraced(name: string): boolean {
   if (!START.hasSubscribers && !END.hasSubscribers) return false;
   return !name.startsWith("gossip/") || name.startsWith("gossip/shards/");
 }
 
-/** Runs a call between its two reports, in the stores that are bound to `gossip:start`. It ends when its result settles. */
+/**
+ * Publishes `gossip:start`, runs the call inside the AsyncLocalStorage stores that are bound to that channel, and
+ * publishes `gossip:end` when the result settles.
+ */
 export function traced<Result>(call: TracedCall, run: () => Result): Result {
   const end = <Value>(value: Value): Value => {
     END.publish(call);

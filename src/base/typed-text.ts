@@ -1,14 +1,14 @@
-// Reads values as people type them in flags, variables and files.
+// Parses values as people type them in command-line flags, environment variables and files.
 
 import { MAX_TIMER_MS } from "./platform-timers.js";
 
-/** The port of a peer whose address names none. */
+/** The port that is assumed when a peer's address has none. */
 export const DEFAULT_PORT = 7946;
 
-/** What a duration has to be. */
+/** Describes a valid duration, for use in error messages. */
 export const DURATION_RULE = "a duration with its unit, like 100ms, 1s or 2m, of 596h at most";
 
-/** Each unit's symbol, its length and its spellings, the longest unit first. */
+/** Each unit's symbol, its length in milliseconds and its accepted spellings, from the largest unit to the smallest. */
 const UNITS: readonly (readonly [symbol: string, ms: number, spellings: RegExp])[] = [
   ["d", 86_400_000, /^d(ays?)?$/i],
   ["h", 3_600_000, /^h(rs?|ours?)?$/i],
@@ -18,7 +18,10 @@ const UNITS: readonly (readonly [symbol: string, ms: number, spellings: RegExp])
 ];
 const DURATION_PART = /(\d{1,12}(?:\.\d{1,6})?|\.\d{1,6})\s*([a-z]+)\s*/giy;
 
-/** `100ms`, `1.5 s`, `2 minutes` or `1m30s` in milliseconds; undefined for anything else, or beyond a timer's range. */
+/**
+ * Parses a duration such as `100ms`, `1.5 s`, `2 minutes` or `1m30s` into milliseconds. Returns undefined if the text
+ * is invalid or the duration exceeds `maxMs`.
+ */
 export function durationMsOf(typed: string, maxMs = MAX_TIMER_MS): number | undefined {
   const text = typed.trim();
   let [totalMs, length] = [0, 0];
@@ -26,13 +29,13 @@ export function durationMsOf(typed: string, maxMs = MAX_TIMER_MS): number | unde
     totalMs += Number(count) * (UNITS.find(([, , spellings]) => spellings.test(unit))?.[1] ?? NaN);
     length += part.length;
   }
-  // 1.1 * 1000 is not exact in binary.
+  // Allow for floating-point error: for example, 1.1 * 1000 is not exactly 1100.
   const wholeMs = Math.round(totalMs);
   const isWhole = Math.abs(totalMs - wholeMs) < 1e-6;
   return length > 0 && length === text.length && isWhole && wholeMs <= maxMs ? wholeMs : undefined;
 }
 
-/** A text that {@link durationMsOf} reads as exactly this duration. */
+/** Formats a duration as text that {@link durationMsOf} parses back to exactly the same value. */
 export function durationText(durationMs: number): string {
   const fits = (unitMs: number): boolean =>
     durationMs >= unitMs && (durationMs * 10) % unitMs === 0;
@@ -40,13 +43,16 @@ export function durationText(durationMs: number): string {
   return `${durationMs / unitMs} ${symbol}`;
 }
 
-/** Drops a URL's scheme and final slash, and adds a missing port. `https` stays, because it would promise TLS. */
+/**
+ * Normalises a typed address: removes a URL scheme and trailing slash, and adds `port` if there is none. `https://` is
+ * not removed, because accepting it would suggest that TLS is used.
+ */
 export function typedAddress(typed: string, port: number): string {
   const text = typed.trim().replace(/^(?:tcp|grpc|gossip|http):\/\/([^/]*)\/?$/i, "$1");
   return /^(?:[^:]+|\[.*\])$/.test(text) ? `${text}:${port}` : text;
 }
 
-/** Drops the quotes around a whole value: `docker run --env-file` passes them on. */
+/** Removes the quotes around a whole value, which `docker run --env-file` does not strip. */
 export function unquoted(text: string): string {
   return text.trim().replace(/^"([^"]*)"$|^'([^']*)'$/, "$1$2");
 }
@@ -56,7 +62,7 @@ export function itemsOf(typed: string): string[] {
   const text = typed.trim().replace(/^\[\s*((?:["'].*["'])?)\s*\]$/s, "$1");
   const items: string[] = [];
   for (const item of text.split(/[\s,;]+/).map(unquoted)) {
-    // A label selector has commas of its own.
+    // Rejoin the parts of a Kubernetes label selector, which can itself contain commas.
     const isLabel = items.at(-1)?.startsWith("k8s://") && /^[^:]*[=?]|^!/.test(item);
     if (isLabel) items.push(`${items.pop()},${item}`);
     else if (item !== "") items.push(item);
@@ -64,14 +70,17 @@ export function itemsOf(typed: string): string[] {
   return items;
 }
 
-/** A pair `key=value` without the spaces around its parts; undefined for anything else. */
+/** Splits `key=value`, and trims both parts. Returns undefined if there is no `=` or the key is empty. */
 export function pairOf(text: string): readonly [key: string, value: string] | undefined {
   const at = text.indexOf("=");
   const key = text.slice(0, Math.max(0, at)).trim();
   return key === "" ? undefined : [key, text.slice(at + 1).trim()];
 }
 
-/** The pairs in one text. A comma or a line end separates them only if a key follows, so a value may contain both. */
+/**
+ * Splits a text into `key=value` pairs. A comma or a line break is a separator only if another `key=` follows, so a
+ * value may contain both.
+ */
 export function pairTextsOf(text: string): string[] {
   const pairs = text.replace(/,$/, "").split(/[,\r\n](?=[^,\r\n=]+=)/);
   return pairs.map((pair) => pair.replace(/,\r?$/, "")).filter((pair) => pair.trim() !== "");
@@ -90,7 +99,10 @@ export function metadataHints(metadata: Readonly<Record<string, string>>): strin
   });
 }
 
-/** The text of a file as editors save it: UTF-8 or UTF-16, with or without a byte-order mark, with any line ends. */
+/**
+ * Decodes a text file as editors save it: UTF-8 with or without a byte-order mark, or UTF-16 with one. Line endings are
+ * normalised to LF.
+ */
 export function savedText(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes);
   const mark = buffer.subarray(0, 2).toString("hex");
@@ -100,7 +112,10 @@ export function savedText(bytes: Uint8Array): string {
   return text.replace(/^\ufeff/, "").replace(/\r\n?/g, "\n");
 }
 
-/** Rewrites each PEM block in its strict form: pasting indents lines, joins them, or turns their ends into `\n`. */
+/**
+ * Rewrites each PEM block in its strict form. Copying and pasting may have indented the lines, joined them, or replaced
+ * the line breaks with escape sequences.
+ */
 export function strictPem(text: string): string {
   const blocks = text
     .replace(/\\[rn]/g, "\n")
@@ -109,6 +124,6 @@ export function strictPem(text: string): string {
     const lines = body.replace(/\s/g, "").replace(/.{1,64}/g, "$&\n");
     return `-----BEGIN ${label}-----\n${lines}-----END ${label}-----\n`;
   });
-  // A damaged or encrypted block stays, so that OpenSSL can report it.
+  // If any block is damaged or encrypted, return the original text, so that OpenSSL reports the problem.
   return strict.length === text.split("-----BEGIN ").length - 1 ? strict.join("") || text : text;
 }

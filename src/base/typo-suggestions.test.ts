@@ -11,6 +11,9 @@ test.each<[object, string]>([
     "limits.maxMember is not an option of a peer: is it maxMembers?",
   ],
   [{ address, zebra: 1 }, unknown],
-])("the error for %j suggests the intended option", (options, advice) => {
-  expect(() => resolveOptions(options as { address: string })).toThrow(advice);
-});
+])(
+  "the error for the options %j suggests a correction for the unknown option",
+  (options, advice) => {
+    expect(() => resolveOptions(options as { address: string })).toThrow(advice);
+  },
+);

@@ -11,7 +11,10 @@ interface Shape {
 /** The minimum share of letter pairs that two names must have in common. */
 const ALIKE = 0.5;
 
-/** The schema's closest key to the issue's unknown key, at the same level; undefined if none is close. */
+/**
+ * Returns the schema key that is most similar to the issue's unknown key, at the same nesting level. Returns undefined
+ * if no key is similar enough.
+ */
 export function likelyKey(
   schema: v.GenericSchema,
   issue: v.BaseIssue<unknown>,
@@ -35,7 +38,9 @@ function entriesOf(shape: Shape | undefined): Shape["entries"] {
   return shape?.entries ?? shape?.wrapped?.entries;
 }
 
-/** The share of the pairs of letters that both names have. */
+/**
+ * The similarity of two names from 0 to 1: the share of letter pairs that they have in common (the Dice coefficient).
+ */
 function sharedPairs(a: string, b: string): number {
   const [left, right] = [pairsOf(a), pairsOf(b)];
   const shared = left.filter((pair) => right.includes(pair)).length;

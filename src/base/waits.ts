@@ -1,4 +1,4 @@
-// Waits for a condition, until a timeout, an abort signal or the stop of the peer.
+// Waits for a condition to hold. A wait also ends on a timeout, on an abort signal, or when the peer stops.
 
 import { onAbort } from "./abort-listeners.js";
 import type { Clock } from "./clock.js";
@@ -7,13 +7,16 @@ import { MAX_TIMER_MS, queueMicrotask } from "./platform-timers.js";
 import { optionText } from "./wrong-input.js";
 
 declare global {
-  /** Merges with that of Node or the DOM, and lets our types compile in a project that has neither. */
+  /**
+   * This declaration merges with the `AbortSignal` of Node or the DOM. It lets our types compile in a project that has
+   * the types of neither.
+   */
   interface AbortSignal {
     readonly aborted: boolean;
   }
 }
 
-/** How long to wait. */
+/** The timeout and cancellation of a call that waits. */
 export interface WaitOptions {
   /** Cancels the wait: the promise rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
@@ -83,7 +86,10 @@ export class Waits {
     for (const wait of [...this.#waits]) look(wait);
   }
 
-  /** The same at the end of this turn, so that one check covers many changes. A core may call it during a step. */
+  /**
+   * Checks all conditions in a microtask, so that one check covers many changes. A core may safely call this in the
+   * middle of a state change.
+   */
   lookSoon(): void {
     if (this.#isLookDue || this.#waits.size === 0) return;
     this.#isLookDue = true;
@@ -107,7 +113,7 @@ export class Waits {
   }
 }
 
-/** If the application's condition throws, its wait rejects. */
+/** Resolves the wait if its condition holds, and rejects it if the condition throws. */
 function look(wait: Wait): void {
   try {
     if (wait.isReached()) wait.end();
@@ -116,7 +122,7 @@ function look(wait: Wait): void {
   }
 }
 
-/** Names the members that a wait still needs. */
+/** Builds the timeout message that lists the members whose confirmation is still missing. */
 export function noConfirmation(awaited: readonly string[]): string {
   const more = awaited.length > NAMED_MEMBERS ? ` and ${awaited.length - NAMED_MEMBERS} more` : "";
   return `no confirmation from ${awaited.slice(0, NAMED_MEMBERS).join(", ")}${more}`;

@@ -28,7 +28,7 @@ function makeWakeUp() {
   return { timers, onWake, wakeUp: new WakeUpTimer(timers, onWake) };
 }
 
-describe("a wake-up", () => {
+describe("a wake-up timer", () => {
   test("fires once, at the time that was set last", () => {
     const { timers, onWake, wakeUp } = makeWakeUp();
     wakeUp.set(1_500);
@@ -49,7 +49,7 @@ describe("a wake-up", () => {
     expect(timers.times).toEqual([]);
   });
 
-  test("that is late by less than LOST_AFTER_MS is not set again", () => {
+  test("does not set a backup timer while it is overdue by less than LOST_AFTER_MS", () => {
     const { timers, wakeUp } = makeWakeUp();
     wakeUp.set(1_500);
     timers.nowMs = 1_500 + LOST_AFTER_MS - 1;
@@ -58,7 +58,7 @@ describe("a wake-up", () => {
     expect(timers.times).toEqual([1_500]);
   });
 
-  test("that is later than that gets a second timer, and fires once with either", () => {
+  test("sets a backup timer when it is overdue by LOST_AFTER_MS, and wakes once whichever timer fires", () => {
     for (const comes of [0, 1]) {
       const { timers, onWake, wakeUp } = makeWakeUp();
       wakeUp.set(1_500);
@@ -72,7 +72,7 @@ describe("a wake-up", () => {
     }
   });
 
-  test("that is lost twice is set again through callSurely", () => {
+  test("sets its backup timer through callSurely, and replaces it if it does not fire either", () => {
     const { timers, onWake, wakeUp } = makeWakeUp();
     const surely = vi.fn((run: () => void) => timers.setTimer(run, 7));
     Object.assign(timers, { callSurely: surely });
@@ -91,7 +91,7 @@ describe("a wake-up", () => {
     expect(timers.times).toEqual([]);
   });
 
-  test("that was already overdue when it was set is not taken for lost at once", () => {
+  test("is not treated as lost right after it is set to a time in the past", () => {
     const { timers, wakeUp } = makeWakeUp();
     wakeUp.set(-10_000);
     wakeUp.check();

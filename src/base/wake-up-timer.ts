@@ -1,20 +1,20 @@
-// The one timer of a protocol. If it never fires, as after a test used fake timers, the next event detects
-// that.
+// The single timer of a protocol. If the timer never fires, as can happen after a test used fake timers, the next event
+// detects this and sets a backup timer.
 
 import type { Clock } from "./clock.js";
 
-/** As long after its time a wake-up is taken for lost, if the process has got to other things since. */
+/** A timer is considered lost if it is overdue by this much while the process is handling other events. */
 export const LOST_AFTER_MS = 1_000;
 
-/** What a wake-up takes of the world. */
+/** The clock functions that a `WakeUpTimer` needs. */
 export type WakeUpEnvironment = Pick<Clock, "now" | "setTimer" | "callSurely">;
 
-/** Wakes at one time, which can be changed. */
+/** A timer with a single deadline, which can be changed. */
 export class WakeUpTimer {
   readonly #environment: WakeUpEnvironment;
   readonly #onWake: () => void;
   #atMs: number | undefined;
-  /** From then on it is taken for lost. */
+  /** The time from which the pending timer is considered lost. */
   #lostAtMs = Number.POSITIVE_INFINITY;
   #cancel: () => void = NOTHING;
   #cancelSecond: () => void = NOTHING;
@@ -24,7 +24,7 @@ export class WakeUpTimer {
     this.#onWake = onWake;
   }
 
-  /** Wakes at that time by the environment's clock, and at none that was set before. */
+  /** Sets the deadline on the environment's clock, replacing any earlier deadline. Undefined cancels the timer. */
   set(atMs: number | undefined): void {
     if (atMs === this.#atMs) return this.check();
     this.cancel();
@@ -37,8 +37,8 @@ export class WakeUpTimer {
   }
 
   /**
-   * To be called when anything happens. A timer that is merely late comes all the same, before the
-   * second that is set here.
+   * Call this on every event. If the timer is long overdue, it sets a backup timer. An original timer that was only
+   * late still fires first, and cancels the backup.
    */
   check(): void {
     const now = this.#environment.now();

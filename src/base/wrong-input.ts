@@ -1,11 +1,15 @@
-// Describes a wrong input for a message. A template alone would show the text "1000" like the number.
+// Describes an invalid input for an error message. Plain string interpolation would show the string "1000" just like
+// the number 1000.
 
 import { isPromise, isUint8Array } from "node:util/types";
 
-/** Text that was meant as a number, a duration or a flag. Other text may be a secret in the wrong place. */
+/**
+ * Matches strings that look like a number, a duration or a boolean, which are safe to show. Any other string may be a
+ * misplaced secret.
+ */
 const SETTING_TEXT = /^(-?[\d.,_]{1,16} ?[a-z]{0,3}|true|false|Infinity)$/i;
 
-/** The type of a key or a value, without its content. */
+/** Describes the type of a key or value, without revealing its content. */
 export function typeText(given: unknown): string {
   if (given === undefined || given === null) return String(given);
   if (given === "") return "an empty string";
@@ -15,14 +19,19 @@ export function typeText(given: unknown): string {
   return isPromise(given) ? "a promise" : "an object";
 }
 
-/** The value of an option, with its type unless that is evident. */
+/**
+ * Describes an option's value. Numbers, booleans and harmless strings are shown; for anything else, only the type is.
+ */
 export function optionText(given: unknown): string {
   if (typeof given === "number" || typeof given === "boolean") return String(given);
   const isShown = typeof given === "string" && SETTING_TEXT.test(given);
   return isShown ? `${given} (a string)` : typeText(given);
 }
 
-/** Ends a message that demands a string. It is empty if only the content is wrong. */
+/**
+ * Returns a suffix for an error message that says that a string is required. The suffix is empty if `given` is a
+ * string.
+ */
 export function unlessString(given: unknown): string {
   return typeof given === "string" ? "" : ` (it is ${typeText(given)}: give a string)`;
 }

@@ -1,4 +1,4 @@
-// What the command line uses of the experiments. It is no public API, and may change in any release.
+// The parts of the experiments that the `gossip` command uses. This is not a public API, and may change in any release.
 
 export { Budget } from "../verification/experiments/budget.js";
 export type { Axis, Chart } from "../verification/experiments/chart.js";

@@ -1,4 +1,4 @@
-// What gossip-agent uses of the metrics. It is no public API, and may change in any release.
+// The parts of the metrics that the agent (src/agent) uses. This is not a public API, and may change in any release.
 
 export { peerMetrics } from "../metrics/peer-metrics.js";
 export { processMetrics } from "../metrics/process-metrics.js";

@@ -1,4 +1,4 @@
-// What gossip-agent uses of a peer. It is no public API, and may change in any release.
+// The internals of a peer that the agent (src/agent) uses. This is not a public API, and may change in any release.
 
 export { DEFAULT_STORES } from "../adapters/stores/default-stores.js";
 export { Callbacks, kept } from "../base/callbacks.js";

@@ -1,4 +1,4 @@
-// What gossip-agent uses of the simulator. It is no public API, and may change in any release.
+// The parts of the simulator that the agent (src/agent) uses. This is not a public API, and may change in any release.
 
 export { PLANNED_KINDS, type PlannedKind } from "../verification/faults/fault-plan.js";
 export { type RandomRunResult, tryRandom } from "../verification/random-run.js";

@@ -19,7 +19,10 @@ import { LegacyTransport } from "./legacy-transport.js";
 
 /** Maximum number of legacy peers that a hello names. */
 const MAX_HELLO_PEERS = 64;
-/** Legacy peers may list silent addresses without end, so a join waits only this long for their dials. */
+/**
+ * The longest time that a join waits for dials to the addresses that legacy peers list. The wait is bounded because
+ * they may keep listing unresponsive addresses.
+ */
 const MAX_SEARCH_MS = 5_000;
 
 /** What the bridge needs from its peer. */
@@ -38,7 +41,7 @@ export class LegacyBridge implements BridgeHooks {
   readonly #environment: Environment;
   readonly #transport: LegacyTransport;
   readonly #isSeedDialectOff: boolean;
-  /** Set when the first legacy peer is listed. */
+  /** The deadline of the search for native members. It is set when the first legacy peer is listed. */
   #searchUntilMs: number | undefined;
   #wasSearching = false;
 
@@ -62,13 +65,17 @@ export class LegacyBridge implements BridgeHooks {
     this.driver = new LegacyDriver(this.core, { ...setup, listener }, this.#transport);
   }
 
-  /** True while a native member may still be among those that the legacy peers list. */
+  /**
+   * True while the addresses that legacy peers list are still being dialled, and may turn out to include a native
+   * member.
+   */
   get isSearching(): boolean {
     if (this.core.liveCount === 1) return false;
     const now = this.#environment.now();
     this.#searchUntilMs ??= now + MAX_SEARCH_MS;
     if (now >= this.#searchUntilMs) return false;
-    // A native member is listed only after the exchange on its link.
+    // An open native link also counts, because a native member is listed only after the exchange on that link has
+    // completed.
     return this.core.isDialling || this.#native.sizes.links > 0;
   }
 
@@ -76,7 +83,10 @@ export class LegacyBridge implements BridgeHooks {
     return [...members].filter((member) => this.isShown(member));
   }
 
-  /** The native protocol's entry wins, unless it is dead and the legacy one is live. */
+  /**
+   * Whether a legacy member appears in the combined member list. If both protocols have an entry for the address, the
+   * native entry wins, unless it is dead and the legacy entry is live.
+   */
   isShown({ address, status }: Member): boolean {
     if (address === this.core.address || this.#native.lists(address)) return false;
     return status === "live" || !this.#native.remembers(address);
@@ -139,7 +149,7 @@ export class LegacyBridge implements BridgeHooks {
           this.#drainNative();
         }
         listener.onCoreChanged();
-        // The join is updated after steps of the native core.
+        // The join's progress is evaluated only after the native core runs, so drain that core when the search ends.
         const wasSearching = this.#wasSearching;
         this.#wasSearching = this.isSearching;
         if (wasSearching && !this.#wasSearching) this.#drainNative();
@@ -159,7 +169,10 @@ export class LegacyBridge implements BridgeHooks {
     };
   }
 
-  /** The member that finds a legacy peer dead asks the other members to check it at once. */
+  /**
+   * Forwards a legacy member event. If this peer has found a legacy peer failed, it asks the other native members to
+   * check that peer at once.
+   */
   #onMemberEvent(event: MemberEvent, listener: EngineListener): void {
     listener.onMemberEvent(event);
     if (event.type !== "member-failed" || this.#native.lists(event.member.address)) return;
@@ -169,8 +182,8 @@ export class LegacyBridge implements BridgeHooks {
 
   #findDialect(address: string): void {
     const { now, setTimer } = this.#environment;
-    // A peer that yielded its address is silent in both protocols. Otherwise legacy peers would make it and the
-    // address's owner outbid each other's versions.
+    // A peer that has yielded its address to another process must stay silent in both protocols. Otherwise legacy peers
+    // would relay each one's record to the other, and both would keep raising their versions to refute it.
     if (this.#native.hasYielded || this.#native.lists(address)) {
       const dialect = this.#native.hasYielded ? "unreachable" : "native";
       setTimer(() => this.#transport.onDialect(address, dialect), 0);
@@ -195,9 +208,9 @@ export class LegacyBridge implements BridgeHooks {
     };
   }
 
-  /** The native members that legacy peers may learn of: only live, reachable ones. */
+  /** Yields the native members to advertise to legacy peers: only those that are live and reachable. */
   *#nativeRecords(): Generator<PeerRecord> {
-    // Our list may be stale, and legacy peers would keep a dead member for ever.
+    // Advertise nothing while our list may be stale, because a legacy peer would keep a dead member for ever.
     if (this.#native.isOutOfDate(this.#environment.now())) return;
     for (const { address, record, isUnreachable } of this.#native.entries()) {
       if (record.status !== "live" || isUnreachable || address === this.#native.address) continue;
@@ -206,7 +219,10 @@ export class LegacyBridge implements BridgeHooks {
   }
 }
 
-/** The codec caches encodings by object, so each immutable record is converted only once. */
+/**
+ * Caches each native record's legacy form. The codec caches encodings by object identity, so it must get the same
+ * object each time.
+ */
 const LEGACY_RECORDS = new WeakMap<MemberRecord, PeerRecord>();
 
 function legacyRecordOf(record: MemberRecord): PeerRecord {

@@ -1,4 +1,5 @@
-// Round trips of records, and malformed input: each bad record is dropped with its reason, and nothing throws.
+// Tests round trips of legacy records, and malformed input: each bad record is dropped with a rejection reason, and
+// nothing throws.
 
 import { create, toBinary } from "@bufbuild/protobuf";
 import fc from "fast-check";
@@ -60,14 +61,14 @@ const records: fc.Arbitrary<PeerRecord> = fc.record({
   ),
 });
 
-test("the methods and the empty message are those of the contract", () => {
+test("the method paths match the service in gossip.proto, and the ping message is empty", () => {
   const paths = GossipService.methods.map(({ name }) => `/${GossipService.typeName}/${name}`);
   expect([PING_METHOD, SHARE_DATA_METHOD]).toEqual(paths);
   expect(EMPTY_MESSAGE.length).toBe(0);
 });
 
 describe("every record survives a round trip", () => {
-  test("from the middle of a larger buffer, as a socket gives it", () => {
+  test("when it is decoded from the middle of a larger buffer, as received from a socket", () => {
     fc.assert(
       fc.property(records, fc.uint8Array(), fc.uint8Array(), (record, before, after) => {
         const bytes = encodeRecord(record);
@@ -78,7 +79,7 @@ describe("every record survives a round trip", () => {
     );
   });
 
-  test("with its fields in any order, where the last of a repeated field wins", () => {
+  test("when its fields are in any order or are repeated, in which case the last occurrence wins", () => {
     const reversed = hex("2202 6d65 1800 1007 0a0d 31302e302e302e313a37393436");
     const twice = hex(`2201 78 1003 1801 ${WHOLE} 1800`);
     const record = { address: ADDRESS, version: 7, deleted: false, name: "me" };
@@ -92,11 +93,11 @@ describe("an unknown field is passed on unchanged", () => {
   test.each([
     ["a string", "2a03 616263"],
     ["a number", "2801"],
-    ["a fixed number of 32 bits", "2d 01020304"],
-    ["a fixed number of 64 bits", "29 0102030405060708"],
+    ["a fixed 32-bit number", "2d 01020304"],
+    ["a fixed 64-bit number", "29 0102030405060708"],
     ["a group", "2b 0801 2c"],
-    ["a field of a high number", "f2ffffff0f 01 00"],
-    ["a known field of another type, as its own kind allows", "2a00"],
+    ["a field with a very high field number", "f2ffffff0f 01 00"],
+    ["an empty length-delimited field", "2a00"],
   ])("%s", (_, unknown) => {
     const { record, rejections } = decode(hex(WHOLE + unknown));
     expect(rejections).toEqual([]);
@@ -104,7 +105,7 @@ describe("an unknown field is passed on unchanged", () => {
     if (record !== undefined) expect(encodeRecord(record)).toEqual(hex(WHOLE + unknown));
   });
 
-  test("unless it exceeds the size limit", () => {
+  test("unless it exceeds the size limit, in which case the field is dropped and the record is kept", () => {
     const field = [...hex("2a 8120"), ...new Uint8Array(4_097)];
     const { record, rejections } = decode(Uint8Array.from([...hex(WHOLE), ...field]));
     expect(rejections).toMatchObject([{ reason: "metadata-too-large" }]);
@@ -112,7 +113,7 @@ describe("an unknown field is passed on unchanged", () => {
   });
 });
 
-describe("a record is dropped with its reason", () => {
+describe("an invalid record is dropped, with a rejection reason", () => {
   const long = "a".repeat(maxAddressLength);
   const bad: readonly (readonly [RejectionReason, string, Uint8Array, string])[] = [
     ["address-empty", "nothing at all", EMPTY_MESSAGE, ""],
@@ -138,14 +139,14 @@ describe("a record is dropped with its reason", () => {
     ["name-too-long", "a megabyte", message({ name: "a".repeat(2 ** 20) }), ADDRESS],
   ];
 
-  test.each(bad)("%s: %s", (reason, _, bytes, example) => {
+  test.each(bad)("reports %s for the case: %s", (reason, _, bytes, example) => {
     expect(decode(bytes)).toEqual({
       record: undefined,
       rejections: [{ reason, count: 1, example }],
     });
   });
 
-  test("values at the limits are accepted", () => {
+  test("a name, version or address exactly at its limit is still accepted", () => {
     const name = "a".repeat(maxNameBytes);
     expect(decode(message({ name })).record?.name).toBe(name);
     expect(decode(message({ version: MAX_INT32 })).record?.version).toBe(MAX_INT32);
@@ -156,27 +157,27 @@ describe("a record is dropped with its reason", () => {
 
 describe("invalid protobuf is dropped", () => {
   test.each([
-    ["a tag that does not end", "ff"],
-    ["a tag of field 0", "00"],
-    ["a wire type that does not exist", "0f"],
-    ["a length beyond the end", "0a ff 61"],
-    ["a length beyond all memory", "0a ffffffff0f 61"],
-    ["a number that does not end", "10 ffffffffffffffffffffff"],
-    ["a fixed number that is cut off", "2d 0102"],
-    ["a group that does not end", "2b 0801"],
-    ["the end of a group that did not begin", "2c"],
-    ["groups within groups for ever", "2b".repeat(10_000)],
-    ["text that is no UTF-8 as an address", "0a03 ff3a31"],
-    ["text that is no UTF-8 as a name", "0a0d 31302e302e302e313a37393436 2202 c328"],
-    ["half of a surrogate pair as a name", "0a0d 31302e302e302e313a37393436 2203 eda080"],
-    ["a request of another protocol", "474554202f20485454502f312e310d0a0d0a"],
+    ["an unterminated tag", "ff"],
+    ["a tag with field number 0", "00"],
+    ["an invalid wire type", "0f"],
+    ["a length that exceeds the message", "0a ff 61"],
+    ["a length of 4 GiB", "0a ffffffff0f 61"],
+    ["an unterminated varint", "10 ffffffffffffffffffffff"],
+    ["a truncated fixed-width number", "2d 0102"],
+    ["an unterminated group", "2b 0801"],
+    ["an end-group tag without a start-group tag", "2c"],
+    ["groups that are nested 10,000 deep", "2b".repeat(10_000)],
+    ["an address that is not valid UTF-8", "0a03 ff3a31"],
+    ["a name that is not valid UTF-8", "0a0d 31302e302e302e313a37393436 2202 c328"],
+    ["a name that contains a lone surrogate", "0a0d 31302e302e302e313a37393436 2203 eda080"],
+    ["an HTTP/1.1 request", "474554202f20485454502f312e310d0a0d0a"],
   ])("%s", (_, bytes) => {
     const { record, rejections } = decode(hex(bytes));
     expect(record).toBeUndefined();
     expect(rejections).toEqual([{ reason: "undecodable", count: 1, example: expect.any(String) }]);
   });
 
-  test("arbitrary bytes never throw or yield a value out of range", () => {
+  test("decoding arbitrary bytes never throws, and never yields a record with a value out of range", () => {
     const almost = fc.tuple(records, fc.nat(), fc.nat({ max: 255 })).map(([record, at, byte]) => {
       const bytes = encodeRecord(record);
       bytes[at % bytes.length] = byte;
@@ -188,7 +189,7 @@ describe("invalid protobuf is dropped", () => {
     fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 40 }), almost, cut), (bytes) => {
         const { record, rejections } = decode(bytes);
-        // Unknown fields that are too large are dropped, but their record stays.
+        // Oversized unknown fields cause a rejection, but only the fields are dropped, not the record.
         const fatal = rejections.filter(({ reason }) => reason !== "metadata-too-large");
         expect(fatal.length).toBe(record === undefined ? 1 : 0);
         if (record === undefined) return;

@@ -1,5 +1,6 @@
-// The legacy protocol: the methods and messages of proto/gossip.proto, to and from the core's records. Input is
-// validated here, record by record. Code behind this file trusts a record.
+// The wire format of the legacy protocol: its gRPC methods, and the conversion between the messages of
+// proto/gossip.proto and the core's records. Each incoming record is validated here, so the rest of the code can trust
+// its form.
 
 import type { RecordLimits } from "../base/core/address-limits.js";
 import { addressRejection } from "../base/core/address-limits.js";
@@ -17,7 +18,7 @@ export const PING_METHOD: string = `/${SEED_SERVICE}/Ping`;
 /** The gRPC path of an exchange, in which two peers swap their whole lists. */
 export const SHARE_DATA_METHOD: string = `/${SEED_SERVICE}/ShareData`;
 
-/** The tags of `PeerData`: a field's number times 8, and its wire type. */
+/** The tags of `PeerData`. A tag is the field number times 8, plus the wire type. */
 const PEER_DATA = { address: 0x0a, version: 0x10, deleted: 0x18, name: 0x22 } as const;
 /** The wire types that start and end a group. Protobuf has deprecated groups, but they may still occur. */
 const GROUP = 3;
@@ -29,7 +30,7 @@ export const EMPTY_MESSAGE: Uint8Array = new Uint8Array(0);
 
 const WRITER = new ByteWriter();
 
-/** One record as a `PeerData` message. */
+/** Encodes one record as a `PeerData` message. */
 export function encodeRecord(record: PeerRecord): Uint8Array {
   WRITER.reset();
   WRITER.text(PEER_DATA.address, record.address);
@@ -40,7 +41,7 @@ export function encodeRecord(record: PeerRecord): Uint8Array {
   return WRITER.kept();
 }
 
-/** The record in one message; undefined, with a rejection, when it is malformed. */
+/** Decodes and validates one `PeerData` message. If it is malformed, adds a rejection and returns undefined. */
 export function decodeRecord(
   message: Uint8Array,
   limits: RecordLimits,
@@ -60,9 +61,9 @@ export function decodeRecord(
     return undefined;
   }
   if (unknownFields.length === 0) return record;
-  // Copied, because they are kept with the record.
+  // Copy the unknown fields out of the receive buffer, because they are stored with the record.
   const joined = new Uint8Array(Buffer.concat(unknownFields));
-  // Fields of a later version have the same size limit as a name.
+  // Unknown fields, which may come from a later release, have the same size limit as a name.
   if (joined.length <= limits.maxNameBytes) return { ...record, unknownFields: joined };
   rejections.add("metadata-too-large", record.address);
   return record;

@@ -1,4 +1,4 @@
-// Connects the legacy core to the network: calls of the legacy protocol, in both directions.
+// Connects the legacy core to the network. It makes the core's outgoing calls, and passes incoming calls to the core.
 
 import type { Limits } from "../base/core/limits.js";
 import { RejectionCounter } from "../base/core/rejection.js";
@@ -29,7 +29,7 @@ export interface LegacySetup {
 }
 
 export class LegacyDriver extends Driver<Input, Effect> {
-  /** The latest steps of each legacy member, for `explain`. */
+  /** The recent history of each legacy member, for `explain`. */
   readonly history = new History();
   readonly #transport: Pick<Transport, "call">;
   readonly core: LegacyCore;

@@ -1,5 +1,5 @@
-// The caching codec gives the same results as the plain functions, even under cache collisions, and rejects bad input
-// every time.
+// Tests that the caching codec gives the same results as the uncached functions, even with cache collisions, and that
+// it rejects bad input every time.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -20,7 +20,7 @@ function decode(codec: LegacyRecordCache, messages: readonly Uint8Array[]) {
   return { records, rejections: rejections.take() };
 }
 
-/** Few addresses, so that the same messages come again and again. */
+/** Generates records from a few values per field, so that the same messages recur and hit the cache. */
 const records = fc.record({
   address: fc.nat({ max: 3 }).map((index) => `10.0.0.${index}:7946`),
   version: fc.nat({ max: 3 }),
@@ -28,7 +28,7 @@ const records = fc.record({
   name: fc.oneof(fc.constantFrom("a", "b"), fc.constant("a".repeat(300))),
 });
 
-test("every list survives repeated round trips", () => {
+test("any list of records survives repeated encoding and decoding through the cache", () => {
   const codec = new LegacyRecordCache(DEFAULT_LIMITS);
   fc.assert(
     fc.property(fc.array(records), (list) => {
@@ -41,7 +41,7 @@ test("every list survives repeated round trips", () => {
   );
 });
 
-test("any messages decode the same with and without the cache", () => {
+test("arbitrary messages decode to the same records and rejections with and without the cache", () => {
   const codec = new LegacyRecordCache(DEFAULT_LIMITS);
   const good = records.map(encodeRecord);
   fc.assert(
@@ -56,7 +56,7 @@ test("any messages decode the same with and without the cache", () => {
 });
 
 describe("the cache", () => {
-  test("gives the same record for the same bytes", () => {
+  test("returns the same record object for the same bytes", () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const bytes = encodeRecord(record(1));
     const [first] = decode(codec, [bytes]).records;
@@ -65,7 +65,7 @@ describe("the cache", () => {
     expect(second).toBe(first);
   });
 
-  test("never confuses two records, however many there are", () => {
+  test("never returns a wrong record, even when it has more records than slots", () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const many = Array.from({ length: 50_000 }, (_, index) => record(index));
     const messages = many.map(encodeRecord);

@@ -1,5 +1,5 @@
-// Encodes and decodes records, and caches both results. In a cluster at rest, nearly every outgoing record was sent
-// before, and nearly every incoming one repeats earlier bytes.
+// Encodes and decodes legacy records, and caches the results of both. In a stable cluster, nearly every outgoing record
+// was sent before, and nearly every incoming record repeats bytes that were received before.
 
 import type { RecordLimits } from "../base/core/address-limits.js";
 import type { PeerRecord } from "../base/core/record.js";
@@ -7,7 +7,7 @@ import type { RejectionCounter } from "../base/core/rejection.js";
 import { DecodeCache, type Remembered } from "../base/protobuf/decode-cache.js";
 import { decodeRecord, encodeRecord } from "./legacy-dialect.js";
 
-/** Enough to fill every slot of the cache. */
+/** The byte limit is high enough for a message of the maximum size in every slot of the cache. */
 const MEMORY_BOUNDS = { maxBytesEach: 256, maxBytes: 2 ** 23 };
 
 /** A codec for one set of limits. Several peers of one process can share it. */

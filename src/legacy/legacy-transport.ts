@@ -1,12 +1,14 @@
-// The legacy protocol's transport in a peer that also speaks the native protocol. It sends a call only once it
-// knows that the address does not speak the native protocol.
+// The transport for legacy calls in a peer that also speaks the native protocol. It holds back a call until it knows
+// that the target address does not speak the native protocol.
 
 import { GossipError } from "../base/core/errors.js";
 import type { Dialect } from "../membership/core/links/node-io.js";
 import type { Node } from "../membership/core/node.js";
 import type { CallOutcome, CallRequest, Transport } from "../transport/transport.js";
 
-/** The dialect is checked again after this number of calls, because another peer may have taken the address. */
+/**
+ * An address's protocol is checked again after this many calls, because another peer may have taken over the address.
+ */
 const CALLS_PER_CHECK = 30;
 
 interface Held {
@@ -22,7 +24,9 @@ export class LegacyTransport {
   /** For each legacy address, the number of calls left before the next check. */
   readonly #callsLeft = new Map<string, number>();
 
-  /** `findDialect` must report its result to {@link onDialect}. */
+  /**
+   * `findDialect` starts detecting which protocol an address speaks, and must report the result to {@link onDialect}.
+   */
   constructor(
     inner: Transport,
     findDialect: (address: string) => void,
@@ -37,8 +41,9 @@ export class LegacyTransport {
     const { address } = request;
     const { hasYielded, isLeaving } = this.#native;
     const left = hasYielded ? 0 : (this.#callsLeft.get(address) ?? 0);
-    // After a connection ends, another peer may have the address, even one of another cluster. A leaving peer skips the
-    // check: it has no time, and it joins nobody.
+    // Check the protocol again after the connection has closed, because another peer, even one of another cluster, may
+    // have taken over the address. A leaving peer skips this check: it has no time for it, and cannot join a wrong
+    // cluster.
     const isKnown = left === CALLS_PER_CHECK || isLeaving || this.#inner.isConnectedTo(address);
     if (left > 0 && isKnown) {
       this.#callsLeft.set(address, left - 1);
@@ -50,7 +55,10 @@ export class LegacyTransport {
     if (held.length === 1) this.#findDialect(address);
   }
 
-  /** Sends or fails the calls that waited for this result. */
+  /**
+   * Handles the result of protocol detection. The held calls are sent if the address speaks the legacy protocol, and
+   * fail otherwise.
+   */
   onDialect(address: string, dialect: Dialect): void {
     if (dialect === "seed") this.#callsLeft.set(address, CALLS_PER_CHECK);
     else this.#callsLeft.delete(address);

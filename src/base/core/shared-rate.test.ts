@@ -1,4 +1,4 @@
-// No caller is limited until half of the budget is used; then each gets a share.
+// Tests that no caller is limited until half of the budget is used, and that each caller is then limited to its share.
 
 import { expect, test } from "vitest";
 import { MAX_CALLERS, SharedRate } from "./shared-rate.js";
@@ -11,7 +11,7 @@ function taken(rate: SharedRate, caller: string, now: number): number {
   return count;
 }
 
-test("a single caller gets half of the budget at once, then a quarter per second", () => {
+test("a single caller can use half of the budget at once, and is then throttled", () => {
   const rate = new SharedRate(1_000, NOW);
   expect(taken(rate, "greedy", NOW)).toBeGreaterThanOrEqual(500);
   const later = taken(rate, "greedy", NOW + 1_000) + taken(rate, "greedy", NOW + 2_000);
@@ -19,13 +19,13 @@ test("a single caller gets half of the budget at once, then a quarter per second
   expect(rate.used(NOW + 2_000)).toBeGreaterThan(0);
 });
 
-test("a greedy caller does not take the share of another", () => {
+test("a caller still gets its quarter of the budget while another caller uses all that it can", () => {
   const rate = new SharedRate(1_000, NOW);
   for (let ms = 0; ms < 5_000; ms += 10) taken(rate, "greedy", NOW + ms);
   expect(taken(rate, "modest", NOW + 5_000)).toBeGreaterThanOrEqual(250);
 });
 
-test("use beyond the budget is carried as debt", () => {
+test("usage beyond the budget becomes a debt, which blocks callers until it is paid off", () => {
   const rate = new SharedRate(1_000, NOW);
   expect(rate.take("greedy", 2_000, NOW)).toBe(true);
   expect(rate.isOpenTo("greedy", NOW + 900)).toBe(false);
@@ -34,7 +34,7 @@ test("use beyond the budget is carried as debt", () => {
   expect(rate.isOpenTo("greedy", NOW + 1_100)).toBe(false);
 });
 
-test("the oldest caller is forgotten when the caller limit is exceeded", () => {
+test("evicts the oldest caller's account when more than MAX_CALLERS are tracked", () => {
   const rate = new SharedRate(MAX_CALLERS * 8, NOW);
   rate.take("first", MAX_CALLERS * 6, NOW);
   expect(rate.isOpenTo("first", NOW)).toBe(false);

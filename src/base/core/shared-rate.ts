@@ -1,5 +1,5 @@
-// A per-second budget that all callers share. While half of it is left, a caller may take any amount; below
-// that, each gets only its share.
+// A per-second budget that all callers share. While at least half of the budget is left, a caller may use any amount.
+// Below that, each caller is limited to its share.
 
 import { RateLimit } from "./rate-limit.js";
 
@@ -8,7 +8,7 @@ const SHARE = 1 / 4;
 /** Maximum number of callers tracked. The oldest is evicted first. */
 export const MAX_CALLERS = 1_024;
 
-/** The rate of all callers together. */
+/** A rate limit for all callers together, with a limit for each caller that applies when the budget is scarce. */
 export class SharedRate {
   readonly #perSecond: number;
   readonly #all: RateLimit;
@@ -19,14 +19,17 @@ export class SharedRate {
     this.#all = new RateLimit(perSecond, now);
   }
 
-  /** Charges a caller, and returns whether it may proceed. An amount beyond the balance becomes a debt. */
+  /**
+   * Charges `amount` to the caller and returns true, or returns false if the caller is throttled. An amount beyond the
+   * balance becomes a debt.
+   */
   take(caller: string, amount: number, now: number): boolean {
     if (!this.isOpenTo(caller, now)) return false;
     this.use(caller, amount, now);
     return true;
   }
 
-  /** Whether a caller may take something now. */
+  /** Whether the caller may use the budget now. */
   isOpenTo(caller: string, now: number): boolean {
     const left = this.#all.left(now);
     if (left >= this.#perSecond / 2) return true;

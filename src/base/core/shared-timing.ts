@@ -1,20 +1,21 @@
-// The durations that both protocols use, with their defaults. Those that users may set are peer options too.
+// The durations that both the native and the legacy protocol use, with their defaults. Some of them are also peer
+// options.
 
 /** The durations that the core works with, in milliseconds. */
 export interface Timing {
-  /** Time between two exchanges that this peer begins. */
+  /** The interval between the exchanges that this peer starts. */
   readonly pingPeriodMs: number;
-  /** How long an exchange may take before the other side is judged by a ping. */
+  /** The timeout of an exchange. When it expires, a ping decides whether the other peer is alive. */
   readonly exchangeTimeoutMs: number;
   /** How long a ping may take. */
   readonly pingTimeoutMs: number;
-  /** How long a member that failed or left is remembered, and dialled again now and then. */
+  /** How long a member that failed or left is remembered, and occasionally redialled. */
   readonly deadRetentionMs: number;
-  /** How often one dead member, picked at random, is dialled to see whether it is back. */
+  /** How often one dead member, picked at random, is dialled to check whether it has returned. */
   readonly reconnectPeriodMs: number;
   /** How often a seed that answers, but is not itself a member, is dialled. */
   readonly seedPeriodMs: number;
-  /** The longest time that `leave()` spends on telling the others. */
+  /** The longest time that `leave()` spends announcing the departure to other members. */
   readonly leaveTimeoutMs: number;
 }
 
@@ -29,7 +30,7 @@ export const DEFAULT_TIMING: Timing = {
   leaveTimeoutMs: 5_000,
 };
 
-/** How waits between repeated attempts grow. */
+/** The initial and maximum delay of an exponential backoff. */
 export interface BackoffRange {
   readonly baseMs: number;
   readonly maxMs: number;
@@ -39,12 +40,15 @@ export interface BackoffRange {
 export const SEED_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };
 /** Backoff for a dead member that others report as live, so that a restart is found within seconds. */
 export const DEAD_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };
-/** Backoff for an address that never answered: others may relay an invented one for ever. */
+/**
+ * Backoff for an address that has never answered. It is long because other peers may keep relaying a forged address
+ * indefinitely.
+ */
 export const CANDIDATE_BACKOFF: BackoffRange = { baseMs: 1_000, maxMs: 60_000 };
-/** Backoff for asking a live member directly, when others report something about it that we do not believe. */
+/** Backoff for querying a live member directly, when other peers report something about it that we do not trust. */
 export const CHECK_BACKOFF: BackoffRange = { baseMs: 500, maxMs: 60_000 };
 
 // Used by the legacy member table.
 
-/** A stall shorter than this cannot miss anything that others have since forgotten. */
+/** The shortest stall during which a peer could miss changes that the other peers have since forgotten. */
 export const AWAY_MS = 60_000;

@@ -2,7 +2,7 @@ import { runInNewContext } from "node:vm";
 import { describe, expect, test } from "vitest";
 import { thrownCause, thrownCode, thrownStack, thrownText, thrownTogether } from "./thrown.js";
 
-/** The value of an expression in another realm, whose classes are not ours. */
+/** Evaluates an expression in another realm, which has its own `Error` class. */
 function foreign(expression: string): unknown {
   return runInNewContext(expression);
 }
@@ -12,7 +12,7 @@ describe("an error from another realm", () => {
     expect(foreign("new Error('gone')") instanceof Error).toBe(false);
   });
 
-  test("still yields its message, stack, code and cause", () => {
+  test("has its message, stack, code and cause extracted correctly", () => {
     const error = foreign("Object.assign(new Error('gone', { cause: 7 }), { code: 'ENOENT' })");
     expect(thrownText(error)).toBe("gone");
     expect(thrownStack(error)).toMatch(/^Error: gone\n +at /);
@@ -21,7 +21,7 @@ describe("an error from another realm", () => {
     expect(thrownTogether(error)).toBeUndefined();
   });
 
-  test("yields the errors that it aggregates", () => {
+  test("has its aggregated errors extracted correctly", () => {
     const error = foreign("new AggregateError([new Error('first'), new Error('second')])");
     expect(thrownTogether(error)?.map(thrownText)).toEqual(["first", "second"]);
   });
@@ -37,18 +37,21 @@ test.each([
     { message: 7, toString: (): string => "seven" },
     "seven",
   ],
-])("a thrown value that is not an error yields only a text: %s", (_, thrown, words) => {
-  expect(thrownText(thrown)).toBe(words);
-  expect(thrownStack(thrown)).toBe(words);
-  expect(thrownCode(thrown)).toBeUndefined();
-  expect(thrownCause(thrown)).toBeUndefined();
-  expect(thrownTogether(thrown)).toBeUndefined();
-});
+])(
+  "a thrown value that is not an error is converted to text, and has no code or cause: %s",
+  (_, thrown, words) => {
+    expect(thrownText(thrown)).toBe(words);
+    expect(thrownStack(thrown)).toBe(words);
+    expect(thrownCode(thrown)).toBeUndefined();
+    expect(thrownCause(thrown)).toBeUndefined();
+    expect(thrownTogether(thrown)).toBeUndefined();
+  },
+);
 
 test("an object that cannot be converted to a string is described by its type", () => {
   expect(thrownText(Object.create(null))).toBe("[object Object]");
 });
 
-test("a function is not an error, whatever properties it has", () => {
+test("ignores the code property of a thrown function", () => {
   expect(thrownCode(Object.assign(() => {}, { code: "ENOENT" }))).toBeUndefined();
 });

@@ -23,7 +23,7 @@ export function thrownCode(thrown: unknown): string | undefined {
   return typeof code === "string" ? code : undefined;
 }
 
-/** Throws the error again, unless it says that a file or its directory does not exist. */
+/** Rethrows the error, unless it means that a file or its directory does not exist. */
 export function unlessMissing(error: unknown): undefined {
   if (!["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "")) throw error;
 }
@@ -44,7 +44,7 @@ function propertyOf(thrown: unknown, name: string): unknown {
   return attempt(() => Reflect.get(thrown, name));
 }
 
-/** A thrown value can be anything, so inspecting it may throw again. */
+/** Returns undefined if `ask` throws. Any value can be thrown, so even reading its properties may throw. */
 function attempt<T>(ask: () => T): T | undefined {
   try {
     return ask();

@@ -1,4 +1,4 @@
-// Periodic work runs at the multiples of its period, so that all of it shares the wake-ups of an idle process.
+// Aligns periodic work to multiples of its period, so that an idle process wakes up once for all of it.
 
 /** The first multiple of the period after `now`. */
 export function nextTickMs(now: number, periodMs: number): number {

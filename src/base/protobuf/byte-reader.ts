@@ -1,19 +1,19 @@
-// Reads protobuf. Malformed input throws, and the caller catches: it is rare, and checks at every field would
-// cost more than they are worth.
+// A protobuf reader. It throws on malformed input, and the caller catches the error. Malformed input is rare, so this
+// is cheaper than checking a result after every field.
 
 /** Up to this length, a loop over the bytes is faster than calling the decoder. */
 const MAX_SHORT_TEXT = 64;
-/** Reused, so that a short text allocates only itself. */
+/** One reusable array of character codes for each length, so that decoding a short string allocates only the string. */
 const CODES_BY_LENGTH = Array.from({ length: MAX_SHORT_TEXT + 1 }, (_, length) =>
   Array.from({ length }, () => 0),
 );
 const MAX_VARINT_BYTES = 10;
 const MAX_UINT32 = 2 ** 32 - 1;
 
-// Without `ignoreBOM`, a first character of U+FEFF would be lost.
+// Without `ignoreBOM`, the decoder would drop a leading U+FEFF.
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** The bytes are no protobuf, so no release has written them as a message. */
+/** Thrown for bytes that are not valid protobuf, and so cannot be a message from any release. */
 export class MalformedBytes extends Error {}
 
 /** Reads one message, starting at {@link position}, which the caller may set. */
@@ -28,7 +28,7 @@ export class ByteReader {
     this.#length = bytes.length;
   }
 
-  /** A varint. A value above 2^53 loses precision, but stays above 2^53. */
+  /** Reads a varint. A value above 2^53 loses precision, but stays above 2^53. */
   number(): number {
     const { bytes } = this;
     let value = 0;
@@ -43,7 +43,7 @@ export class ByteReader {
     throw new MalformedBytes("A varint is too long.");
   }
 
-  /** A protobuf int32. Bits beyond the low 32 are discarded. */
+  /** Reads a protobuf int32. Bits beyond the low 32 are discarded. */
   int32(): number {
     let value = 0;
     for (let count = 0; count < MAX_VARINT_BYTES; count += 1) {
@@ -60,7 +60,7 @@ export class ByteReader {
     return value;
   }
 
-  /** A number as {@link ByteWriter.zigzag} writes it. */
+  /** Reads a zigzag-encoded signed integer, as written by {@link ByteWriter.zigzag}. */
   zigzag(): number {
     const value = this.uint32();
     return (value >>> 1) ^ -(value & 1);
@@ -79,14 +79,14 @@ export class ByteReader {
     );
   }
 
-  /** A length prefix. Throws if it exceeds the rest of the message. */
+  /** Reads a length prefix. Throws if the length exceeds the rest of the message. */
   size(): number {
     const size = this.number();
     if (size > this.#length - this.position) throw new MalformedBytes("A field is cut off.");
     return size;
   }
 
-  /** `size` bytes of text. */
+  /** Reads `size` bytes as UTF-8 text. */
   text(size: number): string {
     const start = this.position;
     this.#advance(size);
@@ -94,21 +94,24 @@ export class ByteReader {
     return short ?? UTF8.decode(this.bytes.subarray(start, start + size));
   }
 
-  /** `size` bytes as Latin-1 text, which takes less memory than an array. */
+  /** Reads `size` bytes as a Latin-1 string, which takes less memory than a typed array. */
   latin1(size: number): string {
     this.#text ??= Buffer.from(this.bytes.buffer, this.bytes.byteOffset, this.#length);
     this.#advance(size);
     return this.#text.toString("latin1", this.position - size, this.position);
   }
 
-  /** A view of `size` bytes, for short-term use. */
+  /** Returns the next `size` bytes without copying. Do not keep the view, because it keeps the whole buffer alive. */
   view(size: number): Uint8Array {
     const start = this.position;
     this.#advance(size);
     return this.bytes.subarray(start, start + size);
   }
 
-  /** A copy of `size` bytes: the message is a view of a larger buffer, which it would keep alive. */
+  /**
+   * Returns a copy of the next `size` bytes. Use it for data that is kept, because a view would keep the whole receive
+   * buffer alive.
+   */
   copy(size: number): Uint8Array {
     return new Uint8Array(this.view(size));
   }
@@ -121,11 +124,14 @@ export class ByteReader {
     else if (wireType === 1) this.#advance(8);
     else if (wireType === 2) this.#advance(this.size());
     else if (wireType === 5) this.#advance(4);
-    // Groups are deprecated, and not supported here.
+    // Protobuf groups (wire types 3 and 4) are deprecated, and not supported here.
     else throw new MalformedBytes("A field has an unknown wire type.");
   }
 
-  /** Call after the last field, which may have overrun its message. */
+  /**
+   * Throws unless the reader is exactly at `end`. Call it after a message's last field, to detect a field that overruns
+   * the message.
+   */
   expectEnd(end: number): void {
     if (this.position !== end) throw new MalformedBytes("A field goes beyond its message.");
   }

@@ -8,20 +8,20 @@ const FIRST_BYTES = 1_024;
 const MAX_SHORT_TEXT = 64;
 /** Up to this length, a loop over the bytes is faster than allocating a view. */
 const MAX_SHORT_BYTES = 64;
-/** A tag and a number. */
+/** The maximum size of a field's header: a tag, and a varint value or length. */
 const MAX_HEAD_BYTES = 15;
 
 const UTF8 = new TextEncoder();
 
-/** One message at a time: {@link reset}, write, and take the bytes. */
+/** Writes one message at a time: call {@link reset}, write the fields, and then fetch the bytes. */
 export class ByteWriter {
   #buffer = new Uint8Array(FIRST_BYTES);
-  /** The same memory, as Node writes text into it. */
+  /** A `Buffer` view of the same memory, which is used to write Latin-1 text. */
   #text: Buffer | undefined;
   #position = 0;
   readonly #maxKeptBytes: number;
 
-  /** A buffer that has grown beyond `maxKeptBytes` for one large message is not kept. */
+  /** If a large message grows the buffer beyond `maxKeptBytes`, `reset` discards the buffer instead of reusing it. */
   constructor(maxKeptBytes = 65_536) {
     this.#maxKeptBytes = maxKeptBytes;
   }
@@ -36,7 +36,10 @@ export class ByteWriter {
     if (this.#buffer.length > this.#maxKeptBytes) this.#buffer = new Uint8Array(FIRST_BYTES);
   }
 
-  /** The bytes from `start` on, for short-term use: a copy in Node's pool, or a large buffer that {@link reset} gives up. */
+  /**
+   * Returns the bytes from `start` on, for short-term use. They are copied into Node's buffer pool, unless the writer's
+   * buffer is so large that {@link reset} will discard it. In that case a view is returned.
+   */
   taken(start = 0): Uint8Array {
     const length = this.#position - start;
     const buffer = this.#buffer;
@@ -47,7 +50,7 @@ export class ByteWriter {
     return bytes;
   }
 
-  /** A copy of the written bytes in its own buffer. */
+  /** Returns a copy of the written bytes in a buffer of their own, which is safe to keep. */
   kept(): Uint8Array {
     return this.#buffer.slice(0, this.#position);
   }
@@ -92,7 +95,7 @@ export class ByteWriter {
     this.#position += value.length;
   }
 
-  /** A field of bytes that are kept as Latin-1 text. */
+  /** Writes a bytes field from a Latin-1 string, which holds one byte per character. */
   latin1(tag: number, value: string): void {
     this.#head(tag, value.length, value.length);
     if (this.#text?.buffer !== this.#buffer.buffer) this.#text = Buffer.from(this.#buffer.buffer);
@@ -106,7 +109,10 @@ export class ByteWriter {
     this.#position += encoded.length;
   }
 
-  /** Begins a field, or without a tag a message, whose content is written next. {@link close} fills in its length. */
+  /**
+   * Begins a length-delimited field, or a length-prefixed message if there is no tag. Write the content next, and then
+   * call {@link close} to fill in its length.
+   */
   open(tag?: number): number {
     this.#head(tag, 0, 0);
     return this.#position;
@@ -165,7 +171,7 @@ export class ByteWriter {
     return isAscii;
   }
 
-  /** Writes the two varints with which a field begins, and makes room for its content. */
+  /** Writes a field's header (the tag, and then the value or length), and reserves space for its content. */
   #head(tag: number | undefined, value: number, contentBytes: number): void {
     let at = this.#position;
     const bytes = MAX_HEAD_BYTES + contentBytes;
@@ -177,7 +183,7 @@ export class ByteWriter {
       buffer[at++] = rest;
     }
     let rest = value;
-    // Shifts see 32 bits only.
+    // Divide while the value exceeds 32 bits, because shift operators truncate to 32 bits.
     for (; rest > 0xffff_ffff; rest = Math.floor(rest / 128)) buffer[at++] = rest | 0x80;
     for (; rest > 0x7f; rest >>>= 7) buffer[at++] = rest | 0x80;
     buffer[at++] = rest;
@@ -187,7 +193,8 @@ export class ByteWriter {
   #reserve(bytes: number): void {
     const needed = this.#position + bytes;
     if (needed <= this.#buffer.length) return;
-    // With room for what follows a large value, which would otherwise be copied again.
+    // Leave spare capacity for the fields that follow a large value. Otherwise the next field would cause the value to
+    // be copied again.
     const larger = new Uint8Array(Math.max(needed + FIRST_BYTES, 2 * this.#buffer.length));
     larger.set(this.#buffer.subarray(0, this.#position));
     this.#buffer = larger;

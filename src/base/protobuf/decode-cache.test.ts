@@ -1,4 +1,4 @@
-// The cache's bounds. The codec tests check that it never returns a wrong value.
+// Tests the size limits of the decode cache. The codec tests check that it never returns a wrong value.
 
 import { expect, test } from "vitest";
 import { DecodeCache } from "./decode-cache.js";
@@ -38,7 +38,7 @@ test("the cache stays within its total size, and keeps accepting new entries", (
   expect(latest).toBeGreaterThan(9_000);
 });
 
-test("the cache grows with its entries", () => {
+test("the cache grows to hold nearly all of 5,000 small entries", () => {
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 100_000 });
   for (let index = 0; index < 5_000; index += 1) remember(memory, bytesOf(index, 4), index);
   const held = Array.from({ length: 5_000 }, (_, index) => isHeld(memory, bytesOf(index, 4)));
@@ -50,14 +50,14 @@ test("the cache holds no more entries than its maximum number of slots", () => {
   const [most, put] = [2 ** 15, 200_000];
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 10_000_000 });
   for (let index = 0; index < put; index += 1) remember(memory, bytesOf(index, 4), index);
-  // Only a sample, because each look-up also evicts a little.
+  // Check only a sample, because each lookup also advances the eviction of unused entries.
   const sample = Array.from({ length: 1_000 }, (_, index) => (index * put) / 1_000);
   const held = sample.filter((index) => isHeld(memory, bytesOf(index, 4))).length / sample.length;
   expect(held).toBeGreaterThan((0.8 * most) / put);
   expect(held).toBeLessThan((1.2 * most) / put);
 });
 
-test("an entry is found by a slice of a larger buffer", () => {
+test("finds an entry by a byte range within a larger buffer", () => {
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 1_000 });
   remember(memory, Uint8Array.of(2, 3), 23);
   const found = memory.recall(Uint8Array.of(1, 2, 3, 4), 1, 3, undefined);
@@ -65,7 +65,7 @@ test("an entry is found by a slice of a larger buffer", () => {
   expect(memory.recall(Uint8Array.of(1, 2, 3, 4), 1, 4, undefined)).toBeUndefined();
 });
 
-test("an entry that is used now and then stays, and an unused one is eventually evicted", () => {
+test("keeps an entry that is looked up occasionally, and eventually evicts an unused entry", () => {
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 1_000_000 });
   const [kept, passing] = [Uint8Array.of(1), Uint8Array.of(2)];
   remember(memory, kept, 1);

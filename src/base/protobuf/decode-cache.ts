@@ -1,5 +1,5 @@
-// Caches decoded values by their bytes. The same bytes give the same object again, which is cheaper than
-// decoding and lets others keep what they computed from the object.
+// Caches decoded values by their encoded bytes. Decoding the same bytes again returns the same object. This is cheaper
+// than decoding, and keeps valid any results that other code has cached for that object.
 
 /**
  * The initial and maximum number of slots, both powers of two. A value can be in one of two neighbouring slots. The
@@ -7,15 +7,17 @@
  */
 const FIRST_SLOTS = 2 ** 6;
 const MAX_SLOTS = 2 ** 15;
-/** Slots per value, so that three values rarely contend for two slots. */
+/**
+ * The number of slots per cached value. The table is sparse so that three values rarely contend for the same two slots.
+ */
 const SLOTS_EACH = 16;
 
-/** A value is evicted after going unused for between this many look-ups and twice as many. */
+/** An unused value is evicted after at least this many lookups, and at most twice as many. */
 const FORGOTTEN_AFTER = 2 ** 12;
 
 /** The size limits of a cache. */
 export interface MemoryBounds {
-  /** Longer messages are decoded each time. */
+  /** The size of the largest message that is cached. Longer messages are decoded each time. */
   readonly maxBytesEach: number;
   /** The total size of all cached messages. */
   readonly maxBytes: number;
@@ -23,17 +25,20 @@ export interface MemoryBounds {
 
 /** A value and the bytes it was decoded from. */
 export interface Remembered<Value> {
-  /** One character per byte, because a typed array would take 200 bytes more. */
+  /** The encoded bytes as a string with one character per byte. A typed array would take 200 bytes more. */
   readonly bytes: string;
   readonly hash: number;
   readonly value: Value;
-  /** The slot of the value that followed this one last time. Most lists keep their order. */
+  /**
+   * The slot of the value that was looked up right after this one last time. It predicts the next lookup, because most
+   * lists keep their order.
+   */
   nextSlot: number;
-  /** Whether the value was used since the clock hand last passed. */
+  /** The reference bit of the CLOCK algorithm: whether the value was used since the hand last passed its slot. */
   isInUse: boolean;
 }
 
-/** A bounded cache. A new value evicts the one in its slot. */
+/** A bounded hash table with CLOCK eviction. On a collision, the new value evicts the old one. */
 export class DecodeCache<Value> {
   readonly #bounds: MemoryBounds;
   #slots: (Remembered<Value> | undefined)[] = newSlots(FIRST_SLOTS);
@@ -41,7 +46,9 @@ export class DecodeCache<Value> {
   #heldBytes = 0;
   /** The clock hand: the next slot to consider for eviction. */
   #hand = 0;
-  /** How far the hand lags behind the look-ups, in slots times {@link FORGOTTEN_AFTER}. */
+  /**
+   * How many slots the hand still has to advance, multiplied by {@link FORGOTTEN_AFTER} to keep the count an integer.
+   */
   #handDue = 0;
 
   constructor(bounds: MemoryBounds) {
@@ -70,7 +77,7 @@ export class DecodeCache<Value> {
     return remembered;
   }
 
-  /** Remembers what the bytes from `start` to `end` were decoded to, unless they are too long. */
+  /** Caches `value` as the decoding of the bytes from `start` to `end`, unless they exceed `maxBytesEach`. */
   remember(
     source: Uint8Array,
     start: number,
@@ -96,7 +103,10 @@ export class DecodeCache<Value> {
     return remembered;
   }
 
-  /** Sweeps all slots once per {@link FORGOTTEN_AFTER} look-ups: a rumor is looked up a few times, then never. */
+  /**
+   * Advances the CLOCK hand and evicts unused values, sweeping all slots once per {@link FORGOTTEN_AFTER} lookups.
+   * Eviction is eager because a rumor is looked up a few times and then never again.
+   */
   #forgetUnused(): void {
     this.#handDue += this.#slots.length;
     while (this.#handDue >= FORGOTTEN_AFTER) {
@@ -154,7 +164,7 @@ export class DecodeCache<Value> {
     return isSecond ? neighbour : undefined;
   }
 
-  /** Where bytes with that hash go. */
+  /** Chooses the slot for a new value: its hash's slot, or the neighbouring slot if only that one is free. */
   #slotFor(hash: number): number {
     const slot = hash & (this.#slots.length - 1);
     return this.#slots[slot] !== undefined && this.#slots[slot ^ 1] === undefined ? slot ^ 1 : slot;

@@ -1,4 +1,4 @@
-// The fields of a small message: which are skipped, and which are refused.
+// Tests which fields of a small message `NativeFields` skips, and which it rejects.
 
 import { expect, test } from "vitest";
 import { ByteReader } from "./byte-reader.js";
@@ -8,7 +8,7 @@ function fieldsOf(...bytes: readonly number[]): NativeFields {
   return new NativeFields(new ByteReader(Uint8Array.from(bytes)), bytes.length);
 }
 
-test("a field too large for 32 bits is refused as such", () => {
+test("uint32 rejects a field whose value does not fit in 32 bits", () => {
   expect(() => fieldsOf(0x08, 0x80, 0x80, 0x80, 0x80, 0x10).uint32(0x08)).toThrow("32 bits");
 });
 

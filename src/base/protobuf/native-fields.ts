@@ -2,7 +2,7 @@
 
 import type { ByteReader } from "./byte-reader.js";
 
-/** Higher field numbers belong to later versions. */
+/** The highest field number that is read. Higher numbers can only come from later releases, and are skipped. */
 const MAX_FIELD = 15;
 const NO_FIELDS: readonly number[] = new Array<number>(MAX_FIELD + 1).fill(0);
 const MAX_UINT32 = 2 ** 32 - 1;
@@ -13,7 +13,10 @@ export class NativeFields {
   readonly #start: number;
   readonly #end: number;
   readonly #numbers = NO_FIELDS.slice();
-  /** Where each field's length stands. 0 for an absent field, since a tag comes first. */
+  /**
+   * The offset of each length-delimited field's length prefix. 0 marks an absent field; it is never a real offset,
+   * because a tag precedes the length.
+   */
   readonly #starts = NO_FIELDS.slice();
 
   constructor(reader: ByteReader, end: number) {
@@ -24,7 +27,7 @@ export class NativeFields {
     reader.expectEnd(end);
   }
 
-  /** A number by its tag; 0 when it is absent. */
+  /** Returns the varint field with this tag, or 0 if it is absent. */
   number(tag: number): number {
     return this.#numbers[tag >>> 3] ?? 0;
   }
@@ -50,13 +53,16 @@ export class NativeFields {
     return end === undefined ? "" : this.#reader.text(end - this.#reader.position);
   }
 
-  /** A view of the message. */
+  /** Returns the content of a bytes field as a view into the message, without copying. */
   view(tag: number): Uint8Array {
     const end = this.begin(tag) ?? this.#reader.position;
     return this.#reader.view(end - this.#reader.position);
   }
 
-  /** Calls back with the reader at each occurrence of a repeated field, until the callback returns false. */
+  /**
+   * Calls `visit` for each occurrence of a repeated field, with the reader positioned at its content. Stops when
+   * `visit` returns false.
+   */
   each(tag: number, visit: (reader: ByteReader, end: number) => boolean): void {
     const reader = this.#reader;
     for (let next = this.#start; next < this.#end; ) {
@@ -72,7 +78,10 @@ export class NativeFields {
     }
   }
 
-  /** Sets the reader to a field's content, and gives its end; undefined when it is absent. */
+  /**
+   * Positions the reader at a field's content, and returns the content's end offset. Returns undefined if the field is
+   * absent.
+   */
   begin(tag: number): number | undefined {
     const start = this.#starts[tag >>> 3] ?? 0;
     if (start === 0) return undefined;

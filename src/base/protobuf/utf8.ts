@@ -1,4 +1,4 @@
-// The size of text on the wire.
+// Measures the size of strings in UTF-8, their encoding on the wire.
 
 /** How many bytes `text` takes in UTF-8. */
 export function utf8Length(text: string): number {

@@ -1,10 +1,13 @@
-// Headers of messages and requests. They travel as a JSON object, which the core carries as opaque bytes.
+// Headers of messages and requests. They are sent as a JSON object, which the core treats as opaque bytes.
 
 import { GossipError } from "../core/errors.js";
 import { MAX_HEADER_BYTES } from "../core/payload.js";
 import { typeText } from "../wrong-input.js";
 
-/** Text that travels beside a value, such as a trace id. Names are case-sensitive. At most 8 KiB as JSON. */
+/**
+ * String headers that are sent along with a value, such as a trace id. Names are case-sensitive. The headers may take
+ * at most 8 KiB as JSON.
+ */
 export type MessageHeaders = Readonly<Record<string, string>>;
 
 const NO_HEADERS: MessageHeaders = Object.freeze({});
@@ -46,7 +49,7 @@ export function decodeHeaders(bytes: Uint8Array | undefined): MessageHeaders {
   try {
     headers = JSON.parse(FROM_UTF8.decode(bytes));
   } catch {
-    // Reported below.
+    // Invalid JSON leaves `headers` undefined, which throws the error below.
   }
   if (isHeaders(headers)) return Object.freeze(headers);
   throw new GossipError("INVALID_VALUE", "the headers are not a JSON object of strings");

@@ -15,9 +15,9 @@ interface Loss {
   readonly path: (string | number)[];
 }
 
-/** What a value is sent as. */
+/** The context in which a value is sent, needed to check for losses and report them. */
 export interface JsonUse {
-  /** For messages, such as `the topic "news"`. */
+  /** Names the destination in warnings and errors, such as `the topic "news"`. */
   readonly subject: string;
   readonly schema: StandardSchema | undefined;
   readonly logger: Logger;
@@ -27,16 +27,18 @@ const ADVICE = "send plain data or a Uint8Array, or pass a codec";
 const PLAIN_KINDS = new Set(["Object", "String", "Boolean", "Number"]);
 
 /**
- * The JSON text of a value. As in `JSON.stringify`, `toJSON` is honoured, and properties that are undefined or
- * functions are left out. Without a `use`, the caller checks for losses.
+ * Serialises a value as JSON. As in `JSON.stringify`, `toJSON` is honoured, and properties that are undefined or
+ * functions are left out. Data that JSON would lose is detected only if `use` is given.
  *
- * @throws GossipError INVALID_VALUE if JSON cannot represent the value, or a loss would change its schema's output.
+ * @throws GossipError INVALID_VALUE if JSON cannot represent the value, or if the lost data would change the schema's
+ * output.
  */
 export function jsonOf(value: unknown, use?: JsonUse): string {
   let json: string | undefined;
   let loss: Loss | undefined;
   try {
-    // Stringify first: it rejects cycles, so the walk ends. A replacer would be several times slower.
+    // Stringify first, because it rejects cycles, on which `lossIn` would never end. Detecting losses in a replacer
+    // would be several times slower.
     json = JSON.stringify(value);
     loss = use && lossIn(value);
   } catch (cause) {
@@ -58,7 +60,10 @@ function refusal(reason: string, options?: { readonly cause: unknown }): GossipE
   return quotingError(summary, message, options);
 }
 
-/** False also where that cannot be told: the schema is asynchronous, or fills in a time or a random id. */
+/**
+ * Whether the data that JSON loses would change the schema's output. Also returns false if this cannot be determined,
+ * because the schema is asynchronous or not deterministic (it fills in a time or a random id).
+ */
 function changesOutput(value: unknown, json: string, schema: StandardSchema): boolean {
   const received = outputOf(JSON.parse(json), schema);
   if (isSameOutput(received, outputOf(restored(value, JSON.parse(json)), schema))) return false;
@@ -75,7 +80,7 @@ function outputOf(input: unknown, schema: StandardSchema): { value: unknown } | 
   }
 }
 
-/** Puts the lost parts back into the parsed JSON of a value. */
+/** Copies the parts that JSON lost from the original value back into its parsed JSON. */
 function restored(value: unknown, parsed: unknown): unknown {
   const loss = lossIn(value);
   if (loss === undefined) return parsed;
@@ -119,7 +124,10 @@ function lossInObject(value: object): Loss | undefined {
   return undefined;
 }
 
-/** These may have enumerable properties, but do not survive as them. */
+/**
+ * Whether the object is of a built-in type whose content JSON loses or distorts, even if the object has enumerable
+ * properties.
+ */
 function hasHiddenContent(value: object): boolean {
   return isMap(value) || isSet(value) || isNativeError(value) || ArrayBuffer.isView(value);
 }

@@ -33,11 +33,14 @@ describe("JSON", () => {
     ["number NaN", Number.NaN],
     ["number Infinity", 1 / 0],
     ["invalid Date", new Date("never")],
-  ])("refuses a %s in its schema's output, and says where it is", (kind, value) => {
-    const { send } = sender(v.unknown());
-    expect(() => send(value)).toThrow(invalid("INVALID_VALUE", `loses the ${kind} in the test`));
-    expect(() => send({ rows: [0, value] })).toThrow(`${kind} at rows.1`);
-  });
+  ])(
+    "refuses to send a %s that is part of the schema's output, and reports its path",
+    (kind, value) => {
+      const { send } = sender(v.unknown());
+      expect(() => send(value)).toThrow(invalid("INVALID_VALUE", `loses the ${kind} in the test`));
+      expect(() => send({ rows: [0, value] })).toThrow(`${kind} at rows.1`);
+    },
+  );
 
   const error = Object.assign(new Error("full"), { code: "E_QUOTA" });
   const code = v.object({ code: v.string() });
@@ -47,13 +50,13 @@ describe("JSON", () => {
     ["the schema reads only what arrives", v.object({ error: code })],
     ["the schema fills in a random value", v.object({ id: v.optional(v.number(), Math.random) })],
     ["the schema is asynchronous", v.objectAsync({})],
-  ])("sends a loss with one warning if %s", (_, schema) => {
+  ])("sends a value that loses data in JSON, and warns once, if %s", (_, schema) => {
     const { send, warn } = sender(schema);
     for (const id of [1, 2]) expect(send({ error, n: id })).toEqual({ error: { ...error }, n: id });
     expect(warn.mock.calls).toEqual([[{}, expect.stringContaining("Error at error in the test")]]);
   });
 
-  it("refuses a loss that follows a harmless one, also under a new name", () => {
+  it("refuses a loss that changes the schema's output, even if a harmless loss comes first and the schema renames the field", () => {
     const schema = v.pipe(
       v.object({ b: v.unknown() }),
       v.transform(({ b }) => ({ renamed: b })),
@@ -84,12 +87,12 @@ describe("JSON", () => {
 describe("a codec", () => {
   const codec = { encode: serialize, decode: deserialize };
 
-  it("carries what JSON cannot", () => {
+  it("round-trips values that JSON cannot represent", () => {
     const value = new Map([[1n, new Date(0)]]);
     expect(sentValue(payloadOf(value, LIMIT, codec), codec)).toEqual(value);
   });
 
-  it("is reported when it throws, returns no bytes or is incomplete", () => {
+  it("causes an error if it throws, does not return bytes, or lacks encode and decode", () => {
     expect(() => payloadOf(() => {}, LIMIT, codec)).toThrow(invalid("INVALID_VALUE", "encode"));
     expect(() => sentValue(payloadOf(1, LIMIT), codec)).toThrow(invalid("INVALID_VALUE", "decode"));
     expect(() => payloadOf(1, LIMIT, { ...codec, encode: String as never })).toThrow("Uint8Array");
@@ -98,7 +101,7 @@ describe("a codec", () => {
 });
 
 describe("headers", () => {
-  it("arrive as they were sent", () => {
+  it("survive encoding and decoding unchanged", () => {
     const headers = JSON.parse('{"Trace-Id":"é\\r\\n","__proto__":"text","empty":""}');
     expect(Object.entries(decodeHeaders(encodeHeaders(headers)))).toEqual(Object.entries(headers));
     expect(encodeHeaders({})).toBeUndefined();
@@ -111,12 +114,15 @@ describe("headers", () => {
     },
   );
 
-  it.each(["{", "[]", "null", '{"a":1}'])("are refused when a member sends %s", (text) => {
-    expect(() => decodeHeaders(Buffer.from(text))).toThrow(invalid("INVALID_VALUE", "headers"));
-  });
+  it.each(["{", "[]", "null", '{"a":1}'])(
+    "are rejected on decoding if a member sends %s",
+    (text) => {
+      expect(() => decodeHeaders(Buffer.from(text))).toThrow(invalid("INVALID_VALUE", "headers"));
+    },
+  );
 });
 
-it("JSON in a part of the bytes may have any character, but no malformed UTF-8", () => {
+it("jsonIn parses a byte range that contains U+FFFD, but rejects malformed UTF-8", () => {
   const bytes = Buffer.from('1"é\ufffd"2');
   expect(jsonIn(bytes, 1, bytes.length - 1)).toBe("é\ufffd");
   expect(() => jsonIn(Uint8Array.of(0x22, 0xff, 0x22), 0, 3)).toThrow("utf-8");

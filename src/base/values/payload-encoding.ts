@@ -1,5 +1,5 @@
-// Converts application values to payloads and back: with the application's codec if it has one, otherwise
-// bytes as they are and everything else as JSON.
+// Converts application values to payloads and back. It uses the application's codec if there is one. Otherwise bytes
+// are sent unchanged, and all other values as JSON.
 
 import { isUint8Array } from "node:util/types";
 import { GossipError } from "../core/errors.js";
@@ -9,7 +9,10 @@ import { quotingError } from "../refusals.js";
 import { type JsonUse, jsonOf } from "./json-loss.js";
 import { issuesText, type StandardSchema, validate } from "./standard-schema.js";
 
-/** Replaces JSON on a topic or a request. Both ends need the same codec. */
+/**
+ * A custom serialisation that replaces JSON, for example on a topic or a request. The sender and the receiver must use
+ * the same codec.
+ */
 export interface Codec<Value = unknown> {
   /** Converts a value to bytes. It is not called for `undefined`, which is sent as "no value". */
   encode(value: Value): Uint8Array;
@@ -19,7 +22,7 @@ export interface Codec<Value = unknown> {
 
 const FROM_UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** Marks the codec, also for another copy of this package. */
+/** Marks the JSON codec. The symbol is global, so that another loaded copy of this package recognises the codec too. */
 const IS_JSON = Symbol.for("gossip.json");
 const JSON_CODEC: Codec = Object.freeze({
   [IS_JSON]: true,
@@ -27,7 +30,7 @@ const JSON_CODEC: Codec = Object.freeze({
   decode: (bytes: Uint8Array) => JSON.parse(FROM_UTF8.decode(bytes)),
 });
 
-/** A codec that sends values as JSON and gives them a type. Unlike a schema, it checks nothing. */
+/** Returns a codec that sends values as JSON and types them as `Value`. Unlike a schema, it does not validate them. */
 export function json<Value = unknown>(): Codec<Value> {
   return JSON_CODEC as Codec<Value>;
 }
@@ -55,12 +58,15 @@ export function payloadOf(
   return encoding === "none" ? NO_PAYLOAD : { encoding, data: new Uint8Array(data) };
 }
 
-/** A payload with the JSON that it holds, which is quicker to parse than the bytes. */
+/** A payload that may also carry its JSON text, which is faster to parse than the bytes. */
 export interface BorrowedPayload extends Payload {
   readonly json?: string;
 }
 
-/** The same for a caller that copies the bytes at once: they may be the value's, or part of Node's buffer pool. */
+/**
+ * Like `payloadOf`, but without copying. The caller must copy the bytes at once, because they may belong to the value
+ * itself or to Node's buffer pool.
+ */
 export function borrowedPayloadOf(
   value: unknown,
   maxPayloadBytes: number,
@@ -68,7 +74,8 @@ export function borrowedPayloadOf(
   use?: JsonUse,
 ): BorrowedPayload {
   if (value === undefined) return NO_PAYLOAD;
-  // JSON is marked as such, so that members with a schema, and operators, can read it.
+  // With the `json()` codec, the payload is marked as JSON and not as bytes, so that operators and members that use a
+  // schema can read it.
   const bytes = codec === undefined ? value : !(IS_JSON in codec) && encoded(value, codec);
   const payload: BorrowedPayload = isUint8Array(bytes)
     ? { encoding: "bytes", data: bytes }
@@ -85,15 +92,19 @@ export function sentValue({ encoding, data, json }: BorrowedPayload, codec?: Cod
   return encoding === "bytes" ? data : JSON.parse(json ?? FROM_UTF8.decode(data));
 }
 
-/** The same bytes as a Buffer, which the messages of one batch share. */
+/**
+ * Caches a `Buffer` view of the bytes that `jsonIn` was last called with, because all messages of a batch share the
+ * same bytes.
+ */
 let latest: { readonly bytes: Uint8Array; readonly buffer: Buffer } | undefined;
 
-/** Parses the JSON in a part of the bytes, without a view of that part. Throws if it is malformed. */
+/** Parses the JSON in the given byte range, without allocating a view of the range. Throws if it is malformed. */
 export function jsonIn(bytes: Uint8Array, start: number, end: number): unknown {
   if (latest?.bytes !== bytes)
     latest = { bytes, buffer: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length) };
   const text = latest.buffer.toString(undefined, start, end);
-  // Only the slower decoder tells malformed UTF-8 from a replacement character that was sent.
+  // `toString` turns malformed UTF-8 into U+FFFD. Only the slower, strict decoder can distinguish that from a U+FFFD
+  // that was really sent.
   return JSON.parse(text.includes("\ufffd") ? FROM_UTF8.decode(bytes.subarray(start, end)) : text);
 }
 

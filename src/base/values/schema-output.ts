@@ -1,11 +1,12 @@
-// Decides what a sender transmits for a value that passed its schema. The receiver validates again, so the
-// schema's output can be sent only if that second pass gives the same output.
+// Decides what a sender transmits for a value that passed its schema. The receiver validates again, so the schema's
+// output can be sent only if validating that output yields the same output again.
 
 import { isDeepStrictEqual } from "node:util";
 
 /**
- * The values to try in place of the input, best first: the output itself, and for schemas that also transform,
- * the input without the fields that the schema strips. Empty if the schema changed nothing.
+ * Returns the candidates to send instead of the input, best first. The first is the schema's output. The second, for
+ * schemas that also transform values, is the input without the fields that the schema strips. Returns an empty list if
+ * the schema changed nothing.
  */
 export function replacementsOf(input: unknown, output: unknown): readonly unknown[] {
   const hasToJson = isRecord(input) && typeof input["toJSON"] === "function";

@@ -1,4 +1,5 @@
-// What valibot, zod, arktype and others have in common: https://standardschema.dev. Only what is used here.
+// The Standard Schema interface (https://standardschema.dev), which valibot, zod, arktype and others implement. Only
+// the parts that this package uses are declared.
 
 import { GossipError } from "../core/errors.js";
 import { thrownText } from "../core/thrown.js";
@@ -20,18 +21,18 @@ export type SchemaResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | { readonly issues: readonly SchemaIssue[] };
 
-/** One thing that is wrong with a value. */
+/** A validation problem: its message, and the path to the affected part of the value. */
 export interface SchemaIssue {
   readonly message: string;
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
 
-/** What a schema takes. */
+/** The input type of a schema. */
 export type SchemaInput<Schema extends StandardSchema> = NonNullable<
   Schema["~standard"]["types"]
 >["input"];
 
-/** What a schema gives. */
+/** The output type of a schema, after validation and any transforms. */
 export type SchemaOutput<Schema extends StandardSchema> = NonNullable<
   Schema["~standard"]["types"]
 >["output"];
@@ -43,7 +44,10 @@ export function checkSchema(schema: StandardSchema | undefined, option = "schema
   throw new GossipError("INVALID_OPTION", message);
 }
 
-/** Runs a schema. If the schema throws or rejects, so does this, with INVALID_VALUE. */
+/**
+ * Validates a value with a schema. If the schema itself throws or rejects, the error is wrapped in an INVALID_VALUE
+ * error.
+ */
 export function validate(
   schema: StandardSchema,
   value: unknown,

@@ -1,17 +1,17 @@
-// What a peer can tell about its presence sets and maps.
+// The statistics that a peer reports about its presence sets and maps.
 
-/** One map or presence set, as {@link Peer.stateStats} gives it. */
+/** The statistics of one map or presence set, as returned by {@link Peer.stateStats}. */
 export interface StateStats {
-  /** Which call opens it. */
+  /** Whether this is a map or a presence set. */
   readonly kind: "map" | "presence";
-  /** Its name. */
+  /** The name of the map or presence set. */
   readonly name: string;
   /** The number of keys. */
   readonly size: number;
   /** The lifetime of a map's keys; undefined if they never expire. */
   readonly expireAfterMs: number | undefined;
-  /** The deleted keys that a map remembers. */
+  /** The number of deleted keys for which a map keeps a tombstone. */
   readonly tombstones: number;
-  /** What a map counts towards `limits.maxMapBytes`; 0 for presence. */
+  /** The size of a map, as counted towards `limits.maxMapBytes`. It is 0 for a presence set. */
   readonly bytes: number;
 }

@@ -1,4 +1,5 @@
-// Converts the values of presence and maps to stored bytes and back. The first byte names the encoding.
+// Converts the values of presence sets and maps to stored bytes and back. The first stored byte identifies the
+// encoding.
 
 import { isUint8Array } from "node:util/types";
 import { knownOptions } from "../call-options.js";
@@ -16,7 +17,7 @@ import { borrowedPayloadOf, type Codec, checkCodec, sentValue } from "./payload-
 import { checkSchema, issuesText, type StandardSchema, validate } from "./standard-schema.js";
 import { checkName } from "./value-options.js";
 
-/** Selects keys. */
+/** Selects the keys of a map or presence set by prefix. */
 export interface KeyFilter {
   /** Only the keys that begin with this text. Default: all. */
   readonly prefix?: string | undefined;
@@ -27,9 +28,9 @@ export type Decoded<Value> =
   | { readonly type: "set"; readonly value: Value }
   | { readonly type: "invalid"; readonly error: GossipError };
 
-/** What the values of all maps, or of all presence sets, share. */
+/** The size limit, logger and counter that are shared by all maps of a peer, or by all its presence sets. */
 export class ValuesContext {
-  /** Reads that met a value which does not match its schema. */
+  /** The number of reads that found a value that could not be decoded or did not match its schema. */
   invalidReads = 0;
   readonly maxPayloadBytes: number;
   readonly logger: KindLogger;
@@ -46,14 +47,14 @@ export class ValuesContext {
   }
 }
 
-/** The values of one presence set or map. */
+/** Encodes, decodes and validates the values of one presence set or map. */
 export class StateValues<Value> {
   readonly #context: ValuesContext;
   readonly #what: string;
   readonly #schema: StandardSchema | undefined;
   readonly #codec: Codec | undefined;
 
-  /** `what` names the set or map in messages. */
+  /** `what` names the set or map in error and log messages. */
   constructor(
     context: ValuesContext,
     what: string,
@@ -80,7 +81,8 @@ export class StateValues<Value> {
     const { maxPayloadBytes, logger } = this.#context;
     const use = { subject: this.#what, schema: this.#schema, logger };
     const payload = borrowedPayloadOf(value, maxPayloadBytes, this.#codec, use);
-    // The schema checks what readers will get: JSON turns a date into a string.
+    // Validate the value as readers will decode it, which may differ from the original: for example, JSON turns a date
+    // into a string.
     this.#read(payload);
     const stored = new Uint8Array(1 + payload.data.length);
     stored[0] = ENCODINGS.indexOf(payload.encoding);
@@ -88,7 +90,10 @@ export class StateValues<Value> {
     return stored;
   }
 
-  /** A read with a key that is not a string finds nothing. An absent id is no mistake. */
+  /**
+   * Warns if a read uses a key that is not a string, because such a read never finds anything. Undefined and null are
+   * accepted silently, since they usually stand for a missing id.
+   */
   warnOfKeyType(key: unknown): void {
     if (typeof key === "string" || key === undefined || key === null) return;
     warnOnce(
@@ -97,14 +102,14 @@ export class StateValues<Value> {
     );
   }
 
-  /** Reports a value that does not match. The result never shares memory with `stored`. */
+  /** Decodes a stored value, and counts and logs it if it is invalid. The result never shares memory with `stored`. */
   decode(key: string, stored: Uint8Array): Decoded<Value> {
     const decoded = this.decodeQuietly(stored);
     if (decoded.type === "invalid") this.#context.onInvalid(this.#what, key, decoded.error);
     return decoded;
   }
 
-  /** Like {@link decode}, but it reports nothing. */
+  /** Like {@link decode}, but does not count or log an invalid value. */
   decodeQuietly(stored: Uint8Array): Decoded<Value> {
     try {
       const encoding = ENCODINGS[stored[0] ?? 0];
@@ -138,7 +143,10 @@ export function checkKey(key: string): void {
   checkName(key, "a key", MAX_KEY_BYTES);
 }
 
-/** A string that {@link checkKey} refuses. It may be a visitor's input, so a read or a delete treats it as absent. */
+/**
+ * Whether the key is a string that {@link checkKey} would reject. Such a key may come from an end user, so reads and
+ * deletes treat it as absent instead of throwing.
+ */
 export function isImpossibleKey(key: unknown): boolean {
   if (typeof key !== "string") return false;
   return key === "" || isTooLong(key, MAX_KEY_BYTES) || !key.isWellFormed();
@@ -158,7 +166,7 @@ export function prefixOf(
   throw new GossipError("INVALID_OPTION", 'select keys with an object like { prefix: "user-" }');
 }
 
-/** Returns the prefix, and warns if it looks like a pattern of Redis. */
+/** Returns the prefix unchanged, and warns if it ends in `*` like a Redis glob pattern. */
 export function plainPrefix(prefix: string, logger: Logger): string {
   if (prefix.endsWith("*"))
     warnOnce(logger, 'a prefix is not a pattern: its "*" matches only itself');

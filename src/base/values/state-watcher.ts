@@ -1,5 +1,6 @@
-// The reader of `watch`. It queues the ids of changed entries and reads their values only when it yields them,
-// so a slow reader gets the newest state, and its queue is bounded by the entries that it knows or that exist.
+// The iterator that `watch` returns. It queues the ids of changed entries, and reads each value only when it yields it.
+// So a slow reader gets the newest state, and the queue is bounded by the number of entries that exist or that the
+// reader has already seen.
 
 import { onAbort } from "../abort-listeners.js";
 import type { AsyncItems } from "../async-items.js";
@@ -12,27 +13,30 @@ export interface StateWatchOptions extends KeyFilter {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** What a watcher reads. */
+/** The map or presence set that a `StateWatcher` observes. */
 export interface WatchSource<Event> {
   readonly signal: AbortSignal | undefined;
-  /** The watchers that the peer ends when it stops; undefined once it has. */
+  /** The set of open watchers, which the peer closes when it stops. Undefined if the peer has already stopped. */
   readonly open: Set<{ close(): void }> | undefined;
-  /** Reports the present entries, and then each change. Returns a function that ends that. */
+  /** Calls `onChange` for each existing entry, and then for each change. Returns a function that unsubscribes. */
   observe(onChange: (id: string, exists: boolean) => void): () => void;
   eventOf(id: string): Event;
 }
 
 const DONE = { done: true, value: undefined } as const;
 
-/** One call of `watch`. */
+/** The async iterator for one call of `watch`. */
 export class StateWatcher<Event> implements AsyncItems<Event> {
   readonly #source: WatchSource<Event>;
-  /** By id: whether the entry exists now. */
+  /** The ids of changed entries that have not been yielded yet, each with whether the entry currently exists. */
   readonly #pending = new Map<string, boolean>();
-  /** The ids that the reader believes to exist. */
+  /** The ids that the reader was last told exist. */
   readonly #known = new Set<string>();
   readonly #readers: ((result: IteratorResult<Event, undefined>) => void)[] = [];
-  /** Kept between reads: a new iterator would step over all deleted slots again. */
+  /**
+   * The iterator over `#pending`. It is kept between reads, because a new Map iterator would have to skip all deleted
+   * slots again.
+   */
   #cursor: Iterator<[string, boolean], undefined> | undefined;
   #stopObserving: (() => void) | undefined;
   readonly #stopListening: () => void;
@@ -76,10 +80,11 @@ export class StateWatcher<Event> implements AsyncItems<Event> {
   #onChange(id: string, exists: boolean): void {
     if (exists || this.#known.has(id)) this.#pending.set(id, exists);
     else this.#pending.delete(id);
-    // An idle iterator would keep every table that the map has outgrown.
+    // Drop the iterator: while idle, it would keep alive every hash table that the Map has outgrown.
     this.#cursor = undefined;
     if (this.#isDue || this.#readers.length === 0) return;
-    // The core is in the middle of a step, and a schema is the application's code.
+    // Deliver in a microtask. The core is in the middle of a state change, and delivery runs the schema, which is
+    // application code.
     this.#isDue = true;
     queueMicrotask(() => {
       this.#isDue = false;

@@ -7,11 +7,17 @@ import { unlessString } from "../wrong-input.js";
 import type { Codec } from "./payload-encoding.js";
 import type { SchemaInput, SchemaOutput, StandardSchema } from "./standard-schema.js";
 
-/** The type that a topic accepts under its schema; without one, that of its codec, or bytes. */
+/**
+ * The type of the values that can be published on a topic: the schema's input type, or without a schema the codec's
+ * value type, or else `Uint8Array`.
+ */
 export type PublishedValue<Schema, Value = Uint8Array> = Schema extends StandardSchema
   ? SchemaInput<Schema>
   : Value;
-/** The type that subscribers get under the topic's schema; without one, that of its codec, or bytes. */
+/**
+ * The type of the values that subscribers receive: the schema's output type, or without a schema the codec's value
+ * type, or else `Uint8Array`.
+ */
 export type ReceivedValue<Schema, Value = Uint8Array> = Schema extends StandardSchema
   ? SchemaOutput<Schema>
   : Value;
@@ -21,7 +27,10 @@ export interface ValueOptions<
   Schema extends StandardSchema | undefined = undefined,
   Value = Uint8Array,
 > {
-  /** The schema of values. `publish` refuses a value that does not match; a subscriber gets it as `invalid`. */
+  /**
+   * The schema of values. `publish` refuses a value that does not match; a subscriber that receives such a value gets
+   * it as `invalid`.
+   */
   readonly schema?: Schema;
   /** Replaces JSON, for example for dates, maps or protobuf. Publishers and subscribers need the same codec. */
   readonly codec?: Codec<Value> | undefined;
@@ -34,7 +43,7 @@ export function checkName(name: string, what: string, maxBytes = MAX_TOPIC_BYTES
       "INVALID_OPTION",
       `${what} must have 1 to ${maxBytes} bytes in UTF-8${unlessString(name)}`,
     );
-  // UTF-8 would replace half a character, and other members would see another name.
+  // Encoding to UTF-8 would replace a lone surrogate, so other members would see a different name.
   if (!name.isWellFormed())
     throw new GossipError("INVALID_OPTION", `${what} has half of a surrogate pair`);
 }

@@ -1,4 +1,4 @@
-// Classifies a relayed record about a live member: an update, a reason to ask the member itself, or nothing.
+// Decides what to do with a relayed record about a live member: accept it, verify it with the member, or ignore it.
 
 import { mayHaveReplaced } from "../../base/core/legacy-versions.js";
 import type { Limits } from "../../base/core/limits.js";
@@ -9,7 +9,10 @@ import { comparePrecedence } from "./precedence.js";
 /** `accept`: store the newer record. `check`: dial the member and ask. `ignore`: nothing is new. */
 export type Acceptance = "accept" | "check" | "ignore";
 
-/** A relayed record is only a claim. If the member itself may have said otherwise, the member is asked. */
+/**
+ * Judges a record that a third party relayed. Such a record is unverified, so if it may contradict what the member
+ * itself reported, the result is `check`.
+ */
 export function judgeRelayed(entry: MemberEntry, record: PeerRecord, limits: Limits): Acceptance {
   const held = entry.claim.record;
   if (mayHaveReplaced(record, held)) return "check";

@@ -1,4 +1,5 @@
-// Tracks this peer's outgoing calls: what each sends, what the peer held when it began, and which are pending.
+// Tracks this peer's outgoing calls: which are pending, which records each call sends, and the state that the peer held
+// when each call began.
 
 import type { PeerRecord } from "../../base/core/record.js";
 import type { CallPurpose } from "./legacy-io.js";
@@ -15,11 +16,11 @@ export interface PendingCall {
   readonly heldVersion: number;
   /** The version of our own record that the call sent. */
   readonly sentVersion: number;
-  /** Whether a relayed record had announced the member's leave when the call began. */
+  /** Whether, when the call began, a relayed record had already reported that the member left. */
   readonly saidToLeave: boolean;
 }
 
-/** The pending calls. The callers of this class bound their number. */
+/** The pending outgoing calls. This class does not limit their number; its callers do. */
 export class Calls {
   readonly #state: LegacyState;
   readonly #pending = new Map<number, PendingCall>();
@@ -30,7 +31,7 @@ export class Calls {
     this.#state = state;
   }
 
-  /** The number of pending rotation exchanges. */
+  /** The number of pending calls that occupy a rotation slot: periodic exchanges, corrections and their pings. */
   get rotationCount(): number {
     return this.#inRotation.size;
   }
@@ -65,7 +66,7 @@ export class Calls {
     effects.push({ type: "call-ping", callId, address, timeoutMs: timing.pingTimeoutMs });
   }
 
-  /** Ends a call and returns it; undefined if it is not pending. */
+  /** Removes a pending call and returns it. Returns undefined if the call is not pending. */
   end(callId: number): PendingCall | undefined {
     const call = this.#pending.get(callId);
     if (call === undefined) return undefined;
@@ -103,7 +104,10 @@ export class Calls {
   }
 }
 
-/** A correction takes the slot of the exchange that showed the need for it. */
+/**
+ * Whether a call counts towards `maxExchanges`. A correction does, because it takes over the slot of the exchange that
+ * revealed the stale records.
+ */
 function takesRotationSlot({ purpose }: PendingCall): boolean {
   return purpose.type === "rotation" || purpose.type === "correction";
 }

@@ -1,4 +1,5 @@
-// A limit that no simulated cluster reaches. test/simulated/legacy-exchanges.test.ts has the other rules.
+// Tests a version limit that no simulated cluster reaches. The other rules for corrections are tested in
+// test/simulated/legacy-exchanges.test.ts.
 
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../base/core/limits.js";
@@ -9,12 +10,19 @@ import { LegacyTable } from "./legacy-table.js";
 test.each([
   [MAX_VERSION_ON_WIRE - 1, [MAX_VERSION_ON_WIRE]],
   [MAX_VERSION_ON_WIRE, []],
-])("the deletion of version %i stays within the range of the wire", (version, sent) => {
-  const record = { address: "10.0.0.2:7946", version, deleted: false, name: "" };
-  const members = new LegacyTable({ own: "", limits: DEFAULT_LIMITS, onEvent: () => {} });
-  members.join(record.address, { record, source: "first-hand" });
-  members.remove(record.address, "it is silent", 0);
-  const corrections = new DeadCorrections({ members, natives: undefined, limits: DEFAULT_LIMITS });
-  corrections.onAbsent(record.address, version);
-  expect(corrections.of([record], "10.0.0.3:7946").map((each) => each.version)).toEqual(sent);
-});
+])(
+  "a correction for a dead peer at version %i is sent only if the next version fits in an int32",
+  (version, sent) => {
+    const record = { address: "10.0.0.2:7946", version, deleted: false, name: "" };
+    const members = new LegacyTable({ own: "", limits: DEFAULT_LIMITS, onEvent: () => {} });
+    members.join(record.address, { record, source: "first-hand" });
+    members.remove(record.address, "it is silent", 0);
+    const corrections = new DeadCorrections({
+      members,
+      natives: undefined,
+      limits: DEFAULT_LIMITS,
+    });
+    corrections.onAbsent(record.address, version);
+    expect(corrections.of([record], "10.0.0.3:7946").map((each) => each.version)).toEqual(sent);
+  },
+);

@@ -1,7 +1,9 @@
-// Corrects a legacy peer that still lists dead peers of this library. A legacy peer detects only the failures of peers
-// that it dials, and never redials one that it deleted. A peer that left, restarted and then crashed would stay on its
-// list for ever. So we send it that peer's deleted record, but only if it lists the peer: it would ping an unknown
-// address and wait for it.
+// Corrects legacy peers that still list dead peers of this library. A legacy peer detects the failure only of peers
+// that it dials, and never redials a peer that it has deleted. So a peer that left, restarted and then crashed would
+// stay on its list for ever.
+//
+// We therefore send it a deleted record for the dead peer. We do so only if it lists that peer, because it would ping
+// an unknown address and wait for the answer.
 
 import { LEGACY_VERSION_END, mayBeLegacy } from "../../base/core/legacy-versions.js";
 import type { Limits } from "../../base/core/limits.js";
@@ -25,7 +27,10 @@ export class DeadCorrections {
     this.#context = context;
   }
 
-  /** Notes a failed dial to an address that is listed as live at `version`. Returns whether that is news. */
+  /**
+   * Records a failed dial to an address that is listed as live at `version`. Returns true if this newly shows that
+   * version to be outdated.
+   */
   onAbsent(address: string, version: number): boolean {
     const held = this.#deadVersion(address);
     if (held === undefined || this.isOutdated({ address, version })) return false;
@@ -40,13 +45,15 @@ export class DeadCorrections {
     this.#absent.delete(address);
   }
 
-  /** Whether the record's owner is a peer of this library that has left or failed since it wrote the record. */
+  /** Whether the record describes a peer of this library that has left or failed since it wrote the record. */
   isOutdated({ address, version }: Pick<PeerRecord, "address" | "version">): boolean {
     const held = this.#deadVersion(address);
     return held !== undefined && version <= Math.max(held, this.#absent.get(address) ?? -1);
   }
 
-  /** The deletions to send to the legacy peer at `address`, for the dead peers among those that it lists. */
+  /**
+   * Returns the deleted records to send to the legacy peer at `address`: one for each dead peer that it lists as live.
+   */
   of(listed: readonly PeerRecord[], address: string): PeerRecord[] {
     const wrong = listed.filter(
       (record) =>
@@ -60,8 +67,8 @@ export class DeadCorrections {
   }
 
   /**
-   * The highest outdated version of a dead peer of this library; -1 if a dial must confirm its death; undefined for any
-   * other address.
+   * For a dead peer of this library, returns its highest version that is known to be outdated, or -1 if a dial must
+   * first confirm its death. Returns undefined for any other address.
    */
   #deadVersion(address: string): number | undefined {
     const { members, natives } = this.#context;
@@ -71,9 +78,11 @@ export class DeadCorrections {
 }
 
 function deadVersionOf({ claim, status, ceiling }: MemberEntry): number | undefined {
-  // If a legacy peer replaced a peer of this library, the ceiling is the last version of that peer.
+  // If a legacy peer has replaced a peer of this library at this address, `ceiling` is the replaced peer's last
+  // version.
   if (mayBeLegacy(claim.record)) return ceiling < LEGACY_VERSION_END ? undefined : ceiling;
   if (status === "live") return undefined;
-  // One unanswered call marks a member as failed, but only a second one is reported to others.
+  // One unanswered call marks a member as failed locally. The failure is reported to legacy peers only after a further
+  // dial has failed too.
   return status === "left" ? claim.record.version : -1;
 }

@@ -1,5 +1,5 @@
-// Schedules exchanges: one member each period, and extra ones with legacy peers that have deleted us or that list dead
-// peers of this library.
+// Schedules exchanges: one with a member in each ping period, plus extra exchanges with legacy peers that have deleted
+// us or that list dead peers of this library.
 
 import { mayBeLegacy } from "../../base/core/legacy-versions.js";
 import type { PeerRecord } from "../../base/core/record.js";
@@ -13,7 +13,7 @@ const REPORTERS = 4;
 export class ExchangeRounds {
   readonly #state: LegacyState;
   readonly #calls: Calls;
-  /** Members to exchange with ahead of their turn. */
+  /** Members to exchange with immediately, without waiting for their place in the rotation. */
   readonly #urgent = new Set<string>();
   nextAtMs: number;
 
@@ -42,13 +42,16 @@ export class ExchangeRounds {
     for (const address of this.#urgent) {
       if (this.#calls.rotationCount >= limits.maxExchanges) break;
       this.#urgent.delete(address);
-      // A pending exchange gives the same information.
+      // Skip a member with which an exchange is already pending, because that exchange returns the same information.
       if (members.live(address) === undefined || this.#calls.isInRotation(address)) continue;
       this.#calls.exchange(address, { type: "rotation" }, now);
     }
   }
 
-  /** A peer of this library died. A few members check at once whether legacy peers still list it. */
+  /**
+   * Called when a peer of this library has died. Starts exchanges with a random sample of the legacy peers, so that a
+   * few members check at once whether each legacy peer still lists the dead peer.
+   */
   onDead(now: number): void {
     const { members, natives, random } = this.#state;
     const share = REPORTERS / (natives?.count() ?? members.liveCount + 1);
@@ -58,7 +61,10 @@ export class ExchangeRounds {
     this.exchangeUrgent(now);
   }
 
-  /** A legacy peer whose answer omits us has deleted us, and gets another exchange at once. */
+  /**
+   * Handles a legacy peer's answer. If the answer omits our record, that peer has deleted us, so we raise our version
+   * and exchange with it again at once.
+   */
   onLegacyAnswer(call: PendingCall, { records, complete }: ExchangeAnswer, now: number): void {
     const { own } = this.#state;
     const { address, sentVersion } = call;

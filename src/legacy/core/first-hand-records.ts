@@ -1,5 +1,5 @@
-// Handles what an answer says about its sender. We list an address once it has answered us. What a peer that we
-// dialled says about itself overrides what we held.
+// Handles the first-hand information in an answer: what the dialled peer reports about itself. An address becomes a
+// member only after it has answered us, and its own record overrides the record that we held.
 
 import { otherNamesOf } from "../../base/core/address.js";
 import { isUnwritten } from "../../base/core/legacy-versions.js";
@@ -22,7 +22,7 @@ export class FirstHandRecords {
     this.#leave = leave;
   }
 
-  /** The answer to an exchange holds the record of the address that we dialled. */
+  /** Handles an exchange answer that contains the record of the dialled address. */
   onRecord(call: PendingCall, record: PeerRecord, now: number): void {
     const { members } = this.#state;
     const { address } = call;
@@ -41,8 +41,9 @@ export class FirstHandRecords {
   }
 
   /**
-   * The answer has no record for the address that we dialled, which may be an alias, such as a seed's name. A listed
-   * member stays listed: it may be a legacy peer that was told that it is deleted.
+   * Handles an answer that has no record for the dialled address. That address may be an alias, such as a seed's DNS
+   * name. An existing member stays listed, because it may be a legacy peer that was told of its own deletion and so
+   * omits its record.
    */
   onUnnamed({ address, purpose }: PendingCall, now: number): void {
     const { members, rejections } = this.#state;
@@ -65,7 +66,10 @@ export class FirstHandRecords {
     members.touch(address, now);
   }
 
-  /** An answer refutes a rumored leave, unless the call began before the rumor: the member may have left since. */
+  /**
+   * An answer refutes a relayed report that the member left, but only if the call began after the report arrived. The
+   * answer to an earlier call may predate the leave.
+   */
   #clearLeaveRumor(entry: MemberEntry, call: PendingCall): void {
     if (call.saidToLeave) this.#state.members.setSaidToLeave(entry, false);
   }
@@ -80,8 +84,9 @@ export class FirstHandRecords {
   }
 
   /**
-   * A legacy peer also lists itself under the names that others dialled, such as localhost for 127.0.0.1. Of two such
-   * addresses, the one with a written record is the member. Returns true if `address` is the alias.
+   * Returns true if `address` is only an alias of an existing member. A legacy peer also lists itself under the names
+   * by which others dialled it, such as localhost for 127.0.0.1. Of two such addresses, the real member is the one
+   * whose record is not a placeholder. If the existing member turns out to be the alias, it is removed.
    */
   #isAlias(address: string, record: PeerRecord, now: number): boolean {
     const { members } = this.#state;

@@ -1,5 +1,5 @@
-// Announces this peer's leave: calls each member once, a bounded number at a time, until all know or the time
-// runs out.
+// Announces that this peer is leaving. It calls each member once, with bounded concurrency, until all calls have
+// completed or the deadline has passed.
 
 export interface LeaveContext {
   readonly maxUnderWay: number;
@@ -9,7 +9,7 @@ export interface LeaveContext {
   onEnded(told: number, untold: number): void;
 }
 
-/** A peer leaves at most once. */
+/** The calls that announce this peer's leave. An instance is used at most once. */
 export class LeaveCalls {
   readonly #context: LeaveContext;
   #waiting: string[] = [];

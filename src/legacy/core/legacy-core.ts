@@ -26,7 +26,10 @@ export class LegacyCore extends LegacyView {
   /** Addresses with a pending {@link tryDial}. */
   readonly #tried = new Set<string>();
   #reconnectAtMs: number;
-  /** The time of the last inbound exchange that held no record but ours: we called ourselves under an alias. */
+  /**
+   * The time of the last inbound exchange that contained only our own record, which suggests that we called ourselves
+   * through an alias.
+   */
   #calledSelfAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LegacyOptions, now: number) {
@@ -62,7 +65,7 @@ export class LegacyCore extends LegacyView {
     return this.#leave.hasEnded;
   }
 
-  /** True while addresses that others list wait for their dial, or are being dialled. */
+  /** True while any address that other peers reported is queued for a dial or is being dialled. */
   get isDialling(): boolean {
     return !this.state.dials.isIdle;
   }
@@ -78,7 +81,10 @@ export class LegacyCore extends LegacyView {
     };
   }
 
-  /** When {@link onTimeout} is next due; undefined for never. An earlier call does nothing. */
+  /**
+   * Returns the time at which {@link onTimeout} is next due, or undefined if no timer is needed. Calling it earlier is
+   * a no-op.
+   */
   nextTimeoutMs(now: number): number | undefined {
     if (this.hasLeft) return undefined;
     if (this.#leave.isBegun) return this.#leave.deadlineMs;
@@ -91,7 +97,10 @@ export class LegacyCore extends LegacyView {
     return Number.isFinite(nextAtMs) ? nextAtMs : undefined;
   }
 
-  /** Most native clusters have no legacy peer. The periodic timers then stay off. */
+  /**
+   * True if this peer also runs the native protocol and knows no legacy peer, which is the case in most native
+   * clusters. The periodic timers then stay off.
+   */
   get #isAlone(): boolean {
     const { liveCount, deadCount } = this.state.members;
     return this.state.natives !== undefined && liveCount === 0 && deadCount === 0;
@@ -104,19 +113,19 @@ export class LegacyCore extends LegacyView {
     return effects;
   }
 
-  /** The next exchanges carry the new info. */
+  /** Updates this peer's info, which later exchanges then spread. */
   updateInfo(info: PeerInfo): void {
     const { own, effects } = this.state;
     own.updateInfo(info);
     effects.push({ type: "event", event: { type: "member-updated", member: this.self } });
   }
 
-  /** Adds a seed and dials it at once. Returns false when there are too many. */
+  /** Adds a seed and dials it at once. Returns false if there are too many seeds. */
   addSeed(seed: string, now: number): boolean {
     return this.#seeds.add(seed, now);
   }
 
-  /** Announces our leave to the live members. Ends with a `leave-ended` effect. */
+  /** Announces our leave to the live members. Completion is reported by a `leave-ended` effect. */
   leave(now: number): void {
     if (this.#leave.isBegun) return;
     const { own, members, timing } = this.state;
@@ -130,7 +139,7 @@ export class LegacyCore extends LegacyView {
     if (address !== this.address) this.#thirdParty.suggestDial(address, now);
   }
 
-  /** Checks at once whether a peer is at the address. Ends with a `tried` effect. */
+  /** Checks at once whether a peer answers at the address. The result is reported by a `tried` effect. */
   tryDial(address: string, now: number): void {
     this.#tried.add(address);
     if (this.#isLive(address)) this.#onTried(address, undefined);
@@ -141,19 +150,19 @@ export class LegacyCore extends LegacyView {
     if (this.#tried.delete(address)) this.state.effects.push({ type: "tried", address, failure });
   }
 
-  /** Pings a member that did not answer another peer. */
+  /** Pings a member that another peer has failed to reach. */
   check(address: string, now: number): void {
     const isBusy = this.#calls.rotationCount >= this.state.limits.maxExchanges;
     if (isBusy || this.#leave.isBegun || !this.#isLive(address)) return;
     if (!this.#calls.isInRotation(address)) this.#calls.ping(address, now);
   }
 
-  /** Removes a dead member from our list only: the legacy protocol cannot tell the others. */
+  /** Removes a dead member from our own list only, because the legacy protocol has no way to spread the removal. */
   forget(address: string): void {
     this.state.members.forget(address);
   }
 
-  /** This machine slept for `forMs`. */
+  /** Called after this machine was suspended for `forMs`. */
   onAway(forMs: number): void {
     this.state.members.onAway(forMs, Number.POSITIVE_INFINITY);
   }
@@ -163,12 +172,12 @@ export class LegacyCore extends LegacyView {
     this.state.own.raiseTo(version);
   }
 
-  /** A peer of this library died, and legacy peers may need a correction. */
+  /** Called when a peer of this library has died, because legacy peers that still list it need a correction. */
   onDead(now: number): void {
     if (!this.#leave.isBegun) this.#rounds.onDead(now);
   }
 
-  /** The address now speaks the native protocol. */
+  /** Removes a legacy member, because the peer at its address has switched to the native protocol. */
   onNative(address: string, now: number): void {
     this.state.now = now;
     this.state.members.remove(address, "it speaks the native protocol now", now);
@@ -214,7 +223,10 @@ export class LegacyCore extends LegacyView {
     this.#startDials(now);
   }
 
-  /** Forgets members that have long been dead, and dials one of the other dead ones in case it is back. */
+  /**
+   * Forgets members that have been dead for longer than `deadRetentionMs`, and dials a random remaining dead member in
+   * case it has returned.
+   */
   #onReconnectTimeout(now: number): void {
     const { members, peerStatistics, timing, random } = this.state;
     this.#reconnectAtMs = now + timing.reconnectPeriodMs;
@@ -243,7 +255,10 @@ export class LegacyCore extends LegacyView {
     }
   }
 
-  /** The caller is anonymous, so none of its records is first-hand. */
+  /**
+   * Answers an inbound exchange. The legacy protocol does not identify the caller, so all its records are treated as
+   * relayed.
+   */
   #onExchangeRequest(requestId: number, records: readonly PeerRecord[], now: number): void {
     const { members, natives, counters, effects } = this.state;
     counters.exchangesServed += 1;
@@ -275,7 +290,11 @@ export class LegacyCore extends LegacyView {
     this.#onReached(call, wasLive, now);
   }
 
-  /** An echo service returns our record or nothing, whereas a peer adds its own. A call to ourselves is no echo. */
+  /**
+   * Whether the answer comes from an echo service and not from a peer. An echo contains only our own record or nothing,
+   * whereas a peer adds its own record. A call that reached this peer itself through an alias does not count as an
+   * echo.
+   */
   #isEcho({ address, begunAtMs }: PendingCall, { records, complete }: ExchangeAnswer): boolean {
     const hasOnlyOurRecord = records.every((each) => each.address === this.address);
     return (
@@ -283,7 +302,10 @@ export class LegacyCore extends LegacyView {
     );
   }
 
-  /** A peer may answer a ping although its exchange failed: a legacy peer may be waiting for a silent address. */
+  /**
+   * Handles the answer to a ping. A peer may answer a ping although its exchange failed, because a legacy peer's
+   * exchange can block while it waits for an unresponsive address.
+   */
   #onPong(callId: number, now: number): void {
     const call = this.#calls.end(callId);
     if (call === undefined) return;
@@ -301,7 +323,8 @@ export class LegacyCore extends LegacyView {
     if (call.isPing) this.state.counters.pingsFailed += 1;
     else this.state.counters.exchangesFailed += 1;
     if (call.purpose.type === "leave") return this.#leave.onCallEnded(false, now);
-    // A live member gets a ping after any failure. Another address gets one only after a timeout, as it may be busy.
+    // Follow a failed exchange with a ping. A live member is pinged after any failure. Any other address is pinged only
+    // after a timeout, since its peer may just be busy.
     const mayBeThere = input.timedOut || this.#isLive(call.address);
     if (!call.isPing && mayBeThere && !this.#leave.isBegun) {
       this.#calls.pingAfter(call, now);

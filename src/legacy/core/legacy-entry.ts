@@ -4,14 +4,15 @@ import { AVAILABLE } from "../../membership/core/table/availability.js";
 import type { Member, MemberStatus } from "../../membership/core/table/member.js";
 import type { Claim } from "./precedence.js";
 
-/** Only the table changes an entry. */
+/** A member's entry in the legacy member table. Only `LegacyTable` may modify it. */
 export interface MemberEntry {
   readonly address: string;
   claim: Claim;
   status: MemberStatus;
   /**
-   * The highest version held before the member itself reported a lower one; -1 if it never did. A relayed record at or
-   * below the ceiling may be from the previous boot, so it only triggers a check.
+   * The highest version that we held before the member itself reported a lower one, or -1 if it never did. A relayed
+   * record at or below this version may come from the member's previous process, so it is not accepted, and only
+   * triggers a check.
    */
   ceiling: number;
   /** A relayed record says that the member left, and the member has not refuted that. */

@@ -1,5 +1,5 @@
-// The inputs and effects of the legacy core. The core does no I/O: its driver makes the calls, keeps the time
-// and tells the application.
+// The inputs and effects of the legacy core. The core does no I/O: its driver makes the calls, runs the timers and
+// notifies the application.
 
 import type { PeerRecord } from "../../base/core/record.js";
 import type { Rejection } from "../../base/core/rejection.js";
@@ -7,11 +7,11 @@ import type { SeedEffect, SeedResolved } from "../../membership/core/discovery/s
 import type { MemberEvent } from "../../membership/core/table/member.js";
 
 export type CallPurpose =
-  /** The member's turn in the rotation. */
+  /** The periodic exchange with the next member in the rotation. */
   | { readonly type: "rotation" }
-  /** An address from the dial queue. */
+  /** A call to an address from the dial queue. */
   | { readonly type: "dial" }
-  /** One of a seed's addresses. */
+  /** A call to one of a seed's addresses. */
   | { readonly type: "seed"; readonly seed: string }
   /** Sends a legacy peer the deletions of dead peers that it lists. */
   | { readonly type: "correction"; readonly records: readonly PeerRecord[] }
@@ -22,7 +22,7 @@ export interface ExchangeAnswer {
   readonly type: "exchange-answer";
   readonly callId: number;
   readonly records: readonly PeerRecord[];
-  /** False if some records were dropped. */
+  /** False if some of the answer's records were dropped. */
   readonly complete: boolean;
 }
 

@@ -1,5 +1,5 @@
-// The state that the parts of the legacy core share: the own record, the members, the addresses to dial, and
-// the pending output.
+// The state that the parts of the legacy core share: this peer's own record, the members, the addresses to dial, and
+// the pending effects.
 
 import type { Limits } from "../../base/core/limits.js";
 import { OwnRecord } from "../../base/core/own-record.js";
@@ -28,13 +28,16 @@ export interface LegacyOptions {
   readonly limits: Limits;
   readonly timing: Timing;
   readonly random: Random;
-  /** Initial members, shared with other cores, so that a simulated cluster can start joined. */
+  /**
+   * An initial member list that is shared with other cores, so that a simulated cluster can start with all peers
+   * joined.
+   */
   readonly base?: SharedPeers | undefined;
   /** The native members. This core advertises them, but does not dial them. */
   readonly natives?: Natives | undefined;
-  /** Members that an earlier boot knew, to be dialled again. */
+  /** The members that this peer knew before its restart, which are dialled again. */
   readonly formerMembers?: readonly KeptMember[] | undefined;
-  /** Receives each change of a held record, for the simulator's checkers. */
+  /** Called whenever a stored record changes. The simulator's checkers use it. */
   readonly onRecordChange?: ((change: RecordChange) => void) | undefined;
 }
 

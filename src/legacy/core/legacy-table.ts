@@ -1,5 +1,5 @@
-// The legacy members other than this peer: live ones, which have all answered it, and dead ones, which it remembers for
-// a while. Every change goes through this table, which emits the events.
+// The table of legacy members, excluding this peer. Live members have all answered this peer directly. Dead members are
+// remembered for a while. Every change goes through this table, which emits the member events.
 
 import { type Fingerprint, RecordSum } from "../../base/core/fingerprint.js";
 import type { Limits } from "../../base/core/limits.js";
@@ -12,15 +12,14 @@ import { type Claim, comparePrecedence } from "./precedence.js";
 import { Rotation } from "./rotation.js";
 import type { SharedPeers } from "./shared-peers.js";
 
-/** A change of one member's record, for checkers. */
+/** A change of one member's record, as reported to the simulator's checkers. */
 export interface RecordChange {
-  /** The member's address. */
   readonly address: string;
   /** The previous record; undefined if the member was not live. */
   readonly before: PeerRecord | undefined;
   /** The new record; undefined if the member is no longer live. */
   readonly after: PeerRecord | undefined;
-  /** Whether the member was remembered as dead before. */
+  /** Whether the table remembered the member as dead before this change. */
   readonly wasDead: boolean;
 }
 
@@ -29,9 +28,9 @@ export interface LegacyTableOptions {
   readonly own: string;
   readonly limits: Limits;
   readonly onEvent: (event: MemberEvent) => void;
-  /** Receives every change, including those without an event. */
+  /** Called for every change of a record, including changes that emit no member event. */
   readonly onRecordChange?: ((change: RecordChange) => void) | undefined;
-  /** Initial members, shared with other tables. */
+  /** An initial member list that is shared with other tables. This table stores only its differences from that list. */
   readonly base?: SharedPeers | undefined;
 }
 
@@ -42,13 +41,19 @@ export class LegacyTable {
   readonly #onEvent: (event: MemberEvent) => void;
   readonly #onRecordChange: ((change: RecordChange) => void) | undefined;
   readonly #base: SharedPeers | undefined;
-  /** Members of the base that this table has changed or removed, and this peer itself. */
+  /**
+   * The addresses whose entry in the shared base list must be ignored: members that this table has changed or removed,
+   * and this peer itself.
+   */
   readonly #overridden = new Set<string>();
-  /** Live members that are not in the base, or differ from it. */
+  /** The live members that are not in the shared base list, or that differ from their entry there. */
   readonly #live = new Map<string, MemberEntry>();
-  /** In order of death. */
+  /** The failed and left members, in the order in which they died. */
   readonly #dead = new Map<string, MemberEntry>();
-  /** Live members that have not answered since this machine slept. Other peers may have forgotten them. */
+  /**
+   * Live members that have not answered since this machine slept or stalled. They are not advertised, because other
+   * peers may have already forgotten them.
+   */
   readonly #unheard = new Set<string>();
   readonly #sum = new RecordSum();
 
@@ -100,7 +105,7 @@ export class LegacyTable {
     return Array.from(this.#liveEntries(), (entry) => entry.address);
   }
 
-  /** Snapshots of the live members; with "all", of the dead ones too. */
+  /** Yields a snapshot of each live member, and with "all" of each dead member too. */
   *snapshots(include: "live" | "all"): Generator<Member> {
     for (const entry of this.#liveEntries()) yield legacyMemberOf(entry);
     if (include === "all") for (const entry of this.#dead.values()) yield legacyMemberOf(entry);
@@ -124,8 +129,9 @@ export class LegacyTable {
   }
 
   /**
-   * This machine slept or stalled for `forMs`. A legacy peer that is told of a dead member lists it for ever, so a
-   * member that has not answered since `sinceMs` is not advertised until it does.
+   * Called after this machine slept or stalled for `forMs`. After a long pause, members that have not answered since
+   * `sinceMs` are not advertised until they answer again. They may have died, and a legacy peer that is sent a dead
+   * member lists it for ever.
    */
   onAway(forMs: number, sinceMs: number): void {
     if (forMs < AWAY_MS) return;
@@ -147,7 +153,10 @@ export class LegacyTable {
     return Array.from(this.#dead.keys())[index];
   }
 
-  /** Lists a new or returning member that has answered. Returns false if the list is full, or for our own address. */
+  /**
+   * Adds a new or returning member that has answered us. Returns false if the table is full, or if the address is our
+   * own.
+   */
   join(address: string, claim: Claim): boolean {
     if (this.isFull || address === this.#own) return false;
     const dead = this.#dead.get(address);
@@ -164,9 +173,11 @@ export class LegacyTable {
   }
 
   /**
-   * Stores the record that a live member sent about itself, even at a lower version; the old version then becomes the
-   * ceiling. The exception is an answer that a later update overtook: a record that arrived during the call, which
-   * began at `askedVersion`, stays.
+   * Stores the record that a live member sent about itself, even if its version is lower than the stored one. The
+   * stored version then becomes the entry's `ceiling`.
+   *
+   * The exception is an answer that is merely delayed. `askedVersion` is the version that we held when the call began.
+   * If the answer has at least that version, but a newer record arrived during the call, the newer record is kept.
    */
   adoptFirstHand(held: MemberEntry, record: PeerRecord, askedVersion: number): void {
     const claim: Claim = { record, source: "first-hand" };
@@ -184,7 +195,10 @@ export class LegacyTable {
     this.#setClaim(this.#writable(held), { record, source: "relayed" });
   }
 
-  /** A member with this mark counts as left, not failed, when it stops answering. */
+  /**
+   * Sets whether the member was reported to be leaving. If so, it is marked as left instead of failed when it stops
+   * answering.
+   */
   setSaidToLeave(held: MemberEntry, saidToLeave: boolean): void {
     if (held.saidToLeave !== saidToLeave) this.#writable(held).saidToLeave = saidToLeave;
   }
@@ -259,7 +273,11 @@ export class LegacyTable {
   }
 }
 
-/** The ceiling after a first-hand record. It rises if the record is older than the held one, or conflicts with it. */
+/**
+ * Returns an entry's `ceiling` after a first-hand record. If the record is older than the stored one or conflicts with
+ * it, the ceiling rises to the stored version. If the record's version is above the ceiling, the ceiling is reset to
+ * -1.
+ */
 function raisedCeiling(entry: MemberEntry, record: PeerRecord): number {
   const held = entry.claim.record;
   const fell =

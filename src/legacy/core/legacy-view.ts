@@ -1,4 +1,4 @@
-// Read-only queries of the legacy core: the members, and what it knows about each.
+// Read-only queries of the legacy core: the member list, and the details of each member.
 
 import type { Fingerprint } from "../../base/core/fingerprint.js";
 import type { HistogramFigures } from "../../base/core/histogram.js";
@@ -37,13 +37,13 @@ export class LegacyView {
     return { address, info: { name }, status, ...AVAILABLE, version };
   }
 
-  /** The live members, this peer first; with "all", the failed and left ones too. */
+  /** Yields this peer and then the live members. With "all", it also yields the failed and left members. */
   *members(include: "live" | "all"): Generator<Member> {
     yield this.self;
     yield* this.state.members.snapshots(include);
   }
 
-  /** `wallOffsetMs` converts the core's times to wall-clock times. */
+  /** Yields the details of all members. `wallOffsetMs` converts the core's monotonic times to wall-clock times. */
   *details(wallOffsetMs: number): Generator<MemberDetail> {
     for (const member of this.members("all")) yield this.#detailOf(member, wallOffsetMs);
   }
@@ -74,7 +74,7 @@ export class LegacyView {
     return this.state.peerStatistics.roundTrips.figures;
   }
 
-  /** Equal on two peers whose live members have the same records. */
+  /** The fingerprint of the member list. It is equal on two peers that have the same records for their live members. */
   get fingerprint(): Fingerprint {
     return this.state.members.fingerprint(this.own);
   }
@@ -84,12 +84,12 @@ export class LegacyView {
     return this.state.members.get(address) !== undefined;
   }
 
-  /** Whether an earlier boot knew this member, and this boot has not met it yet. */
+  /** Whether this peer knew the member before its restart, and has not been in contact with it since. */
   isFormer(address: string): boolean {
     return this.state.former.has(address);
   }
 
-  /** The records of the live list, our own first. */
+  /** Returns the records of all live members, this peer's first. */
   liveRecords(): readonly PeerRecord[] {
     return answerTo([], this.own, this.state.members);
   }
@@ -99,7 +99,7 @@ export class LegacyView {
     return this.state.members.liveCount + 1;
   }
 
-  /** The members to save for the next boot. */
+  /** Yields the members to persist, so that they can be dialled after a restart. */
   *keptMembers(now: number): Generator<KeptMember> {
     const { members, former, timing } = this.state;
     for (const address of members.liveAddresses()) {

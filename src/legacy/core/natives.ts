@@ -12,8 +12,8 @@ export interface Natives {
   /** The number of live native members, this peer included. */
   count(): number;
   /**
-   * The highest outdated version of a member that left or was declared failed; -1 for a member that only we cannot
-   * reach; undefined for any other address.
+   * For a member that left or was declared failed, returns its highest version that is known to be outdated. Returns -1
+   * for a member that is only unreachable from this peer, and undefined for any other address.
    */
   deadVersion(address: string): number | undefined;
 }

@@ -1,5 +1,5 @@
-// Selects the records to send: our own and the live members'. Each of those has answered us, so we never send a
-// peer after an address that may be silent or invented.
+// Selects the records to send: our own and those of the live members. Every live member has answered us, so we never
+// cause another peer to dial an address that may be unresponsive or forged.
 
 import { mayBeLegacy, mayHaveReplaced } from "../../base/core/legacy-versions.js";
 import type { PeerRecord } from "../../base/core/record.js";
@@ -7,9 +7,11 @@ import type { LegacyTable } from "./legacy-table.js";
 import type { Natives } from "./natives.js";
 
 /**
- * The records for an address that we dial. Its own record is left out, because a legacy peer would adopt our copy. An
- * address that is not a live member gets only our record: it may be an alias of any legacy peer, even of one that has
- * just replaced a crashed peer of this library.
+ * Returns the records to send to an address that we dial. The target's own record is omitted, because a legacy peer
+ * would adopt our copy of it.
+ *
+ * An address that is not a live member gets only our own record. It may be an alias of any legacy peer, including one
+ * that has just replaced a crashed peer of this library, so we cannot know which record to omit.
  */
 export function recordsFor(
   address: string,
@@ -22,10 +24,12 @@ export function recordsFor(
 }
 
 /**
- * The answer to an anonymous caller that sent `records`. Any legacy peer that it lists at an older version than ours
- * may be the caller itself, restarted at version 0. Those records are withheld, because the caller would adopt our
- * copy. If such an address was just held by a peer of this library, the caller gets only our record: other legacy peers
- * would send it the old record too.
+ * Returns the records with which to answer an anonymous caller that sent `records`.
+ *
+ * If the caller lists a legacy peer at an older version than we hold, that peer may be the caller itself, restarted at
+ * version 0. We withhold such records, because the caller would adopt our copy. If a peer of this library held such an
+ * address until recently, the caller gets only our own record, because the other legacy peers would send it the old
+ * record too.
  */
 export function answerTo(
   records: readonly PeerRecord[],

@@ -1,5 +1,5 @@
-// The order of two claims about one peer: every pair of cases against a table, and the algebra that
-// makes the order in which records arrive irrelevant.
+// Tests the precedence of two claims about one peer: every pair of cases against a table, and the algebraic properties
+// that make the arrival order of records irrelevant.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -26,7 +26,7 @@ const ASCENDING: readonly Row[] = [
   [0, "first-hand", "deleted", ""],
   [0, "first-hand", "deleted", "a"],
   [1, "relayed", "live", "B"],
-  // Names are compared by code units: capitals first, and no locale.
+  // Names are compared by UTF-16 code units and not by locale, so capitals sort first.
   [1, "relayed", "live", "a"],
   [1, "relayed", "live", "a0"],
   [1, "relayed", "live", "ä"],
@@ -47,7 +47,7 @@ function claimOf([version, source, status, name]: Row): Claim {
   return { source, record: { address: "10.0.0.1:7946", version, deleted, name } };
 }
 
-/** Few values of each kind, so that ties are common. */
+/** Generates claims from a few values per field, so that ties are common. */
 const claims: fc.Arbitrary<Claim> = fc.record({
   source: fc.constantFrom<ClaimSource>("relayed", "first-hand"),
   record: fc.record({
@@ -58,9 +58,9 @@ const claims: fc.Arbitrary<Claim> = fc.record({
   }),
 });
 
-describe("each case against every other", () => {
+describe("a table of claims in ascending order of precedence", () => {
   for (const [index, row] of ASCENDING.entries()) {
-    test(`place ${index}: ${row.join(" ")}`, () => {
+    test(`claim ${index} (${row.join(" ")}) beats all earlier claims and loses to all later ones`, () => {
       const signs = ASCENDING.map((other) =>
         Math.sign(comparePrecedence(claimOf(row), claimOf(other))),
       );
@@ -69,7 +69,7 @@ describe("each case against every other", () => {
     });
   }
 
-  test("a pair merges to its winner", () => {
+  test("merging two claims returns the claim with the higher precedence", () => {
     for (const [index, row] of ASCENDING.entries()) {
       for (const [otherIndex, other] of ASCENDING.entries()) {
         const winner = index >= otherIndex ? row : other;
@@ -79,7 +79,7 @@ describe("each case against every other", () => {
   });
 });
 
-describe("the order", () => {
+describe("the precedence order", () => {
   test("is total: only equal claims compare as zero", () => {
     fc.assert(
       fc.property(claims, claims, (a, b) => {
@@ -92,7 +92,7 @@ describe("the order", () => {
   });
 });
 
-describe("merging", () => {
+describe("merging claims", () => {
   test("is idempotent", () => {
     fc.assert(
       fc.property(claims, claims, (a, b) => {

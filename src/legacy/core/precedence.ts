@@ -1,9 +1,12 @@
-// Which of two claims about one peer wins. This is the only place that decides it, and the order
-// is total, so merging is commutative, associative and idempotent (see the property tests).
+// Decides which of two claims about one peer wins. No other code decides this. The order is total, so merging is
+// commutative, associative and idempotent (see the property tests).
 
 import type { PeerRecord } from "../../base/core/record.js";
 
-/** A record is `first-hand` if its owner sent it in answer to our call. Every other record is `relayed`. */
+/**
+ * A record is `first-hand` if the peer that it describes sent it in answer to our call. Every other record is
+ * `relayed`.
+ */
 type ClaimSource = "relayed" | "first-hand";
 
 export interface Claim {
@@ -12,9 +15,12 @@ export interface Claim {
 }
 
 /**
- * Orders two claims about one address: positive if `a` wins, negative if `b` wins, and zero if they are equal. The
- * higher version wins. The original program breaks ties by arrival order. Here first-hand beats relayed, deleted beats
- * live, and then the name that sorts last in code units wins.
+ * Compares two claims about one address. Returns a positive number if `a` wins, a negative number if `b` wins, and zero
+ * if they are equal.
+ *
+ * The higher version wins. The original Go program breaks ties by arrival order. Here ties are broken
+ * deterministically: first-hand beats relayed, then deleted beats live, and then the name that sorts last by code units
+ * wins.
  */
 export function comparePrecedence(a: Claim, b: Claim): number {
   if (a.record.version !== b.record.version) return a.record.version - b.record.version;

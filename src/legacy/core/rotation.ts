@@ -1,21 +1,24 @@
-// Chooses the next member to exchange with: first those never contacted, then the least recently contacted. It needs no
-// sorting, because a Map keeps its insertion order.
+// Chooses the next member to exchange with. Members that were never contacted come first, and then the least recently
+// contacted. No sorting is needed, because a Map keeps its insertion order.
 
 import type { SharedPeers } from "./shared-peers.js";
 
 export class Rotation {
   /** The time of each member's last answer, oldest first. */
   readonly #contacts = new Map<string, number>();
-  /** Listed, but never contacted. */
+  /** The members that have never been contacted. */
   readonly #untouched = new Set<string>();
   readonly #base: BaseRotation | undefined;
 
-  /** The members of a base count as contacted long ago, starting with the one after `own`. */
+  /**
+   * The members of the shared `base` list count as contacted long ago. They are visited in order, starting with the
+   * member after `own`.
+   */
   constructor(base?: SharedPeers, own?: string) {
     this.#base = base === undefined ? undefined : new BaseRotation(base, own ?? "");
   }
 
-  /** Adds a member that was never contacted, ahead of all contacted ones. */
+  /** Adds a member that was never contacted. It is chosen before all contacted members. */
   addUntouched(address: string): void {
     if (!this.#contacts.has(address)) this.#untouched.add(address);
   }
@@ -38,7 +41,7 @@ export class Rotation {
     return this.#contacts.get(address);
   }
 
-  /** The next member that is not busy. */
+  /** Returns the next member in the rotation for which `isBusy` is false. */
   next(isBusy: (address: string) => boolean): string | undefined {
     for (const address of this.#untouched) if (!isBusy(address)) return address;
     const fromBase = this.#base?.next(isBusy);
@@ -48,7 +51,7 @@ export class Rotation {
   }
 }
 
-/** The members of the shared base that have not been contacted or removed yet. */
+/** Iterates over the members of the shared base list that have not been contacted or removed yet. */
 class BaseRotation {
   readonly #base: SharedPeers;
   readonly #start: number;

@@ -5,10 +5,10 @@ import { RecordSum } from "../../base/core/fingerprint.js";
 import type { PeerRecord } from "../../base/core/record.js";
 import { type MemberEntry, newEntry } from "./legacy-entry.js";
 
-/** An immutable list of live members, known first-hand. */
+/** An immutable list of live members, whose records all count as first-hand. */
 export class SharedPeers {
   readonly records: readonly PeerRecord[];
-  /** Shared: a table copies an entry before it changes it. */
+  /** The entries are shared between tables, so a table must copy an entry before changing it. */
   readonly entries: ReadonlyMap<string, MemberEntry>;
   readonly sum = new RecordSum();
 

@@ -1,5 +1,5 @@
-// Handles what others say about peers, this one included. Such a record is only a claim: it can update a live
-// member or trigger a dial, and nothing else.
+// Handles relayed records: what other peers report about a third peer, or about this peer. Such a record is unverified,
+// so it never adds or removes a member. It can only update a live member, trigger a dial, or be refuted.
 
 import type { PeerRecord } from "../../base/core/record.js";
 import { judgeRelayed } from "./acceptance-rule.js";
@@ -9,7 +9,7 @@ import { mergeClaims } from "./precedence.js";
 
 export class ThirdPartyRecords {
   readonly #state: LegacyState;
-  /** The newest relayed record of each queued address that is not a live member. */
+  /** The newest relayed record of each address that is queued for a dial and is not a live member. */
   readonly #candidates = new Map<string, PeerRecord>();
 
   constructor(state: LegacyState) {
@@ -33,7 +33,8 @@ export class ThirdPartyRecords {
     if (entry?.status === "live") this.#onLive(entry, record, now);
     else if (record.deleted) return;
     else if (entry === undefined && members.isFull) rejections.add("members-full", record.address);
-    // Dead members are dialled too: if the dial fails, the record is outdated and its holders are corrected.
+    // Dial the address even if we hold the member as dead. If the dial fails, the record is stale, and we correct the
+    // legacy peers that still list it.
     else this.#addCandidate(record, now);
   }
 
@@ -51,12 +52,13 @@ export class ThirdPartyRecords {
     if (own.refute(record)) counters.refutations += 1;
   }
 
-  /** An address is listed only after it has answered us. */
+  /** Queues a dial to a reported address. The address becomes a member only after it has answered us. */
   #addCandidate(record: PeerRecord, now: number): void {
     const { dials } = this.#state;
     const isOutOfRange = this.#rejectIfOutOfRange(record);
     this.suggestDial(record.address, now);
-    // An out-of-range record is not stored, because an address that answers only a ping joins with the stored record.
+    // Do not store a record whose version is out of range: an address that answers only a ping joins with the stored
+    // record.
     if (isOutOfRange || !dials.has(record.address)) return;
     const held = this.#candidates.get(record.address);
     this.#candidates.set(record.address, held === undefined ? record : newer(held, record));

@@ -1,15 +1,19 @@
-// Saved keys get their ages from the time of day, which is often wrong at a boot, and is set soon after.
-// So they are kept for some minutes, and are dated again if that happens.
+// The ages of map keys that are loaded from disk are computed from the wall clock, which is often wrong right after a
+// host reboot and is corrected soon afterwards. So the loaded entries are kept for a few minutes, and their ages are
+// recomputed if the clock is corrected.
 
 import type { MapDelta } from "./map-frames.js";
 import { CLOCK_SLACK_MS } from "./sleep-watch.js";
 
 const CORRECTED_WITHIN_MS = 300_000;
 
-/** The saved maps with a lifetime, while the clock that dated them may still be corrected. */
+/** Keeps the loaded maps whose keys expire, for as long as the wall clock may still be corrected. */
 export class BootClock {
   readonly untilMs: number;
-  /** Set while the clock is behind a saved stamp. Entries from before this time seem younger than they are. */
+  /**
+   * Set while the wall clock is behind the timestamp of a loaded entry. Entries that were written before this time
+   * appear younger than they are.
+   */
   tooYoungBeforeMs: number | undefined;
   readonly #saved: readonly MapDelta[];
 
@@ -19,7 +23,10 @@ export class BootClock {
     if (this.#isBehind(wallMs)) this.tooYoungBeforeMs = now + 1;
   }
 
-  /** The maps with their new ages, if the step may be a correction. Only a clock that was behind may expire keys. */
+  /**
+   * Handles a jump of the wall clock. If the jump may be a correction, returns the loaded maps with recomputed ages. A
+   * forward jump, which can expire keys, counts as a correction only if the clock was known to be behind.
+   */
   onStep(byMs: number, wallMs: number, now: number): MapDelta[] {
     const mayBeCorrection = byMs < 0 || this.tooYoungBeforeMs !== undefined;
     if (!mayBeCorrection || this.#isBehind(wallMs)) return [];

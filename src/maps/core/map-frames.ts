@@ -1,38 +1,47 @@
-// The messages and bounds of shared maps. src/maps/map-codec.ts encodes them.
+// The protocol messages and size limits of shared maps. src/maps/map-codec.ts encodes the messages.
 
 import { pageAt } from "../../mesh/core/transfer-window.js";
 
-/** Identifies a map. Maps with one name and different lifetimes are different maps. */
+/** Identifies a map. Two maps with the same name but different lifetimes are separate maps. */
 export interface MapId {
   readonly name: string;
   /** 0 if keys never expire. */
   readonly lifetimeMs: number;
 }
 
-/** One write. Its stamp is (`ms`, `counter`, `writer`). */
+/** One write to a key. Its stamp (`ms`, `counter`, `writer`) decides which write wins. */
 export interface MapEntry {
   readonly key: string;
-  /** Bytes, one in each character: a typed array costs 200 bytes more. Undefined for a tombstone. */
+  /**
+   * The value as a string with one character per byte, because a typed array would take 200 bytes more. Undefined for a
+   * tombstone.
+   */
   readonly value: string | undefined;
-  /** The time of day, in milliseconds since 2024. */
+  /** The wall-clock part of the stamp, in milliseconds since 2024. */
   readonly ms: number;
   readonly counter: number;
   readonly writer: number;
-  /** The number of this write among its writer's, from 1. */
+  /** The sequence number of this write among the writes of its writer, starting at 1. */
   readonly seq: number;
-  /** In a map with a lifetime: when it was written, on its holder's monotonic clock. If unknown, the stamp counts. */
+  /**
+   * Only in a map whose keys expire: the time of the write on the local monotonic clock. If it is unknown, the age is
+   * derived from the stamp.
+   */
   writtenAtMs?: number;
 }
 
-/** States that each of a writer's writes up to `seq` is held, has been replaced by one that is held, or has expired. */
+/**
+ * One element of a map's version vector. It states that each of the writer's writes up to `seq` is stored, has been
+ * replaced by a stored write, or has expired.
+ */
 export interface MapHead {
   readonly writer: number;
   readonly seq: number;
-  /** How much longer the head is kept even without an entry. */
+  /** How much longer the head is kept even if its writer has no entries left. */
   readonly keptMs: number;
 }
 
-/** Entries, and the heads that they bring their receiver to. */
+/** A set of entries, with the heads that the receiver has reached once it has applied them. */
 export interface MapDelta {
   readonly id: MapId;
   readonly heads: readonly MapHead[];
@@ -42,33 +51,39 @@ export interface MapDelta {
 /** A message about one map. proto/gossip/v1/gossip.proto explains the types. */
 export interface MapFrame extends MapDelta {
   readonly type: "map-heads" | "map-push" | "map-fetch" | "map-page" | "map-next";
-  /** In a push: the writer's head before these entries. */
+  /** Only in a push: the writer's sequence number before these entries. */
   readonly from?: number;
   readonly hasMore?: boolean;
-  /** In a map with a lifetime: the sender's monotonic clock. Without it, no entry has an age. */
+  /**
+   * Only for a map whose keys expire: the time on the sender's monotonic clock. If it is absent, the entries carry no
+   * ages.
+   */
   readonly clockMs?: number;
-  /** Not sent. Entries that were written before this time go without their ages. */
+  /**
+   * An instruction to the encoder, which is not sent: omit the ages of entries that were written before this time,
+   * because they may be wrong.
+   */
   readonly unsureBeforeMs?: number | undefined;
 }
 
-/** A page ends with the entry that reaches this size, by {@link sizeOf}. */
+/** The target size of a page. A page ends with the entry that takes it to this size, as measured by {@link sizeOf}. */
 export const PAGE_BYTES = 256 * 1_024;
-/** Heads in one frame. */
+/** The maximum number of heads in one frame. */
 export const MAX_HEADS = 16_384;
 
 const ENTRY_OVERHEAD_BYTES = 128;
 
-/** The size that an entry counts as. */
+/** Returns the size that an entry counts as for the limits: its key and value, plus a fixed overhead. */
 export function sizeOf({ key, value }: Pick<MapEntry, "key" | "value">): number {
   return ENTRY_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
 }
 
-/** A text that is equal for equal ids. */
+/** Converts a map id to a string that can be used as a lookup key. */
 export function textOf({ name, lifetimeMs }: MapId): string {
   return `${lifetimeMs}:${name}`;
 }
 
-/** Splits a delta into at least one page. */
+/** Splits a delta into pages. Even an empty delta yields one page. */
 export function* pagesOf({ id, heads, entries }: MapDelta): Generator<MapFrame, undefined> {
   for (let page = 0, end = 0, hasMore = true; hasMore; page += 1) {
     const some = pageAt(entries, end, PAGE_BYTES, sizeOf);

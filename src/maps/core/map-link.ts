@@ -1,5 +1,6 @@
-// Replication of maps over one link: what the other end holds, what it has not been told, and the transfers in
-// both directions. Fetches are answered in their order, and after the announcements that were due.
+// Replicates maps over one link. It tracks the heads that the remote peer has announced, the heads that we have yet to
+// announce, and the transfers in both directions. Fetches are answered in order, and after any announcements that were
+// pending when they arrived.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { ReplicaLink } from "../../mesh/core/replica-links.js";
@@ -17,14 +18,20 @@ import {
 import type { MapStore } from "./map-store.js";
 import { HEAD_BYTES, type MapTable, TABLE_BYTES } from "./map-table.js";
 
-/** The pause after a transfer that did not fit. */
+/** How long to stop fetching after a transfer was refused because it exceeded the size limit. */
 const REFUSED_MS = 60_000;
-/** The announced heads that are remembered for one link. */
+/** The memory limit for the heads that the remote peer has announced on one link. */
 const MAX_OFFERED_BYTES = 64 * 1_024 * 1_024;
-/** Unanswered fetches on one link, by {@link bytesOf}: as we send them, and as we accept them. */
+/**
+ * The limits on unanswered fetches on one link, measured by {@link bytesOf}. `MAX_ASKED_BYTES` limits the fetches that
+ * we send, and `MAX_UNANSWERED_BYTES` those that we accept.
+ */
 const MAX_ASKED_BYTES = 1_024 * 1_024;
 const MAX_UNANSWERED_BYTES = 4 * MAX_ASKED_BYTES;
-/** Any map would do: the answer to its fetch shows that the other end has announced all that it holds. */
+/**
+ * A dummy map that is fetched as a barrier. Answers follow pending announcements, so when the answer arrives, the
+ * remote peer has announced all its maps.
+ */
 const MARKER: MapId = { name: "gossip/marker", lifetimeMs: 0 };
 
 /** What a link needs from its peer. */
@@ -37,15 +44,18 @@ export interface MapLinkContext {
 
 interface Offer {
   readonly id: MapId;
-  /** By writer. */
+  /** The announced sequence number of each writer. */
   readonly seqs: Map<number, number>;
-  /** Release 0.2.0 drops a transfer of many pages for the next fetch. None follows this map's until it has ended. */
+  /**
+   * Set if the remote peer abandoned a transfer of this map. Release 0.2.0 abandons a multi-page transfer when the next
+   * fetch arrives. So after fetching this map again, we send no further fetch until its transfer has completed.
+   */
   wasDropped?: boolean;
 }
 
-/** A fetch, and as much of its answer as has arrived. */
+/** A pending fetch, with the part of its answer that has arrived so far. */
 export interface Fetch extends MapDelta {
-  /** Whether an unsure table has asked for everything. */
+  /** Whether the fetch requests the complete map, because the local table may have wrong ages or missing entries. */
   readonly isWhole: boolean;
   readonly askedAtMs: number;
   readonly offer: Offer;
@@ -55,25 +65,31 @@ export interface Fetch extends MapDelta {
   byteLength: number;
 }
 
-/** One link in use. */
+/** The state of map replication on one link. */
 export class MapLink extends ReplicaLink<Fetch> {
   pausedUntilMs = Number.NEGATIVE_INFINITY;
-  /** The process at the other end, and whether it has told its clock on this link. */
+  /** The id of the remote process. `hasClock` is whether that process has sent its clock reading on this link. */
   readonly process: number;
   hasClock = false;
   readonly #context: MapLinkContext;
-  /** The heads that the other end has announced, by map. */
+  /** The heads that the remote peer has announced (its offers), keyed by map. */
   readonly #offers = new Map<string, Offer>();
   #offeredBytes = 0;
-  /** The offers that may be ahead of our tables. */
+  /** The offers that may contain writes that we lack, and still have to be checked or fetched. */
   readonly #unchecked = new Set<Offer>();
   readonly #marker: Offer = { id: MARKER, seqs: new Map() };
-  /** What {@link hasSupplied} waits for: first the marker, and then the offers that came before its answer. */
+  /**
+   * The offers that {@link hasSupplied} waits for. At first this is the marker. Once the marker is answered, it is the
+   * offers that were still outstanding at that time.
+   */
   #owed: Set<Offer> | undefined;
   #lastFetch: Fetch | undefined;
   #askedBytes = 0;
   #unansweredBytes = 0;
-  /** The writers whose heads the other end has not been told, and those of these tables that are not queued yet. */
+  /**
+   * For each table, the writers whose heads have yet to be announced to the remote peer. `#unqueued` lists the tables
+   * whose announcement is not queued for sending yet.
+   */
   readonly #unannounced = new Map<MapTable, Set<number>>();
   #unqueued: MapTable[] = [];
 
@@ -83,7 +99,10 @@ export class MapLink extends ReplicaLink<Fetch> {
     this.#context = context;
   }
 
-  /** Whether this peer has all maps that the other end held at the first call, as far as they fit. */
+  /**
+   * Whether this peer has received all maps that the remote peer held when this method was first called. Also true
+   * while fetching is paused because a map exceeded the size limit.
+   */
   hasSupplied(now: number): boolean {
     if (this.#owed === undefined) {
       this.#owed = new Set([this.#marker]);
@@ -92,7 +111,10 @@ export class MapLink extends ReplicaLink<Fetch> {
     return this.#owed.size === 0 || now < this.pausedUntilMs;
   }
 
-  /** Whether the other end has announced these heads, as far as they still have entries. */
+  /**
+   * Whether the remote peer has announced that it has reached these heads. Writers that have no entries left are
+   * ignored.
+   */
   hasReached(table: MapTable, heads: readonly MapHead[]): boolean {
     const seqs = this.#offers.get(table.text)?.seqs;
     return heads.every(
@@ -113,13 +135,19 @@ export class MapLink extends ReplicaLink<Fetch> {
     if (isAhead || table?.unsureBeforeMs !== undefined) this.#unchecked.add(offer);
   }
 
-  /** The table has become unsure. */
+  /**
+   * Schedules a new check of the remote peer's offer, because the local table may now have wrong ages or missing
+   * entries.
+   */
   recheck({ text }: MapTable): void {
     const offer = this.#offers.get(text);
     if (offer !== undefined) this.#unchecked.add(offer);
   }
 
-  /** Fetches the maps of which the other end has more, unless `isBusy` says that a link does already. */
+  /**
+   * Fetches each map for which the remote peer has announced writes that we lack. A map is skipped if `isBusy` reports
+   * that another link is already fetching it.
+   */
   fetchMore(isBusy: (text: string) => boolean, now: number): void {
     for (const offer of now < this.pausedUntilMs ? [] : this.#unchecked) {
       const isHeldBack = this.#lastFetch?.offer.wasDropped === true;
@@ -135,7 +163,7 @@ export class MapLink extends ReplicaLink<Fetch> {
         if (this.#owed?.delete(offer)) this.#context.onProgress();
         continue;
       }
-      // Leaving out a head is safe: its entries are sent again.
+      // Omitting some of our heads is safe: the remote peer then just resends those writers' entries.
       const heads = table?.heads(now).slice(0, isWhole ? 0 : MAX_HEADS) ?? [];
       const askedBytes = bytesOf({ heads, entries: [] });
       this.#askedBytes += askedBytes;
@@ -154,7 +182,7 @@ export class MapLink extends ReplicaLink<Fetch> {
     }
   }
 
-  /** Returns the whole delta with its last page. */
+  /** Adds a page to its pending fetch. Returns the complete delta when the last page has arrived. */
   onPage(page: MapFrame, now: number): Fetch | undefined {
     const { id, heads, entries } = page;
     const fetch = this.fetches.get(textOf(id));
@@ -181,7 +209,7 @@ export class MapLink extends ReplicaLink<Fetch> {
     return fetch;
   }
 
-  /** Gives up a transfer that does not fit, and tries again later. */
+  /** Abandons a transfer that exceeds the size limit, and schedules a retry after a pause. */
   refuse(id: MapId, now: number): void {
     const offer = this.#offers.get(textOf(id));
     if (offer !== undefined) this.#unchecked.add(offer);
@@ -189,7 +217,7 @@ export class MapLink extends ReplicaLink<Fetch> {
     this.#context.onRefused(id);
   }
 
-  /** Queues a transfer. It carries the state at the moment of its first page. */
+  /** Queues the answer to a fetch. The answer contains the map's state at the time that its first page is sent. */
   onFetch(fetch: MapFrame): void {
     const { id, heads } = fetch;
     const { store, onRefused } = this.#context;
@@ -215,7 +243,7 @@ export class MapLink extends ReplicaLink<Fetch> {
     this.#unqueued = [];
   }
 
-  /** Forgets the offers for heads that the store has forgotten. */
+  /** Drops the remote peer's offers for writers and maps that the local store has pruned. */
   prune(): void {
     for (const [text, offer] of this.#offers) {
       if (this.#unchecked.has(offer) || this.fetches.has(text)) continue;
@@ -252,7 +280,7 @@ export class MapLink extends ReplicaLink<Fetch> {
   }
 }
 
-/** The size that a frame counts as. */
+/** Returns the size that a frame counts as for flow control and limits. */
 function bytesOf({ heads, entries }: Omit<MapDelta, "id">): number {
   return entries.reduce(
     (sum, entry) => sum + sizeOf(entry),

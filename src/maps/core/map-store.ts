@@ -1,17 +1,17 @@
-// All maps of one peer, and their limits. Writers enforce the limits. Receivers have headroom beyond them,
-// because a receiver that refuses an entry differs from the others.
+// Holds all maps of one peer, and enforces their size limits. The limits apply to local writes. Replicated entries get
+// extra headroom, because a peer that refuses an entry diverges from the other peers.
 
 import { GossipError } from "../../base/core/errors.js";
 import { DEFAULT_LIMITS } from "../../base/core/limits.js";
 import { type MapDelta, type MapEntry, type MapId, sizeOf, textOf } from "./map-frames.js";
 import { HEAD_BYTES, MapTable, TABLE_BYTES } from "./map-table.js";
 
-/** A writer fills all maps together up to this many times the limit of one. */
+/** Local writes may fill all maps together up to this multiple of the limit for a single map. */
 const FULL_MAPS = 8;
-/** A stamp further ahead than this is reported. */
+/** A stamp that is more than this far ahead of our clock is reported to the listener. */
 const MAX_AHEAD_MS = 60_000;
 
-/** What the store reports. It calls these in the middle of a step, so they must not call back. */
+/** The store's callbacks. They run in the middle of a state change, so they must not call back into the store. */
 export interface StoreListener {
   onChanged(table: MapTable, key: string): void;
   onCreated(id: MapId): void;
@@ -23,15 +23,15 @@ export interface MapStoreContext {
   readonly maxMapBytes: number;
   /** A random number that no other process has. */
   readonly process: number;
-  /** The time of day, in milliseconds since 2024. */
+  /** Returns the wall-clock time, in milliseconds since 2024. */
   wallMs(now: number): number;
 }
 
-/** The tables of one peer. */
+/** The map tables of one peer. */
 export class MapStore {
-  /** By {@link textOf} their id. */
+  /** The tables, keyed by the {@link textOf} of their id. */
   readonly tables = new Map<string, MapTable>();
-  /** The most that a receiver holds of all maps together. */
+  /** The hard limit on the size of all maps together, up to which replicated entries are accepted. */
   readonly maxBytes: number;
   byteLength = 0;
   readonly #listener: StoreListener;
@@ -50,12 +50,15 @@ export class MapStore {
     return this.tables.get(textOf(id));
   }
 
-  /** Returns undefined for the delete of an unknown key from a full map. Throws `MAP_FULL`. */
+  /**
+   * Sets a key, or deletes it if `value` is undefined. Throws `MAP_FULL` if a value does not fit. Returns undefined
+   * when deleting an unknown key from a full map, which has no room for the tombstone.
+   */
   write(id: MapId, key: string, value: string | undefined, now: number): MapEntry | undefined {
     const existing = this.get(id);
     const held = existing?.entries.get(key);
     const growth = sizeOf({ key, value }) - (held === undefined ? 0 : sizeOf(held));
-    // Overwrites may use part of the receivers' headroom.
+    // Overwriting an existing key may exceed the limit by half, using part of the headroom for replicated entries.
     const share = held?.value === undefined ? 1 : 1.5;
     const { maxMapBytes } = this.#context;
     const isMapFull = (existing?.byteLength ?? 0) + growth > share * maxMapBytes;
@@ -72,7 +75,10 @@ export class MapStore {
     return entry;
   }
 
-  /** Returns undefined, and changes nothing, if the delta does not fit. */
+  /**
+   * Applies a replicated delta, and returns its table. If the delta would exceed `maxBytes`, changes nothing and
+   * returns undefined.
+   */
   apply(delta: MapDelta, now: number): MapTable | undefined {
     const table = this.get(delta.id);
     const newWriters = delta.heads.filter(({ writer }) => !table?.seqOf(writer));
@@ -102,7 +108,7 @@ export class MapStore {
     return this.#expiresAtMs;
   }
 
-  /** The tables with a lifetime. */
+  /** Returns the tables whose keys expire. */
   expiring(): MapTable[] {
     return [...this.tables.values()].filter(({ id }) => id.lifetimeMs > 0);
   }
@@ -112,7 +118,7 @@ export class MapStore {
     this.#expiresAtMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Forgets the heads and tables that nobody needs. */
+  /** Drops the heads that are no longer needed, and the tables that are left without any. */
   prune(now: number): void {
     for (const [text, table] of this.tables) {
       if (table.prune(now) && this.tables.delete(text)) this.byteLength -= TABLE_BYTES;
@@ -120,7 +126,8 @@ export class MapStore {
   }
 
   #create(id: MapId): MapTable {
-    // A table that was forgotten and is made again numbers its writes from 1, so it needs a new writer.
+    // Give each new table its own writer id, because a table that was pruned and is created again restarts its sequence
+    // numbers at 1.
     this.#tablesMade += 1;
     const table: MapTable = new MapTable(id, this.#context.process + this.#tablesMade, {
       onGrown: (bytes) => {

@@ -1,8 +1,10 @@
-// One map: a last-writer-wins register for each key, and a version vector that summarises them.
+// One replicated map: a last-writer-wins register for each key, and a version vector (the heads) that summarises them.
 //
-// Invariant: every write up to a writer's head is held, replaced by an entry that is held, or expired, and no
-// entry is beyond its writer's head. A delta omits replaced writes, so it must be applied whole or not at all.
-// While a table is unsure of what has expired, it fetches as if it had no heads.
+// Invariant: every write up to a writer's head is stored, replaced by a stored entry, or expired, and no entry is
+// beyond its writer's head. A delta omits replaced writes, so it must be applied completely or not at all.
+//
+// A table is "unsure" while it cannot tell which entries have expired. It then fetches the whole map, as if it had no
+// heads.
 
 import { GossipError } from "../../base/core/errors.js";
 import { SortedKeys } from "../../base/core/prefix-index.js";
@@ -15,11 +17,14 @@ import {
   textOf,
 } from "./map-frames.js";
 
-/** A head outlives its writer's last entry by up to this time, so that the writer can still ask who has it. */
+/**
+ * A writer's head is kept for this long after its last write, even if none of its entries remain, so that the writer
+ * can still check which members have received its writes.
+ */
 const HEAD_KEPT_MS = 300_000;
-/** Others may hold an expired entry this much longer. */
+/** How long the stamp of an expired entry is kept, because other members may hold the entry for this much longer. */
 const STAMP_KEPT_MS = 60_000;
-/** The sizes that a table and a head count as. */
+/** The sizes that a table and a head count as for the limits. */
 export const TABLE_BYTES = 1_024;
 export const HEAD_BYTES = 128;
 
@@ -30,12 +35,15 @@ interface WriterState {
   keptUntilMs: number;
 }
 
-/** Above 0 if `a` replaces `b`. A total order, so all members keep the same entry in any order of arrival. */
+/**
+ * Returns a positive number if `a` replaces `b`. The order is total, so all members keep the same entry regardless of
+ * arrival order.
+ */
 function compare(a: MapEntry, b: MapEntry): number {
   return a.ms - b.ms || a.counter - b.counter || a.writer - b.writer || a.seq - b.seq;
 }
 
-/** What a table reports to its owner. */
+/** The callbacks through which a table reports changes to its `MapStore`. */
 export interface TableListener {
   onGrown(bytes: number): void;
   /** A key was set, deleted or has expired. */
@@ -45,21 +53,25 @@ export interface TableListener {
 /** The entries of one map. */
 export class MapTable {
   readonly id: MapId;
-  /** The id as text. */
   readonly text: string;
-  /** Tombstones included. */
+  /** The latest entry of each key, including tombstones. */
   readonly entries = new Map<string, MapEntry>();
   /** The keys that have a value. */
   readonly keys = new SortedKeys();
-  /** The writer of this peer's own writes. */
+  /** The writer id under which this peer writes to this table. */
   readonly ownWriter: number;
   byteLength = 0;
   tombstones = 0;
   /** The time of the next expiry. */
   expiresAtMs = Number.POSITIVE_INFINITY;
-  /** Entries from before this time may have wrong ages, or be missing, until a neighbour has sent the whole map. */
+  /**
+   * If set, the table is unsure: entries that were written before this time may have wrong ages or be missing. It is
+   * cleared when a neighbour has sent the whole map.
+   */
   unsureBeforeMs: number | undefined;
-  /** Expired entries whose stamps are still ahead of our clock. The next write must be stamped above them. */
+  /**
+   * Expired entries whose stamps were still ahead of our clock. The next write to such a key must get a higher stamp.
+   */
   readonly #expired = new Map<string, MapEntry>();
   readonly #writers = new Map<number, WriterState>();
   readonly #listener: TableListener;
@@ -75,7 +87,10 @@ export class MapTable {
     return this.#writers.get(writer)?.seq ?? 0;
   }
 
-  /** The heads that others need: of all writers, or of some. */
+  /**
+   * Returns the heads of the given writers, by default of all. Heads that have no entries left and are past their
+   * retention are omitted.
+   */
   heads(now: number, writers: Iterable<number> = this.#writers.keys()): MapHead[] {
     const heads: MapHead[] = [];
     for (const writer of writers) {
@@ -91,7 +106,7 @@ export class MapTable {
     return (this.#writers.get(writer)?.entryCount ?? 0) > 0;
   }
 
-  /** What a member with these heads lacks. */
+  /** Returns the delta that a member with the heads `theirs` is missing. */
   since(theirs: readonly MapHead[], now: number): MapDelta {
     const seqs = new Map(theirs.map(({ writer, seq }) => [writer, seq]));
     const heads = this.heads(now).filter(({ writer, seq }) => seq > (seqs.get(writer) ?? 0));
@@ -102,7 +117,7 @@ export class MapTable {
     return { id: this.id, heads, entries };
   }
 
-  /** The bytes by which entries would grow the table. */
+  /** Returns the number of bytes by which the table would grow if these entries were applied. */
   growthBy(entries: readonly MapEntry[]): number {
     let bytes = 0;
     for (const entry of entries) {
@@ -113,7 +128,10 @@ export class MapTable {
     return bytes;
   }
 
-  /** Stamps a write above the entry that it replaces, so that it wins whatever the clocks say. */
+  /**
+   * Writes a key locally. The stamp is higher than that of the entry that it replaces, so the write wins even if the
+   * members' clocks differ.
+   */
   write(key: string, value: string | undefined, wallMs: number, now: number): MapEntry {
     const held = this.entries.get(key);
     const seen = held ?? this.#expired.get(key);
@@ -176,13 +194,17 @@ export class MapTable {
     }
   }
 
-  /** Forgets the heads that nobody needs, so that they do not grow with each restart. Returns true if none is left. */
+  /**
+   * Drops the heads that are no longer needed, so that their number does not grow with each restart of a writer.
+   * Returns true if the table is empty and can be removed.
+   */
   prune(now: number): boolean {
     for (const [key, entry] of this.#expired) {
       if (this.#expiryOf(entry) + STAMP_KEPT_MS < now) this.#expired.delete(key);
     }
     for (const [writer, state] of this.#writers) {
-      // Our own numbers must not begin again while this table writes under the same id.
+      // Keep our own head, because our sequence numbers must not restart while this table writes under the same writer
+      // id.
       if (isNeeded(state, now) || writer === this.ownWriter) continue;
       this.#writers.delete(writer);
       this.#listener.onGrown(-HEAD_BYTES);
@@ -226,7 +248,10 @@ export class MapTable {
     this.#listener.onGrown(sign * sizeOf(entry));
   }
 
-  /** Rounded up by at most 1 % of the lifetime or a second, so that one scan expires many keys. */
+  /**
+   * Returns an entry's expiry time. It is rounded up by at most 1 % of the lifetime and at most a second, so that one
+   * scan expires many keys.
+   */
   #expiryOf({ writtenAtMs = 0 }: MapEntry): number {
     const { lifetimeMs } = this.id;
     if (lifetimeMs === 0) return Number.POSITIVE_INFINITY;
@@ -235,7 +260,10 @@ export class MapTable {
   }
 }
 
-/** The fields are written out, because a spread object takes more memory. */
+/**
+ * Copies an entry with a write time. The fields are listed explicitly, because an object built with spread syntax takes
+ * more memory.
+ */
 function dated({ key, value, ms, counter, writer, seq }: MapEntry, writtenAtMs: number): MapEntry {
   return { key, value, ms, counter, writer, seq, writtenAtMs };
 }
