@@ -9,7 +9,7 @@ const cluster = "shop";
 const stateOf = (peer: Peer) => peer.seeds()[0]?.source;
 
 test.each(["main", "worker"] as const)(
-  "each answer replaces the last, and removes nobody (detector %s)",
+  "each result of a seed source replaces its previous seeds, without removing members (detector: %s)",
   async (detector) => {
     const [a, b] = await Promise.all([startPeer({ cluster }), startPeer({ cluster })]);
     let answer = [a.address];
@@ -24,7 +24,7 @@ test.each(["main", "worker"] as const)(
   },
 );
 
-test("a source that fails keeps its last answer, and shows its error", async () => {
+test("a seed source that fails keeps its last result, and its error is shown in seeds()", async () => {
   const other = await startPeer({ cluster });
   let polls = 0;
   const source = () => {
@@ -43,13 +43,16 @@ test.each([
   ["a:1", 'it returned "a:1": return an array of host:port'],
   [[{}, "a b"], "2 of its 2 items are not a host:port, such as a value of type object"],
   [new Array(1_000_000).fill("a:1"), "it returned 1000000 addresses: return at most 10000"],
-])("rubbish is reported, and the peer does not count as joined: %#", async (answer, error) => {
-  const peer = await startPeer({ cluster, seeds: [async () => answer as never] });
-  await eventually(() => expect(stateOf(peer)).toMatchObject({ addresses: [], error }));
-  await expect(peer.ready({ timeoutMs: 10 })).rejects.toThrow(error);
-});
+])(
+  "an invalid result of a seed source is reported, and the peer does not count as joined: %#",
+  async (answer, error) => {
+    const peer = await startPeer({ cluster, seeds: [async () => answer as never] });
+    await eventually(() => expect(stateOf(peer)).toMatchObject({ addresses: [], error }));
+    await expect(peer.ready({ timeoutMs: 10 })).rejects.toThrow(error);
+  },
+);
 
-test("the valid items of an answer count, and a bare host gets the peer's port", async () => {
+test("the valid items of a seed source's result are used, and a host without a port gets the peer's port", async () => {
   const wait = { timeoutMs: 1, polling: new AbortController() };
   const source = () => [" a\r", "", "b:1", null] as string[];
   expect(await askSource(source, 7000, wait, { setTimer: () => () => {} })).toEqual({
@@ -58,7 +61,7 @@ test("the valid items of an answer count, and a bare host gets the peer's port",
   });
 });
 
-test("a source that hangs is aborted at its timeout, and when the peer stops", async () => {
+test("a seed source that hangs is aborted at its timeout, and when the peer stops", async () => {
   const signals: AbortSignal[] = [];
   const hang = (signal: AbortSignal) => new Promise<never>(() => signals.push(signal));
   const setTimer = (call: () => void) => {
@@ -74,7 +77,7 @@ test("a source that hangs is aborted at its timeout, and when the peer stops", a
   expect(signals.map(({ aborted }) => aborted)).toEqual([true, true]);
 });
 
-test("a peer whose source finds nobody else becomes the first member", async () => {
+test("a peer whose seed source finds no other peer becomes the first member", async () => {
   const named: Peer = await startPeer({
     cluster,
     seeds: [() => [named.address.replace("127.0.0.1", "localhost")]],
@@ -84,11 +87,11 @@ test("a peer whose source finds nobody else becomes the first member", async () 
   await Promise.all([named.ready(), empty.ready()]);
 });
 
-test("a source requires a cluster name, keys or TLS", async () => {
+test("a seed source requires a cluster name, keys or TLS", async () => {
   await expect(startPeer({ seeds: [() => []] })).rejects.toThrow("requires cluster, keys or tls");
 });
 
-test("dnsSrv asks its servers for the targets, and keeps a name that the peer finds too", async () => {
+test("dnsSrv resolves SRV targets through its own DNS servers, but keeps a host name that the peer can resolve itself", async () => {
   const records = { "shop.test": ["a.test:1", "b.test:1", "c.test:1"], "none.test": [":0"] };
   const ips = (name, family) => (family === 4 && name !== "c.test" ? ["127.0.0.1"] : []);
   const servers = [await startDnsServer(ips, records)];
@@ -104,7 +107,7 @@ test("dnsSrv asks its servers for the targets, and keeps a name that the peer fi
   });
 });
 
-test("dnsSrv joins through the targets of the records, and names a missing record", async () => {
+test("dnsSrv joins through the targets of the SRV records, and reports a missing record", async () => {
   const other = await startPeer({ cluster });
   const records = { "_gossip._tcp.shop.test": [other.address.replace("127.0.0.1", "localhost")] };
   const servers = [await startDnsServer(() => [], records)];

@@ -1,4 +1,4 @@
-// Seeds: the addresses by which a cluster is found, at the start and for ever after.
+// Tests seeds: the addresses through which a peer finds its cluster, at the start and later.
 
 import {
   createServer,
@@ -21,10 +21,10 @@ import {
   startPeer,
 } from "../support/peers.js";
 
-/** A seed that does not answer is tried again after at most 5 s, and may then take a moment. */
+/** A seed that does not answer is retried after at most 5 s. This timeout leaves time for the retry to complete. */
 const SEED_BOUND_MS = 20_000;
 
-/** Has a server that is no peer listen until the end of the test; gives its address. */
+/** Makes a server that is not a peer listen until the test ends, and returns its address. */
 async function listening(server: Http2Server): Promise<string> {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   onTestFinished(() => void server.close());
@@ -32,14 +32,14 @@ async function listening(server: Http2Server): Promise<string> {
 }
 
 forEachFailureDetection((kind) => {
-  test("addSeed resolves once the seed answered, and it is listed by then", async () => {
+  test("addSeed resolves after the seed has answered and is listed", async () => {
     const peer0 = await startPeer({ name: "peer0" });
     const peer1 = await startPeer({ name: "peer1" });
     await peer0.addSeed(peer1.address);
     expect(namesSeenBy(peer0)).toEqual({ [peer0.address]: "peer0", [peer1.address]: "peer1" });
   });
 
-  test("several calls of addSeed for one seed all resolve, or all reject", async () => {
+  test("concurrent addSeed calls for one seed all resolve or all reject", async () => {
     const peer0 = await startPeer();
     const peer1 = await startPeer();
     await Promise.all([1, 2, 3].map(() => peer0.addSeed(peer1.address)));
@@ -50,7 +50,7 @@ forEachFailureDetection((kind) => {
     expect(codes).toEqual(["SEED_UNREACHABLE", "SEED_UNREACHABLE", "SEED_UNREACHABLE"]);
   });
 
-  test("a seed that refuses, or says nothing, is SEED_UNREACHABLE, with the reason", async () => {
+  test("addSeed rejects with SEED_UNREACHABLE and the reason if the seed refuses the connection or stays silent", async () => {
     const peer = await startPeer({
       exchangeTimeoutMs: 100,
       pingTimeoutMs: 100,
@@ -66,13 +66,13 @@ forEachFailureDetection((kind) => {
     const { address: silent } = await startSilentHost();
     const timedOut = await errorOf(peer.addSeed(silent));
     expect(timedOut.code).toBe("SEED_UNREACHABLE");
-    // To link takes longer than a call.
+    // Opening a link has a longer timeout than a legacy call.
     const boundMs = kind === "immediate" ? 100 : 5_000;
     expect(timedOut.message).toContain(`did not answer within ${boundMs} ms`);
     expectAllSeeAll([peer]);
   });
 
-  test("a seed that is a web server is SEED_UNREACHABLE, and nobody is joined to it", async () => {
+  test("a seed that is a web server gives SEED_UNREACHABLE, and the peer does not count as joined", async () => {
     const server = createServer((_, response) => response.writeHead(404).end());
     const seed = await listening(server);
     const peer = await startPeer({ seeds: [seed] });
@@ -88,28 +88,31 @@ forEachFailureDetection((kind) => {
   test.each([
     ["nothing of a peer", () => false],
     ["Ping alone", (path: string) => path.endsWith("/Ping")],
-  ])("a gRPC server of another kind that serves %s is no seed that answered", async (_, serves) => {
-    const server = createServer();
-    server.on("stream", (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
-      const status = serves(headers[":path"] ?? "") ? "0" : "12";
-      stream.respond({ "content-type": "application/grpc" }, { waitForTrailers: true });
-      stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": status }));
-      stream.resume();
-      stream.end(status === "0" ? Buffer.alloc(5) : undefined);
-    });
-    const seed = await listening(server);
-    const peer = await startPeer();
-    expect(peer.health().isJoined).toBe(true);
-    const error = await errorOf(peer.addSeed(seed));
-    expect(error).toMatchObject({ code: "SEED_UNREACHABLE" });
-    expect(error.message).toContain("UNIMPLEMENTED");
-    expect(peer.health().isJoined).toBe(false);
-  });
+  ])(
+    "an unrelated gRPC server that implements %s does not count as a seed that answered",
+    async (_, serves) => {
+      const server = createServer();
+      server.on("stream", (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
+        const status = serves(headers[":path"] ?? "") ? "0" : "12";
+        stream.respond({ "content-type": "application/grpc" }, { waitForTrailers: true });
+        stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": status }));
+        stream.resume();
+        stream.end(status === "0" ? Buffer.alloc(5) : undefined);
+      });
+      const seed = await listening(server);
+      const peer = await startPeer();
+      expect(peer.health().isJoined).toBe(true);
+      const error = await errorOf(peer.addSeed(seed));
+      expect(error).toMatchObject({ code: "SEED_UNREACHABLE" });
+      expect(error.message).toContain("UNIMPLEMENTED");
+      expect(peer.health().isJoined).toBe(false);
+    },
+  );
 
   test.each([
     ["all that it is sent", () => true],
     ["records alone", (path: string) => path.endsWith("/ShareData")],
-  ])("a server that sends back %s is no seed that answered", async (_, serves) => {
+  ])("a server that echoes %s does not count as a seed that answered", async (_, serves) => {
     const server = createServer();
     server.on("stream", (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
       const isServed = serves(headers[":path"] ?? "");
@@ -129,13 +132,13 @@ forEachFailureDetection((kind) => {
     expect(addressesSeenBy(peer)).toEqual([peer.address]);
   });
 
-  test("a peer that is its own seed by another name has answered", async () => {
+  test("addSeed resolves if the seed is the peer itself under another host name", async () => {
     const peer = await startPeer();
     await peer.addSeed(`localhost:${portOf(peer.address)}`);
     expect(addressesSeenBy(peer)).toEqual([peer.address]);
   });
 
-  test("a seed given by another address of a peer is no member of its own", async () => {
+  test("a seed given by an alternative address of a peer is not listed as a separate member", async () => {
     const [address, other] = hasIpv6Loopback() ? ["[::]:0", "[::1]"] : ["0.0.0.0:0", "127.0.0.2"];
     const peer0 = await startPeer({ name: "peer0", address, advertiseAddress: "127.0.0.1:0" });
     const peer1 = await startPeer({ name: "peer1" });
@@ -143,7 +146,7 @@ forEachFailureDetection((kind) => {
     await eventually(() => expectAllSeeAll([peer0, peer1]));
   });
 
-  test("all peers can be given the same seeds, their own address among them", async () => {
+  test("all peers can be given the same seed list, which includes their own addresses", async () => {
     const seeds = [await unusedAddress(), await unusedAddress(), await unusedAddress()];
     const peers = await Promise.all(
       seeds.map((address, index) => restartPeer(address, { name: `peer${index}`, seeds })),
@@ -153,7 +156,7 @@ forEachFailureDetection((kind) => {
     expectAllSeeAll(peers);
   });
 
-  test("a peer alone with its own address as its seed is content", async () => {
+  test("a peer whose only seed is its own address dials nothing, and addSeed resolves", async () => {
     const address = await unusedAddress();
     const peer = await restartPeer(address, { seeds: [address] });
     await peer.addSeed(address);

@@ -1,4 +1,4 @@
-// Shards and singletons under stalls, hanging functions and leaves.
+// Tests shards and singletons under stalls, hanging callbacks and leaves.
 
 import type { Peer } from "gossip";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -11,7 +11,7 @@ import { needsPosix } from "../support/platform.js";
 
 const never = () => new Promise<never>(() => {});
 
-/** Makes the peer a candidate that holds nothing until it is uncordoned. */
+/** Makes the peer a candidate that holds no shard until it is uncordoned. */
 async function standBy(peer: Peer, options = {}) {
   await peer.cordon();
   const host = counters(peer, { count: 1, ...options });
@@ -19,7 +19,7 @@ async function standBy(peer: Peer, options = {}) {
   return host;
 }
 
-test("a holder that wakes after it was declared failed runs no handler, and yields", async () => {
+test("a holder that resumes after it was declared failed runs no handler, and closes its shard", async () => {
   needsPosix("SIGSTOP");
   const [successor] = await startCluster(2, { probeTimeoutMs: 500 });
   await using holder = fork(new URL("stalling-holder.js", import.meta.url), [successor.address]);
@@ -29,7 +29,8 @@ test("a holder that wakes after it was declared failed runs no handler, and yiel
   await eventually(() => expect(successor.members().size).toBe(2));
   successor.uncordon();
   expect(await shards.request("key", "add")).toBe(1);
-  // A cordoned holder loses the rendezvous, so only the stall can decide for it.
+  // A cordoned holder loses the rendezvous hash. The successor can therefore keep the shard only because the old holder
+  // stalled.
   await successor.cordon();
   holder.kill("SIGCONT");
   await holder.messages.next();
@@ -53,7 +54,7 @@ test("a handler that hangs fails its own request, and the state is still handed 
   expect(started.mock.calls[0][2].signal.aborted).toBe(true);
 });
 
-test("a shutdown that is out of time hands a shard over without its hanging handler", async () => {
+test("a shutdown that runs out of time hands a shard over without waiting for its hanging handler", async () => {
   const [a, b] = await startCluster(2);
   const { shards } = counters(a, { count: 1, timeoutMs: 600_000 });
   const started = vi.fn(never);
@@ -72,18 +73,21 @@ test("a shutdown that is out of time hands a shard over without its hanging hand
 test.each([
   ["disk is full", () => Promise.reject(new Error("disk is full"))],
   ["it must return a Uint8Array", () => "text"],
-])("after a close that fails with %s, the next holder opens without state", async (text, close) => {
-  const [a, b] = await startCluster(2);
-  const { shards, errors } = counters(a, { count: 1, close: close as never });
-  await shards.request("key", "add");
-  const next = await standBy(b);
-  b.uncordon();
-  await a.leave();
-  expect(await next.shards.request("key", "add")).toBe(1);
-  expect(errors).toEqual([fault("SHARD_FAILED", `nothing is handed over: ${text}`)]);
-});
+])(
+  'after a close that fails with "%s", the next holder opens the shard without state',
+  async (text, close) => {
+    const [a, b] = await startCluster(2);
+    const { shards, errors } = counters(a, { count: 1, close: close as never });
+    await shards.request("key", "add");
+    const next = await standBy(b);
+    b.uncordon();
+    await a.leave();
+    expect(await next.shards.request("key", "add")).toBe(1);
+    expect(errors).toEqual([fault("SHARD_FAILED", `nothing is handed over: ${text}`)]);
+  },
+);
 
-test("stop reports the state that it drops, once for all shards", async () => {
+test("stop reports the state that it drops in a single error for all shards", async () => {
   const peer = await startPeer();
   const { errors } = counters(peer, { count: 2 });
   await openAt(peer, 2);
@@ -91,7 +95,7 @@ test("stop reports the state that it drops, once for all shards", async () => {
   expect(errors).toEqual([fault("STATE_LOST", "shard 0, 1: the state is lost")]);
 });
 
-test("without onError a fault goes to the logger, or else becomes a process warning", async () => {
+test("without onError, a shard error goes to the logger, or becomes a process warning if there is no logger", async () => {
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   const logger = { debug() {}, info() {}, warn() {}, error: vi.fn() };
@@ -105,7 +109,7 @@ test("without onError a fault goes to the logger, or else becomes a process warn
   expect(warn.mock.calls).toEqual([[fault("STATE_LOST", "no other member")]]);
 });
 
-test("a request names the cause when every candidate is cordoned", async () => {
+test("the error of a shard request explains that every candidate is cordoned", async () => {
   const peer = await startPeer();
   await peer.cordon();
   const { shards } = counters(peer);
@@ -115,7 +119,7 @@ test("a request names the cause when every candidate is cordoned", async () => {
   );
 });
 
-test("a singleton that ignores its signal is reported, and the leave goes on", async () => {
+test("a singleton that ignores its abort signal is reported, and does not block the leave", async () => {
   const peer = await startPeer();
   const onError = vi.fn();
   const job = peer.singleton("job", never, { timeoutMs: 200, onError });
@@ -124,7 +128,7 @@ test("a singleton that ignores its signal is reported, and the leave goes on", a
   expect(onError.mock.calls).toEqual([[fault("SHARD_FAILED", "did not end after its signal")]]);
 });
 
-test("a member whose registry is full withdraws, and another takes over", async () => {
+test("a member whose registry is full withdraws as a candidate, and another member takes the shards", async () => {
   const [a, b] = await startCluster(2);
   const { set } = Registry.prototype;
   const spy = vi.spyOn(Registry.prototype, "set").mockImplementation(function (
@@ -134,7 +138,7 @@ test("a member whose registry is full withdraws, and another takes over", async 
     value,
     now,
   ) {
-    // An entry above the size limit gets the same error as one beyond the total.
+    // Simulate a full registry: an oversized entry causes the same error as exceeding the total size.
     const isRefused = Buffer.from(value).includes('"open"');
     set.call(this, table, key, isRefused ? new Uint8Array(2 ** 21) : value, now);
   });
@@ -149,7 +153,7 @@ test("a member whose registry is full withdraws, and another takes over", async 
   expect(a.stats().shardsOpen).toBe(0);
 });
 
-test("a handler that leave() waits for can still reach owners and shards", async () => {
+test("a handler that leave() is waiting for can still send requests to key owners and shards", async () => {
   const [leaver, other] = await startCluster(2);
   for (const peer of [leaver, other]) peer.handle("who", {}, () => peer.address);
   counters(other, { count: 1 });

@@ -9,7 +9,7 @@ import { errorOf, startCluster, startPeer } from "../support/peers.js";
 
 const KEYS = Array.from({ length: 64 }, (_, index) => `key-${index}`);
 
-test("no increment is lost or doubled while members join, are cordoned and leave", async () => {
+test("no shard request is lost or applied twice while members join, are cordoned and leave", async () => {
   const [client, a, b, c] = (await startCluster(4)) as [Peer, Peer, Peer, Peer];
   const sender = client.shards("counters", { count: 16 });
   const hosts = [counters(a)];
@@ -35,7 +35,7 @@ test("no increment is lost or doubled while members join, are cordoned and leave
   expect(client.shardStats()[0]?.moves).toBeGreaterThanOrEqual(16);
 });
 
-test("after a crash open gets no state", async () => {
+test("after its holder crashes, a shard is opened without state", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   const { shards } = counters(a, { count: 1 });
   await shards.request("key", "add");
@@ -48,7 +48,7 @@ test("after a crash open gets no state", async () => {
   expect(await other.request("key", "add", undefined, { idempotent: true })).toBe(1);
 });
 
-test("large state travels in pieces, and state above the limit is reported", async () => {
+test("large shard state is handed over in pieces, and state above the size limit is reported as an error", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   const state = Buffer.alloc(1_000_003, "abcdefg");
   const [got, errors]: [unknown[], unknown[]] = [[], []];
@@ -94,7 +94,7 @@ test.each([
   ["no database", () => Promise.reject(new Error("no database"))],
   ["longer than 20 ms", () => new Promise<never>(() => {})],
 ])(
-  "an open that fails with %s is reported, named to callers and tried again",
+  'an open that fails with "%s" is reported, included in callers\' errors, and retried',
   async (text, broken) => {
     const peer = await startPeer();
     let isBroken = true;
@@ -112,7 +112,7 @@ test.each([
   },
 );
 
-test("a close that hangs is reported, and the leave goes on", async () => {
+test("a close that hangs is reported, and does not block the leave", async () => {
   const peer = await startPeer();
   const { errors } = counters(peer, {
     count: 1,
@@ -124,7 +124,7 @@ test("a close that hangs is reported, and the leave goes on", async () => {
   expect(errors).toEqual([fault("SHARD_FAILED", "close failed")]);
 });
 
-test("a member with another count holds nothing until the others have gone", async () => {
+test("a member with a different shard count holds no shards until the other members have left", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   counters(a);
   await openAt(a, 16);
@@ -139,7 +139,7 @@ test("a member with another count holds nothing until the others have gone", asy
   await openAt(b, 8);
 });
 
-test("bad input is refused with its cause", async () => {
+test("invalid uses of shards and singletons are refused with an explanation", async () => {
   const peer = await startPeer();
   const client = peer.shards("none", { count: 4 });
   expect(await errorOf(client.request("key", "add", 1, { timeoutMs: 10 }))).toEqual(
@@ -153,7 +153,7 @@ test("bad input is refused with its cause", async () => {
   expect(() => peer.singleton("job", () => {})).toThrow("already runs");
 });
 
-test("a singleton stays when others join, and ends before its successor starts", async () => {
+test("a singleton stays at its member when other candidates join, and ends before its successor starts", async () => {
   const peers = await startCluster(3);
   const log: string[] = [];
   const start = (peer: Peer) =>
@@ -172,7 +172,7 @@ test("a singleton stays when others join, and ends before its successor starts",
   await eventually(() => expect(log).toEqual(["start true", "end", "start false"]));
 });
 
-test("a singleton that throws is reported, and starts again with a higher token", async () => {
+test("a singleton that throws is reported, and restarts with a higher fencing token", async () => {
   const peer = await startPeer();
   const [tokens, errors]: [number[], unknown[]] = [[], []];
   const options = {
@@ -188,7 +188,7 @@ test("a singleton that throws is reported, and starts again with a higher token"
   expect(errors[0]).toEqual(fault("SHARD_FAILED", "boom"));
 });
 
-test("with a lease, a runner whose renewal hangs is aborted before another cluster starts it", async () => {
+test("a singleton whose lease renewal hangs is aborted before a separate cluster with the same lease starts it", async () => {
   const [a, b] = [await startPeer(), await startPeer()];
   const records = new Map<string, StoredLease>();
   const [log, errors]: [string[], unknown[]] = [[], []];

@@ -1,4 +1,5 @@
-// `sharedPeer` gives one peer to all evaluations of a module, and in development their registrations replace each other.
+// Tests `sharedPeer`, which returns the same peer to every evaluation of a module. In development, a new registration
+// replaces the earlier one.
 
 import { once } from "node:events";
 import { sharedPeer } from "gossip";
@@ -26,7 +27,10 @@ async function startShared(options = {}) {
   return { peer, logger };
 }
 
-/** A singleton's function that records its start and its end, and ends only after `mayEnd`. */
+/**
+ * Returns a singleton function that records its start and end in `steps`. After its signal aborts, it ends only when
+ * `mayEnd` has resolved.
+ */
 function job(steps: string[], version: number, mayEnd?: Promise<unknown>) {
   return async ({ signal }: { signal: AbortSignal }) => {
     steps.push(`start ${version}`);
@@ -46,13 +50,13 @@ test("concurrent calls and a second copy of the package get the same peer", asyn
   expect(first.logger.warn).not.toHaveBeenCalled();
 });
 
-test("the call after a failed start tries again", async () => {
+test("calling sharedPeer after a failed start tries again", async () => {
   expect(await errorCodeOf(sharedPeer({ address: "nonsense" }))).toBe("INVALID_ADDRESS");
   expect((await startShared()).peer.members().size).toBe(1);
 });
 
 test.each(["stop", "leave"] as const)(
-  "the call after %s starts a new peer in the same data directory",
+  "calling sharedPeer after %s starts a new peer in the same data directory",
   async (end) => {
     const options = { dataDir: testFolder() };
     const first = await startShared(options);
@@ -72,14 +76,14 @@ test("a module that loads during a graceful shutdown starts no new peer", async 
   expect(late[0]).toBe(peer);
 });
 
-test("changed options cause a warning that names them, and new callbacks cause none", async () => {
+test("calling sharedPeer with changed options logs a warning that names them, but new callback functions do not count as changes", async () => {
   const { logger } = await startShared({ health: { check: () => {} }, cluster: "a" });
   await startShared({ health: { check: () => {} }, cluster: "a" });
   await startShared({ health: { check: () => {} }, cluster: "b", minMembers: 2 });
   expect(logger.warn.mock.calls).toEqual([[{}, expect.stringContaining("(cluster, minMembers)")]]);
 });
 
-test("a handler replaces the earlier one, whose removal then does nothing", async () => {
+test("in development, a new handler replaces the earlier one, whose remove function becomes a no-op", async () => {
   const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   const { peer } = await startShared({ logger: undefined });
   const removeFirst = peer.handle("version", {}, () => 1);
@@ -89,7 +93,7 @@ test("a handler replaces the earlier one, whose removal then does nothing", asyn
   expect(write.mock.calls).toEqual([['gossip: replaced the handler of "version"\n']]);
 });
 
-test("a replaced singleton ends first, and of several rapid replacements only the latest starts", async () => {
+test("a replaced singleton ends before its replacement starts, and only the latest of several quick replacements starts", async () => {
   const { peer } = await startShared();
   const steps: string[] = [];
   const gate = new EventTarget();
@@ -105,7 +109,7 @@ test("a replaced singleton ends first, and of several rapid replacements only th
   expect(third.isRunning).toBe(true);
 });
 
-test("a replaced singleton stays at its member, although another candidate runs", async () => {
+test("a replaced singleton restarts at the same member, even if another candidate exists", async () => {
   const { peer } = await startShared();
   const steps: string[] = [];
   const first = peer.singleton("job", job(steps, 1));
@@ -117,7 +121,7 @@ test("a replaced singleton stays at its member, although another candidate runs"
   await eventually(() => expect(steps).toEqual(["start 1", "end 1", "start 2"]));
 });
 
-test("a singleton may be registered again while its stop is under way", async () => {
+test("a singleton can be registered again while it is still stopping", async () => {
   const { peer } = await startShared();
   const steps: string[] = [];
   const first = peer.singleton("job", job(steps, 1));
@@ -127,7 +131,7 @@ test("a singleton may be registered again while its stop is under way", async ()
   await eventually(() => expect(steps).toEqual(["start 1", "end 1", "start 2"]));
 });
 
-test("a function that ignores its signal delays its successor until timeoutMs, with a warning", async () => {
+test("a replaced singleton that ignores its signal delays its replacement until timeoutMs, with a warning", async () => {
   const { peer, logger } = await startShared();
   const first = peer.singleton("job", () => new Promise(() => {}), { timeoutMs: 2_500 });
   await eventually(() => expect(first.isRunning).toBe(true));
@@ -137,7 +141,7 @@ test("a function that ignores its signal delays its successor until timeoutMs, w
   expect(String(logger.error.mock.calls)).toContain("did not end after its signal");
 });
 
-test("a replacement that still waits does not start in a leave", async () => {
+test("a replacement singleton that is still waiting does not start during a leave", async () => {
   const { peer } = await startShared();
   const steps: string[] = [];
   const first = peer.singleton("job", job(steps, 1));
@@ -147,7 +151,7 @@ test("a replacement that still waits does not start in a leave", async () => {
   expect(steps).toEqual(["start 1", "end 1"]);
 });
 
-test.each([0, 1])("replaced shards keep their state beside %i other members", async (others) => {
+test.each([0, 1])("replaced shards keep their state (other members: %i)", async (others) => {
   const { peer, logger } = await startShared();
   const register = (member: typeof peer, version: number) => {
     const shards = member.shards("counters", {
@@ -195,7 +199,7 @@ test("a shard that the replaced code is still opening is opened again by the new
   expect(await answer).toBe(2);
 });
 
-test("shards with another count start empty, and report the lost state", async () => {
+test("shards that are replaced with a different count start empty, and report the lost state", async () => {
   const { peer, logger } = await startShared();
   const register = (count: number) => {
     const open = (_: number, bytes?: Uint8Array) => bytes?.[0] ?? 0;
@@ -217,7 +221,7 @@ test("a second copy of gossip/cron shares the claims of the first", async () => 
   expect(await copy.runCoordinator(peer).shouldRun("job:2026-01-31T03:00:00.000Z")).toBe(true);
 });
 
-test("a replaced socket.io server that closes late leaves its successor reachable", async () => {
+test("a replaced socket.io server that closes after its replacement has started does not make the replacement unreachable", async () => {
   const { peer } = await startShared();
   const [first, second] = [1, 2].map(() => new Server({ adapter: createAdapter(peer) }));
   second.on("version", (answer) => answer(2));
@@ -237,7 +241,7 @@ test("a shared peer without dev, and a dev peer that is not shared, refuse a sec
   }
 });
 
-test("a second Peer.start with dev warns while the first peer runs", async () => {
+test("a second Peer.start with dev logs a warning if the first peer is still running", async () => {
   const logger = newLogger();
   await (await startPeer({ dev: true, logger })).stop();
   await startPeer({ dev: true, logger });

@@ -1,4 +1,4 @@
-// Run as a process of its own: a holder of one shard, which prints what it is asked to do.
+// Runs as a separate process. Holds one shard, and prints each call of its callbacks.
 
 import { Peer } from "../../dist/index.js";
 
@@ -16,7 +16,7 @@ shards.handle("add", {}, () => {
   console.log("ran here");
   return 0;
 });
-// A request of its own, in the turn in which it wakes: it has read nothing from the network yet.
+// Send a request in the same tick in which the process resumes, before it has read anything from the network.
 process.on("message", () => {
   process.kill(process.pid, "SIGSTOP");
   void shards.request("key", "add").then((count) => process.send(count));

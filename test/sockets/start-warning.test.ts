@@ -1,4 +1,4 @@
-// A peer without a logger says why it cannot begin.
+// Checks that a peer without a logger emits a process warning that explains why it cannot join or become ready.
 
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -27,7 +27,7 @@ async function addressOf(server): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** Shortens the seconds that the warning counts, once the seeds have been tried. */
+/** Waits until the seeds have been tried, and then shortens the one-second timers that lead to the warning. */
 async function hurry(peer: Peer): Promise<void> {
   await eventually(() => expect(peer.seeds().every(({ ended }) => ended)).toBe(true));
   const { setTimer } = peer.environment;
@@ -41,7 +41,7 @@ function recordWarnings(): (peer: Peer) => string[] {
     emit.mock.calls.map(String).filter((text) => text.startsWith(`the peer at ${address} `));
 }
 
-test("each cause of a long wait gives one warning, and a healthy start gives none", async () => {
+test("each cause of a long wait at the start gives one warning, and a healthy start gives none", async () => {
   const warningsOf = recordWarnings();
   const healthy = await startBeside({}, { ready: "manual" });
   healthy.setReady();
@@ -91,7 +91,7 @@ describe.skipIf(!hasIpv6Loopback())("with IPv6 seeds", () => {
     ["a name", { seeds: ["shop.test:1"], lookup: resolvingTo("::1") }],
     ["a source", { seeds: [async () => ["[::1]:1"]], cluster: "shop" }],
   ])(
-    "an IPv4 listener is told to listen on [::], and not to go on alone: %s",
+    "the warning of an IPv4 listener advises listening on [::] rather than continuing alone (seed: %s)",
     async (_, options) => {
       const warning = await warningWith(options);
       expect(warning).toContain("listen on [::]:");
@@ -102,13 +102,13 @@ describe.skipIf(!hasIpv6Loopback())("with IPv6 seeds", () => {
   test.each([
     ["an IPv6 listener", { address: "[::1]:0", seeds: ["[::1]:1"] }],
     ["a seed with both families", { seeds: ["a.test:1"], lookup: resolvingTo("::1", "127.0.0.1") }],
-  ])("%s gets the usual advice", async (_, options) => {
+  ])("%s gets the usual advice, without a hint about IPv6", async (_, options) => {
     const warning = await warningWith(options);
     expect(warning).toContain("aloneAfterMs");
     expect(warning).not.toContain("IPv6");
   });
 
-  test("an IPv4 listener that goes on alone names the cause", async () => {
+  test("an IPv4 listener that continues alone logs that it should listen on [::]", async () => {
     const logger = new RecordingLogger();
     await (await startPeer({ seeds: ["[::1]:1"], aloneAfterMs: 0, logger })).ready();
     await eventually(() => expect(logger.messages.join()).toMatch(/alone.*listen on \[::\]:/));
@@ -119,19 +119,19 @@ describe.each([
   ["closes each connection", (socket: Socket) => socket.resume().end()],
   ["resets each connection", (socket: Socket) => socket.resetAndDestroy()],
   ["closes after the first bytes", (socket: Socket) => socket.once("data", () => socket.destroy())],
-])("a proxy that %s", (_, drop) => {
+])("a seed behind a proxy that %s", (_, drop) => {
   test.each([
     ["plain text", async () => ({})],
     ["keys", async () => key(1)],
     ["TLS", tls],
-  ])("is named in the warning of a peer with %s", async (_, security) => {
+  ])("causes a warning about sidecar proxies at a peer with %s", async (_, security) => {
     const proxy = createTcpServer((socket) => drop(socket.on("error", () => {})));
     const options = { ...(await security()), seeds: [await addressOf(proxy)] };
     expect(await warningWith(options)).toMatch(/sidecar.*exclude the peers' port/);
   });
 });
 
-test("a name that omits this peer may list only healthy replicas", async () => {
+test("if a seed's DNS name does not list this peer, the warning suggests that it may list only healthy replicas", async () => {
   const servers = [await startDnsServer(() => [])];
   for (const options of [
     { seeds: ["shop.test:1"], lookup: resolvingTo() },
@@ -143,7 +143,7 @@ test("a name that omits this peer may list only healthy replicas", async () => {
     );
 });
 
-test("a closed port or a wrong key blames no proxy, name server or IP version", async () => {
+test("the warning for a closed port or a wrong key does not mention proxies, DNS health filtering or IPv6", async () => {
   for (const options of [
     { seeds: [CLOSED_PORT] },
     { seeds: ["localhost:1"] },
@@ -154,14 +154,14 @@ test("a closed port or a wrong key blames no proxy, name server or IP version", 
   }
 });
 
-test("a refusal stays the reason while the dial budget skips dials", async () => {
+test("addSeed keeps reporting the last refusal as its reason while the dial budget suppresses new dials", async () => {
   const { address } = await startPeer(key(1));
   const peer = await startPeer(key(2));
   for (let tries = 0; tries < 12; tries += 1)
     await expect(peer.addSeed(address)).rejects.toThrow("none of our shared keys");
 });
 
-test("aloneAfterMs overrides a closed port, but no wrong key, missing key or wrong cluster name", async () => {
+test("aloneAfterMs lets a peer continue alone after a closed port, but not after a wrong key, missing key or wrong cluster name", async () => {
   const warningsOf = recordWarnings();
   const refused = [
     await startBeside({ cluster: "a" }, { aloneAfterMs: 0 }),

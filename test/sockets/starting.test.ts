@@ -1,4 +1,4 @@
-// What a start may wait for: its port, its data directory, its seeds; and who gives it up.
+// Tests what `Peer.start` can wait for (its port, its data directory and its seeds), and how the wait is aborted.
 
 import { Peer } from "gossip";
 import { expect, test } from "vitest";
@@ -8,7 +8,7 @@ import { unusedAddress } from "../support/hosts.js";
 import { errorCodeOf, startCluster, startPeer } from "../support/peers.js";
 import { RecordingLogger } from "../support/recording-logger.js";
 
-test("a start waits for the port and the data directory of the process before", async () => {
+test("with listenRetryMs, a start waits until the previous process releases the port and the data directory", async () => {
   const dataDir = testFolder();
   const before = await startPeer({ dataDir });
   const options = { address: before.address, dataDir };
@@ -24,7 +24,7 @@ test("a start waits for the port and the data directory of the process before", 
   expect((await next).address).toBe(before.address);
 });
 
-test("with waitForSeeds a start ends once the peer is part of the cluster", async () => {
+test("with waitForSeeds, Peer.start resolves after the peer has joined the cluster", async () => {
   const seed = await unusedAddress();
   const starting = startPeer({ seeds: [seed], waitForSeeds: true });
   const first = await startPeer({ address: seed });
@@ -33,7 +33,7 @@ test("with waitForSeeds a start ends once the peer is part of the cluster", asyn
   expect(peer.members().has(first.address)).toBe(true);
 });
 
-test("a seed is still dialled after the caller stops waiting", async () => {
+test("a seed is still dialled after its addSeed call is aborted", async () => {
   const peer = await startPeer();
   const seed = await unusedAddress();
   const giving = new AbortController();
@@ -44,7 +44,7 @@ test("a seed is still dialled after the caller stops waiting", async () => {
   await eventually(() => expect(peer.members().has(seed)).toBe(true));
 });
 
-test("names are looked up as the application wants", async () => {
+test("host names are resolved with the application's lookup function", async () => {
   const first = await startPeer();
   const port = first.address.split(":")[1];
   const asked: string[] = [];
@@ -59,7 +59,7 @@ test("names are looked up as the application wants", async () => {
   expect(new Set(asked)).toEqual(new Set(["first.example", "second.example"]));
 });
 
-test("a start that is given up leaves nothing behind", async () => {
+test("an aborted start releases its port", async () => {
   const address = await unusedAddress();
   const giving = new AbortController();
   const seeds = [await unusedAddress()];
@@ -70,7 +70,7 @@ test("a start that is given up leaves nothing behind", async () => {
   expect((await startPeer({ address })).address).toBe(address);
 });
 
-test("a cordon lasts over restarts with a data directory, until it is taken back", async () => {
+test("with a data directory, a cordon persists across restarts until uncordon, unless it was made with untilRestart", async () => {
   const dataDir = testFolder();
   const phaseAfter = async (act: (peer: Peer) => void): Promise<string> => {
     const peer = await startPeer({ dataDir });
@@ -88,7 +88,7 @@ test("a cordon lasts over restarts with a data directory, until it is taken back
   expect(await phaseAfter((peer) => void peer.cordon("", { untilRestart: true }))).toBe("ready ");
 });
 
-test("an update resolves once those have it that are waited for", async () => {
+test("an update with seenBy resolves after the requested members have received it", async () => {
   const [writer, ...others] = await startCluster(4);
   for (const seenBy of ["all", "neighbours", 2] as const) {
     const value = String(seenBy);
@@ -103,7 +103,7 @@ test("an update resolves once those have it that are waited for", async () => {
   expect(await errorCodeOf(writer.update({}, { seenBy: -1 }))).toBe("INVALID_OPTION");
 });
 
-test("an update is waited for before anybody is there, again without a change, and a hundred at once", async () => {
+test("seenBy works before the peer has joined, for an update without changes, and for a hundred concurrent updates", async () => {
   const first = await startPeer();
   const second = await startPeer({ seeds: [first.address] });
   const valueAt = () => first.members().get(second.address)?.info.metadata?.["value"];
@@ -116,7 +116,7 @@ test("an update is waited for before anybody is there, again without a change, a
   expect(valueAt()).toBe("99");
 });
 
-test("an update waits neither on a lone peer nor for a dead member", async () => {
+test("an update with seenBy does not wait for a member that has left, or when the peer is alone", async () => {
   const [writer, other] = await startCluster(2);
   const seen = writer.update({ name: "y" }, { seenBy: "all" });
   await other?.leave();

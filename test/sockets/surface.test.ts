@@ -1,4 +1,4 @@
-// What a peer tells of its members, its links and itself, over real gRPC on loopback.
+// Tests what a peer reports about its members, its links and itself, over real gRPC on loopback.
 
 import { GossipError, type GossipErrorCode } from "gossip";
 import { expect, test } from "vitest";
@@ -19,7 +19,7 @@ function codeThrownBy(act: () => void): GossipErrorCode | undefined {
 forEachFailureDetection((kind) => {
   const isNative = kind === "suspicion";
 
-  test("details tell of this peer first and of the others by address, dead ones included", async () => {
+  test("details() lists the peer itself first, and then the other members by address, including dead members", async () => {
     const startedAtMs = Date.now();
     const [peer0, peer1, peer2] = await startCluster(3);
     await peer1?.leave();
@@ -41,7 +41,7 @@ forEachFailureDetection((kind) => {
     expect(peer0.detail("10.99.99.99:1")).toBeUndefined();
   });
 
-  test("round trips are those of the latest answers", async () => {
+  test("a member's details include its measured round-trip time", async () => {
     const [peer0, peer1] = await startCluster(2);
     await eventually(() => {
       const roundTripMs = peer0.detail(peer1?.address ?? "")?.roundTripMs;
@@ -49,7 +49,7 @@ forEachFailureDetection((kind) => {
     });
   });
 
-  test("of a few everyone watches everyone, and nobody watches a dead member", async () => {
+  test("in a small cluster every member watches every other member, and a dead member has no watchers", async () => {
     const [peer0, peer1, peer2] = await startCluster(3);
     const [first, second] = [peer1?.address ?? "", peer2?.address ?? ""];
     await eventually(() => expect(peer0.watchersOf(first)).toEqual([peer0.address, second].sort()));
@@ -67,7 +67,7 @@ forEachFailureDetection((kind) => {
     });
     peer0.forget(dead);
     expect(peer0.detail(dead)).toBeUndefined();
-    // The legacy protocol has no word for it.
+    // The legacy protocol has no message to spread a `forget`.
     if (isNative) await eventually(() => expect(peer2?.detail(dead)).toBeUndefined());
     else expect(peer2?.detail(dead)?.status).toBe("failed");
 
@@ -78,7 +78,7 @@ forEachFailureDetection((kind) => {
     expect(codeThrownBy(() => peer0.forget(dead))).toBe("STOPPED");
   });
 
-  test("events carry their time of day", async () => {
+  test("events carry a wall-clock timestamp", async () => {
     const startedAtMs = Date.now();
     const [peer0, peer1] = await startCluster(2);
     const log = new EventLog(peer0);
@@ -90,7 +90,7 @@ forEachFailureDetection((kind) => {
   });
 });
 
-test("there is a word when a member is suspected, and explain has the time of day", async () => {
+test("a member-suspected event is emitted for a suspected member, and explain() gives the wall-clock time of the suspicion", async () => {
   const [peer0, peer1] = await startCluster(2);
   const address = peer1?.address ?? "";
   const log = new EventLog(peer0);

@@ -1,4 +1,4 @@
-// Topics without retention, patterns, headers, codecs and back-pressure, over real connections.
+// Tests topic delivery over real connections: topics without retention, patterns, headers, codecs and backpressure.
 
 import { getEventListeners } from "node:events";
 import type { Subscription, TopicEvent } from "gossip";
@@ -15,8 +15,8 @@ async function take<Value>(subscription: Subscription<Value>, count: number) {
   return events;
 }
 
-describe.each([true, false])("with retain: %s", (retain) => {
-  test("send waits for a small queue, and loses nothing", async () => {
+describe.each([true, false])("a topic with retain: %s", (retain) => {
+  test("makes send wait when the publish queue is full, and loses no message", async () => {
     const [publisher, reader] = await startCluster(2, {
       limits: { maxPublishQueueBytes: 200_000 },
     });
@@ -31,7 +31,7 @@ describe.each([true, false])("with retain: %s", (retain) => {
     expect(events.every(({ value }, index) => value?.[999] === index % 256)).toBe(true);
   });
 
-  test("each event of a burst has the cursor of its moment, and bytes that no other reader sees", async () => {
+  test("gives each event of a burst its own cursor position, and each reader its own copy of the bytes", async () => {
     const [publisher, reader] = await startCluster(2);
     const [first, second] = [reader.topic("rows").subscribe(), reader.topic("rows").subscribe()];
     await first.ready();
@@ -50,7 +50,7 @@ describe.each([true, false])("with retain: %s", (retain) => {
     expect(new Set(values)).toEqual(new Set(["7".repeat(100)]));
   });
 
-  test("after flush the subscriber has the messages, even if the publisher crashes", async () => {
+  test("has delivered all messages when flush resolves, even if the publisher then crashes", async () => {
     const [publisher, reader] = await startCluster(2);
     const subscription = reader.subscribe("room.*");
     expect(await subscription.ready()).toEqual({ unsupported: [] });
@@ -67,7 +67,7 @@ describe.each([true, false])("with retain: %s", (retain) => {
     });
   });
 
-  test("a job that publishes before it has joined, and leaves, is heard in full", async () => {
+  test("delivers all messages of a short-lived peer that publishes before it has joined, and then leaves", async () => {
     const service = await startPeer();
     const subscription = service.topic("deploys").subscribe();
     const job = await startPeer({ seeds: [service.address] });
@@ -80,7 +80,7 @@ describe.each([true, false])("with retain: %s", (retain) => {
   });
 });
 
-test("a leave that cannot deliver says how much, and resolves", async () => {
+test("a leave that cannot deliver its published messages logs their number, and still resolves", async () => {
   const gone = await unusedAddress();
   const warnings: string[] = [];
   const warn = (_: unknown, message: string) => void warnings.push(message);
@@ -92,7 +92,7 @@ test("a leave that cannot deliver says how much, and resolves", async () => {
   expect(warnings.join()).toContain("left with 1 published messages");
 });
 
-test("a codec replaces JSON, and one that throws spoils only its message", async () => {
+test("a custom codec replaces JSON, and an error in the codec affects only that message", async () => {
   const peer = await startPeer();
   const codec = {
     encode: (date: Date) => Buffer.from(date.toISOString()),
@@ -106,7 +106,7 @@ test("a codec replaces JSON, and one that throws spoils only its message", async
   expect(await take(subscription, 2)).toMatchObject([{ type: "invalid" }, { value: new Date(7) }]);
 });
 
-test("refuses malformed patterns, oversized headers and the cursor of another topic", async () => {
+test("a malformed pattern, oversized headers and the cursor of another topic are refused", async () => {
   const peer = await startPeer();
   const { cursor } = peer.topic("a").subscribe();
   const headers = { long: "x".repeat(10_000) };
@@ -117,7 +117,7 @@ test("refuses malformed patterns, oversized headers and the cursor of another to
   expect(await take(peer.topic("a").subscribe({ from: cursor }), 1)).toMatchObject([{ id }]);
 });
 
-test("many subscriptions share one listener on a signal", async () => {
+test("many subscriptions with the same abort signal share one listener", async () => {
   const peer = await startPeer();
   const stop = new AbortController();
   const reads = Array.from({ length: 50 }, (_, room) =>

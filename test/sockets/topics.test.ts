@@ -8,7 +8,7 @@ import { startCluster, startPeer } from "../support/peers.js";
 const Price = v.object({ sku: v.string(), cents: v.number() });
 const RETAIN = { messages: 1_000, bytes: 1 << 20, forMs: 600_000 };
 
-/** So many events of a subscription, the first to come. */
+/** Reads the next `count` events of a subscription, or fewer if it ends. */
 async function take<Value>(
   subscription: Subscription<Value>,
   count: number,
@@ -30,13 +30,13 @@ function numbers(count: number, from = 0): number[] {
   return Array.from({ length: count }, (_, index) => from + index);
 }
 
-/** The topic `numbers` at a peer. */
+/** Opens the topic `numbers` at a peer. */
 function numbersAt(peer: Peer, retain = RETAIN) {
   return peer.topic("numbers", { schema: v.number(), retain });
 }
 
 describe("a topic", () => {
-  test("tells of each message whose it is, and which", async () => {
+  test("delivers each message with its publisher, ID, cursor and clock", async () => {
     const [publisher, peer] = await startCluster(2);
     const subscription = peer?.topic("prices", { schema: Price }).subscribe({ from: "now" });
     const prices = publisher.topic("prices", { schema: Price });
@@ -53,7 +53,7 @@ describe("a topic", () => {
     });
   });
 
-  test("carries bytes where it has no schema, as many as limits.maxPayloadBytes", async () => {
+  test("without a schema carries raw bytes, up to limits.maxPayloadBytes", async () => {
     const limits = { maxPayloadBytes: 1_048_576 };
     const [publisher, peer] = await startCluster(2, { limits });
     const subscription = peer?.topic("files").subscribe() as Subscription<Uint8Array>;
@@ -65,7 +65,7 @@ describe("a topic", () => {
     expect(tooLong).toThrow(expect.objectContaining({ code: "INVALID_VALUE" }));
   });
 
-  test("goes on after a cursor, at another peer too", async () => {
+  test("can be resumed from a cursor, even at another peer", async () => {
     const [publisher, peer] = await startCluster(2);
     const topic = numbersAt(publisher);
     for (const number of numbers(10)) topic.publish(number);
@@ -76,7 +76,7 @@ describe("a topic", () => {
     expect(() => topic.subscribe({ from: "yesterday" })).toThrow(GossipError);
   });
 
-  test("refuses what its schema does not allow, and tells subscribers of what others sent", async () => {
+  test("refuses to publish a value that fails its schema, and marks such messages from other peers as invalid", async () => {
     const [publisher, peer] = await startCluster(2);
     const topic = peer?.topic("prices", { schema: Price });
     const subscription = topic?.subscribe() as Subscription<unknown>;
@@ -90,7 +90,7 @@ describe("a topic", () => {
     expect(events[0]).toMatchObject({ from: publisher.address, reason: expect.any(String) });
   });
 
-  test("has an end for who breaks off, for an aborted signal, and when the peer stops", async () => {
+  test("ends a subscription when the reader breaks out of its loop, its signal aborts, or the peer stops", async () => {
     const peer = await startPeer();
     const topic = numbersAt(peer);
     const controller = new AbortController();
@@ -112,14 +112,14 @@ describe("a topic", () => {
     expect(() => topic.subscribe()).toThrow(expect.objectContaining({ code: "STOPPED" }));
   });
 
-  test("takes no more messages in a second than limits.maxPublishedPerSecond", async () => {
+  test("refuses more messages per second than limits.maxPublishedPerSecond", async () => {
     const peer = await startPeer({ limits: { maxPublishedPerSecond: 3 } });
     const topic = numbersAt(peer);
     for (const number of numbers(3)) topic.publish(number);
     expect(() => topic.publish(4)).toThrow(expect.objectContaining({ code: "TOO_MANY_MESSAGES" }));
   });
 
-  test("takes no more at once than its neighbours can be sent", async () => {
+  test("refuses messages when the publish queue is full, and delivers all that it accepted", async () => {
     const [publisher, peer] = await startCluster(2);
     const subscription = (peer ?? publisher).topic("files").subscribe();
     const files = publisher.topic("files");
@@ -133,7 +133,7 @@ describe("a topic", () => {
     expect(events.filter(({ type }) => type === "message")).toHaveLength(count);
   });
 
-  test("is not there where this peer speaks the legacy protocol", async () => {
+  test("cannot be opened by a peer that uses the legacy protocol", async () => {
     const peer = await startPeer({ failureDetection: "immediate" });
     expect(() => peer.topic("any")).toThrow(expect.objectContaining({ code: "INVALID_OPTION" }));
   });

@@ -1,4 +1,5 @@
-// The admin service elsewhere than on loopback: what its actions need, and how it speaks TLS.
+// Tests the security of the admin service: when it may listen beyond loopback, how its actions are authenticated, and
+// its TLS.
 
 import { once } from "node:events";
 import { connect as connectHttp2, type IncomingHttpHeaders } from "node:http2";
@@ -28,7 +29,7 @@ interface ClientSetup {
   readonly cert?: TlsMaterial;
 }
 
-/** A client by Connect and HTTP/1.1, and one by gRPC and HTTP/2. */
+/** Returns two clients: Connect over HTTP/1.1, and gRPC over HTTP/2. */
 function clientsOf({ url: baseUrl }: Admin, { token, cert }: ClientSetup = {}) {
   const bearing: Interceptor = (next) => (request) => {
     if (token !== undefined) request.header.set("Authorization", `Bearer ${token}`);
@@ -44,7 +45,9 @@ function clientsOf({ url: baseUrl }: Admin, { token, cert }: ClientSetup = {}) {
   ].map((transport) => createClient(AdminService, transport));
 }
 
-/** What comes of an action, by each protocol: undefined when it was done. */
+/**
+ * Attempts an action with each protocol, and returns the error messages. An entry is undefined if the action succeeded.
+ */
 async function actionFaults(admin: Admin, setup: ClientSetup = {}): Promise<unknown[]> {
   const faults: unknown[] = [];
   for (const client of clientsOf(admin, setup)) {
@@ -63,8 +66,8 @@ const REFUSED = [
   expect.stringMatching(/^\[unauthenticated\]/),
 ];
 
-describe("elsewhere than on loopback", () => {
-  test("the service does not start without a token, TLS or read-only", async () => {
+describe("on an address other than loopback", () => {
+  test("the admin service refuses to start without a token, TLS or read-only mode", async () => {
     const peer = await startPeer();
     for (const address of ["0.0.0.0:0", "[::]:0", "10.0.0.1:0", "gossip.internal:0"]) {
       const error = await errorOf(startAdmin(peer, { address }));
@@ -75,7 +78,7 @@ describe("elsewhere than on loopback", () => {
   });
 
   test.each<AdminOptions>([{ token: TOKEN }, { tls: own }, { isReadOnly: true }])(
-    "it starts with one of them",
+    "the admin service starts with a token, TLS or read-only mode",
     async (options) => {
       const peer = await startPeer();
       await serve(peer, { address: "0.0.0.0:0", ...options });
@@ -83,8 +86,8 @@ describe("elsewhere than on loopback", () => {
   );
 });
 
-describe("a token", () => {
-  test("is what each action needs, also on loopback; what is read needs none", async () => {
+describe("the admin token", () => {
+  test("is required for every action, even on loopback, but not for reads", async () => {
     const { admin, peer } = await startAgent({}, { token: TOKEN });
     expect(await actionFaults(admin)).toEqual(REFUSED);
     expect(await actionFaults(admin, { token: `${TOKEN}x` })).toEqual(REFUSED);
@@ -118,7 +121,7 @@ describe("a token", () => {
   });
 
   test.each(["short", "with a space in it, alas", "", `${"x".repeat(1_025)}`])(
-    "is not %j, and is in no message",
+    "%j is rejected as invalid, and is not repeated in the error message",
     async (token) => {
       const error = await errorOf(startAdmin(await startPeer(), { token }));
       expect(error.code).toBe("INVALID_OPTION");
@@ -127,8 +130,8 @@ describe("a token", () => {
   );
 });
 
-describe("over TLS", () => {
-  test("everyone reads, and those with a certificate of the CA act", async () => {
+describe("the admin service over TLS", () => {
+  test("allows reads for everyone, and actions only for clients with a certificate from its CA", async () => {
     const { admin, peer } = await startAgent({}, { tls: own });
     expect(admin.url).toMatch(/^https:/);
     for (const client of clientsOf(admin)) {
@@ -141,14 +144,14 @@ describe("over TLS", () => {
     expect(await actionFaults(admin, { cert: own })).toEqual(DONE);
   });
 
-  test("the token serves as well", async () => {
+  test("accepts either the token or a client certificate for actions", async () => {
     const { admin } = await startAgent({}, { tls: own, token: TOKEN });
     expect(await actionFaults(admin)).toEqual(REFUSED);
     expect(await actionFaults(admin, { token: TOKEN })).toEqual(DONE);
     expect(await actionFaults(admin, { cert: own })).toEqual(DONE);
   });
 
-  test("a caller that is not known is told so before it has sent anything", async () => {
+  test("refuses an unauthenticated action before the caller has sent its body", async () => {
     const { admin } = await startAgent({}, { token: TOKEN });
     const session = connectHttp2(admin.url);
     onTestFinished(() => session.destroy());
@@ -169,18 +172,18 @@ describe("over TLS", () => {
     }
   });
 
-  test("a certificate that has ended acts no more", async () => {
+  test("refuses actions with an expired client certificate", async () => {
     const { admin } = await startAgent({}, { tls: own });
     const past = await authority.issue({ from: -7_200_000, to: -3_600_000 });
     expect(await actionFaults(admin, { cert: past })).toEqual(REFUSED);
   });
 
-  test("plain text is not answered", async () => {
+  test("does not answer plain HTTP", async () => {
     const { admin } = await startAgent({}, { tls: own });
     await expect(fetch(admin.url.replace("https", "http"))).rejects.toThrow();
   });
 
-  test("certificates are reloaded", async () => {
+  test("uses new certificates after reloadTls, and rejects files that cannot be read", async () => {
     const { admin } = await startAgent({}, { tls: own });
     const next = await TestAuthority.make("the next");
     await admin.reloadTls(await next.issue({}, [next, authority]));
@@ -191,7 +194,7 @@ describe("over TLS", () => {
     expect(error.message).toMatch(/^admin: tls\.key \/nowhere cannot be read/);
   });
 
-  test("whose authority is trusted no longer, a certificate acts no more, on its connection neither", async () => {
+  test("refuses actions with a certificate whose CA was removed by a reload, even on an existing connection", async () => {
     const former = await TestAuthority.make("the former");
     const operator = await former.issue({}, [authority]);
     const { admin } = await startAgent({}, { tls: { ...own, ca: [own.ca, former.keys.cert] } });
@@ -206,7 +209,7 @@ describe("over TLS", () => {
     expect(await actionFaults(admin, { cert: own })).toEqual(DONE);
   });
 
-  test("certificates that cannot be read are named, and nothing follows the peer", async () => {
+  test("names an unreadable certificate file at the start, and does not subscribe to the peer's events", async () => {
     const peer = await startPeer();
     const events = vi.spyOn(peer, "events");
     const error = await errorOf(serve(peer, { tls: { ...own, cert: "/nowhere" } }));

@@ -1,5 +1,5 @@
-// Who is let in besides: the name of the cluster, the rule and the list of addresses that a user gives,
-// and the legacy protocol, which has a place for none of them.
+// Tests admission by cluster name and by the options `allow` and `allowedAddresses`, and how these affect the legacy
+// protocol, which supports none of them.
 
 import { status } from "@grpc/grpc-js";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -11,7 +11,7 @@ import { RawClient, SHARE_DATA } from "../../support/raw-client.js";
 import { RecordingLogger } from "../../support/recording-logger.js";
 
 describe("a cluster with a name", () => {
-  test("does not answer the legacy protocol, and says why", async () => {
+  test("refuses calls of the legacy protocol with an explanation", async () => {
     const peer = await startPeer({ cluster: "blue" });
     const client = new RawClient(peer.address);
     for (const method of ["/GossipService/Ping", SHARE_DATA]) {
@@ -22,7 +22,7 @@ describe("a cluster with a name", () => {
     expect(peer.stats().rejected["dialect-off"]).toBe(2);
   });
 
-  test("does not dial who speaks the legacy protocol only, and says why", async () => {
+  test("does not join a peer that speaks only the legacy protocol, and explains why", async () => {
     const original = await startPeer({ failureDetection: "immediate" });
     const peer = await startPeer({ cluster: "blue" });
     const error = await errorOf(peer.addSeed(original.address));
@@ -31,7 +31,7 @@ describe("a cluster with a name", () => {
     expect([peer.members().size, original.members().size]).toEqual([1, 1]);
   });
 
-  test("never becomes one with another, nor with one without a name", async () => {
+  test("never merges with a cluster that has a different name or no name", async () => {
     const [blue] = await startCluster(2, { cluster: "blue" });
     for (const cluster of ["green", ""]) {
       const stranger = await startPeer({ cluster });
@@ -44,7 +44,7 @@ describe("a cluster with a name", () => {
     }
   });
 
-  test("cannot be judged by the legacy rule", async () => {
+  test("cannot be combined with the legacy failure detection", async () => {
     const error = await errorOf(startPeer({ cluster: "blue", failureDetection: "immediate" }));
     expect(error.code).toBe("INVALID_OPTION");
     expect(error.message).toContain("remove either");
@@ -52,7 +52,7 @@ describe("a cluster with a name", () => {
 });
 
 describe("the option allow", () => {
-  test("refuses by address and by where a call comes from, both ways, with a reason", async () => {
+  test("receives the candidate's address and source IP, and refuses inbound and outbound links with a reason", async () => {
     const asked: unknown[] = [];
     const logger = new RecordingLogger();
     const strict = await startPeer({
@@ -74,7 +74,7 @@ describe("the option allow", () => {
     expect(logger.messages.some((message) => message.includes("not-allowed"))).toBe(true);
   });
 
-  test("lets in those that it names; one that throws lets in nobody", async () => {
+  test("admits the peers that it approves, and admits no peer if it throws", async () => {
     const peer = await startPeer();
     const choosy = await startPeer({ allow: ({ address }) => address === peer.address });
     await peer.addSeed(choosy.address);
@@ -89,7 +89,7 @@ describe("the option allow", () => {
 });
 
 describe("the option allowedAddresses", () => {
-  test("cuts off who calls from elsewhere, and counts it", async () => {
+  test("refuses and counts connections from outside the allowed ranges", async () => {
     const closed = await startPeer({ allowedAddresses: ["10.0.0.0/8", "fd00::/8"] });
     const peer = await startPeer();
     await errorOf(peer.addSeed(closed.address));
@@ -97,7 +97,7 @@ describe("the option allowedAddresses", () => {
     expect(peer.members().size).toBe(1);
   });
 
-  test("dials nobody elsewhere, by address or by name", async () => {
+  test("prevents dialling outside the allowed ranges, whether by IP address or by host name", async () => {
     const peer = await startPeer();
     const closed = await startPeer({ allowedAddresses: ["10.0.0.0/8"] });
     for (const host of ["127.0.0.1", "localhost"]) {
@@ -107,7 +107,7 @@ describe("the option allowedAddresses", () => {
     expect(peer.stats().probesServed).toBe(0);
   });
 
-  test("drops what is told of members elsewhere, and does not pass it on", async () => {
+  test("drops records of members outside the allowed ranges, and does not forward them", async () => {
     const allowedAddresses = ["127.0.0.0/8"];
     const closed = await startPeer({ allowedAddresses });
     const friend = await startPeer({ seeds: [closed.address] });
@@ -127,7 +127,7 @@ describe("the option allowedAddresses", () => {
   });
 
   test.each(["suspicion", "immediate"] as const)(
-    "drops them in the legacy protocol too, by %s",
+    "also drops outside records that arrive by the legacy protocol, with failureDetection %s",
     async (failureDetection) => {
       const closed = await startPeer({ allowedAddresses: ["127.0.0.0/8"], failureDetection });
       const client = new RawClient(closed.address);
@@ -138,7 +138,7 @@ describe("the option allowedAddresses", () => {
     },
   );
 
-  test("refuses who says that it is elsewhere, with the reason", async () => {
+  test("refuses a peer that advertises an address outside the allowed ranges, with the reason", async () => {
     const closed = await startPeer({ allowedAddresses: ["127.0.0.0/8"] });
     const peer = await startPeer({ advertiseAddress: "10.99.0.1:7946" });
     const error = await errorOf(peer.addSeed(closed.address));
@@ -146,9 +146,12 @@ describe("the option allowedAddresses", () => {
     expect(closed.members().size).toBe(1);
   });
 
-  test.each(["10.0.0.0/33", "10.0.0", "host", "::/129", ""])("is not %j", async (text) => {
-    const error = await errorOf(startPeer({ allowedAddresses: [text] }));
-    expect(error.code).toBe("INVALID_OPTION");
-    expect(error.message).toContain("10.0.0.0/8");
-  });
+  test.each(["10.0.0.0/33", "10.0.0", "host", "::/129", ""])(
+    "rejects the invalid range %j",
+    async (text) => {
+      const error = await errorOf(startPeer({ allowedAddresses: [text] }));
+      expect(error.code).toBe("INVALID_OPTION");
+      expect(error.message).toContain("10.0.0.0/8");
+    },
+  );
 });

@@ -1,5 +1,5 @@
-// What the environment asks for (no checks of certificates, other authorities, proxies, files for keys)
-// decides about no connection of a peer, of an agent or of a command: what their options say is so.
+// Checks that environment variables for skipping certificate checks, extra CAs, proxies and key logging do not affect
+// any connection of a peer, an agent or a command. Only their options decide.
 
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
@@ -32,7 +32,10 @@ beforeAll(async () => {
   rogue = await (await TestAuthority.make("of somebody else")).issue();
 });
 
-/** A server whose certificate is of another authority, and all that it was sent by those who took it. */
+/**
+ * Starts a TLS server whose certificate is from an untrusted CA. `received` collects all data from clients that
+ * accepted the certificate.
+ */
 async function startRogue(): Promise<{ readonly address: string; readonly received: Buffer[] }> {
   const received: Buffer[] = [];
   const options = { ...rogue, ALPNProtocols: ["h2", "http/1.1"] };
@@ -48,7 +51,7 @@ async function listening(server: Server): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** Certificates as files of a command. */
+/** Writes the certificates and the key to files, and returns the command flags that point to them. */
 function tlsFiles(material: TlsMaterial): { readonly ca: string; readonly flags: string[] } {
   const folder = testFolder();
   const path = (name: keyof TlsMaterial): string => join(folder, `${name}.pem`);
@@ -71,7 +74,7 @@ describe("NODE_TLS_REJECT_UNAUTHORIZED=0", () => {
     onTestFinished(() => void vi.unstubAllEnvs());
   }
 
-  test("takes the check of who answers from no link", async () => {
+  test("does not disable the check of the server's certificate for links", async () => {
     setHere();
     const { address, received } = await startRogue();
     const peer = await startPeer({ tls: own, cluster: SECRET, seeds: [address] });
@@ -79,7 +82,7 @@ describe("NODE_TLS_REJECT_UNAUTHORIZED=0", () => {
     expect(Buffer.concat(received).toString()).toBe("");
   });
 
-  test("takes it from no call either", async () => {
+  test("does not disable the check of the server's certificate for gRPC calls", async () => {
     setHere();
     const { address, received } = await startRogue();
     const failures: TlsFailure[] = [];
@@ -91,7 +94,7 @@ describe("NODE_TLS_REJECT_UNAUTHORIZED=0", () => {
     expect(Buffer.concat(received).toString()).toBe("");
   });
 
-  test("lets in no caller without a certificate of the cluster", async () => {
+  test("does not admit a caller without a certificate from the cluster's CA", async () => {
     setHere();
     const peer = await startPeer({ tls: own });
     const caller = await startPeer({ tls: { ...rogue, ca: own.ca }, seeds: [peer.address] });
@@ -100,7 +103,7 @@ describe("NODE_TLS_REJECT_UNAUTHORIZED=0", () => {
     expect(peer.members().size).toBe(1);
   });
 
-  test("has no command send its token to whoever answers", async () => {
+  test("does not make a command send its token to an untrusted server", async () => {
     const { address, received } = await startRogue();
     const flags = ["--admin", address, "--tls-ca", tlsFiles(own).ca];
     const action = ["info", "set", "a=b", "--admin-token-file", tokenFile(), ...flags];
@@ -110,7 +113,7 @@ describe("NODE_TLS_REJECT_UNAUTHORIZED=0", () => {
     expect(Buffer.concat(received).toString()).toBe("");
   });
 
-  test("has no check take anybody for the service", async () => {
+  test("does not make an HTTP health check accept an untrusted server", async () => {
     setHere();
     const server = createHttpsServer(rogue, (_request, response) => response.end());
     const check = httpCheck(`https://${await listening(server)}/health`);
@@ -119,7 +122,7 @@ describe("NODE_TLS_REJECT_UNAUTHORIZED=0", () => {
   });
 });
 
-test("an application that changes the TLS of its process changes nothing for its peers", async () => {
+test("changing the TLS defaults of the process does not affect its peers", async () => {
   const { DEFAULT_MAX_VERSION, DEFAULT_CIPHERS } = tls;
   onTestFinished(() => void Object.assign(tls, { DEFAULT_MAX_VERSION, DEFAULT_CIPHERS }));
   Object.assign(tls, { DEFAULT_MAX_VERSION: "TLSv1.2", DEFAULT_CIPHERS: "AES128-SHA" });
@@ -130,7 +133,7 @@ test("an application that changes the TLS of its process changes nothing for its
 });
 
 describe("NODE_EXTRA_CA_CERTS", () => {
-  test("is trusted by no peer and no command that is told whom to trust", async () => {
+  test("is ignored by a peer or command that is given its own CA", async () => {
     const env = { NODE_EXTRA_CA_CERTS: tlsFiles(rogue).ca };
     const { address, received } = await startRogue();
     const files = tlsFiles(own);
@@ -142,8 +145,8 @@ describe("NODE_EXTRA_CA_CERTS", () => {
   });
 });
 
-describe("proxies of the environment", () => {
-  test("see nothing of links, calls, checks and commands", async () => {
+describe("proxy environment variables", () => {
+  test("are ignored by links, gRPC calls, HTTP health checks and commands", async () => {
     let connections = 0;
     const proxy = createServer((socket) => {
       connections += 1;
@@ -154,7 +157,7 @@ describe("proxies of the environment", () => {
     const both = names.flatMap((name) => [name, name.toUpperCase()]);
     const env = {
       ...Object.fromEntries(both.map((name) => [name, url])),
-      // From Node 24 on, these have fetch and the agents of HTTP use the others.
+      // From Node 24 on, these settings make fetch and the HTTP agents use the proxy variables above.
       NODE_USE_ENV_PROXY: "1",
       no_proxy: "",
       NO_PROXY: "",
@@ -162,7 +165,7 @@ describe("proxies of the environment", () => {
     const service = createHttpServer((_request, response) => response.end());
     const checked = `http://${await listening(service)}/health`;
     const token = ["--admin-token-file", tokenFile()];
-    // The legacy protocol goes by calls of grpc-js.
+    // Test both protocols, because the legacy protocol makes its calls through grpc-js.
     for (const failureDetection of ["suspicion", "immediate"]) {
       const flags = ["--failure-detection", failureDetection, ...token];
       await using first = await startAgent(flags, { env });
@@ -177,7 +180,7 @@ describe("proxies of the environment", () => {
   });
 });
 
-test("SSLKEYLOGFILE has the keys of no link written down", async () => {
+test("SSLKEYLOGFILE does not cause the TLS keys of links to be logged", async () => {
   const file = join(testFolder(), "keys");
   const env = { SSLKEYLOGFILE: file };
   const { flags } = tlsFiles(own);

@@ -1,5 +1,5 @@
-// What another says of itself is held against its certificate: a valid one does not let its holder
-// speak as another.
+// Checks that the address that a peer claims is verified against its certificate, so that a valid certificate does not
+// allow impersonating another peer.
 
 import type { Peer } from "gossip";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -21,7 +21,7 @@ const authority = await TestAuthority.make();
 const codec = new NativeCodec(DEFAULT_LIMITS);
 
 describe("a caller with a valid certificate", () => {
-  test("may not speak as a peer of another host", async () => {
+  test("cannot claim the address of a host that its certificate does not name", async () => {
     const called = await startTlsPeer(await authority.issue());
     const wrong = await authority.issue({ hosts: ["10.9.9.9"] });
     const claim = await claimBy(wrong, called.peer.address, "127.0.0.1:7946");
@@ -37,7 +37,7 @@ describe("a caller with a valid certificate", () => {
     expect(called.peer.members().size).toBe(1);
   });
 
-  test("with a peer id may speak as that peer alone", async () => {
+  test("that contains a peer id can claim only that peer's address", async () => {
     const called = await startTlsPeer(await authority.issue());
     const own = await unusedAddress();
     const bound = await authority.issue({ peerIds: [own] });
@@ -51,7 +51,7 @@ describe("a caller with a valid certificate", () => {
     expect(honest.ends).toEqual([]);
   });
 
-  test("may not become another on a link that stands", async () => {
+  test("cannot switch to another identity on an established link", async () => {
     const called = await startTlsPeer(await authority.issue());
     const own = await unusedAddress();
     const claim = await claimBy(
@@ -66,7 +66,7 @@ describe("a caller with a valid certificate", () => {
   });
 });
 
-test("a dialled peer cannot claim another identity either", async () => {
+test("a peer that is dialled cannot claim an address other than the peer id in its certificate", async () => {
   const victim = await unusedAddress();
   const bound = await authority.issue({ peerIds: [victim] });
   const transport = new GrpcTransport(DEFAULT_LIMITS, { tls: new TransportTls(bound) });
@@ -112,14 +112,14 @@ test("peers with peer ids in their certificates form a cluster", async () => {
   await eventually(() => expectAllSeeAll(peers));
 });
 
-test("a peer does not start with the peer id of another", async () => {
+test("a peer refuses to start with a certificate that has another peer's id", async () => {
   const tls = await authority.issue({ peerIds: ["127.0.0.1:1"] });
   const error = await errorOf(startPeer({ tls }));
   expect(error.code).toBe("INVALID_TLS");
   expect(error.message).toContain("is of the peer 127.0.0.1:1");
 });
 
-test("a seed that is found by its name may have a certificate for that name alone", async () => {
+test("a seed that is dialled by host name may have a certificate for only that name", async () => {
   const address = await unusedAddress();
   const advertiseAddress = address.replace("127.0.0.1", "localhost");
   const named = await authority.issue({ hosts: ["localhost"] });
@@ -129,7 +129,7 @@ test("a seed that is found by its name may have a certificate for that name alon
   await eventually(() => expectAllSeeAll([called, caller]));
 });
 
-/** A caller that says it is the peer of that address. */
+/** Opens a link to `to` with the given certificate, and claims in its hello to be the peer at `address`. */
 async function claimBy(material: TlsMaterial, to: string, address: string) {
   const transport = new GrpcTransport(DEFAULT_LIMITS, { tls: new TransportTls(material) });
   onTestFinished(() => transport.close());

@@ -1,5 +1,5 @@
-// Certificates that are wrong, each in its own way, between two peers on real sockets: the side that
-// refuses logs and counts the cause, the other logs what TLS told it, with a hint.
+// Tests different kinds of invalid certificates between two peers on real sockets. The refusing side logs and counts
+// the cause, and the refused side logs the TLS error with a hint.
 
 import { connect as connectTcp } from "node:net";
 import { connect as connectTls } from "node:tls";
@@ -15,10 +15,10 @@ import { RecordingLogger } from "../../support/recording-logger.js";
 import { expectWarning, type LoggedPeer, startTlsPeer } from "../../support/tls-peers.js";
 
 const HOUR_MS = 3_600_000;
-/** Long enough to join before, on a busy machine too. */
+/** A certificate lifetime that is long enough for the peer to join before it expires, even on a busy machine. */
 const ENDS_SOON_MS = 3_000;
 const authority = await TestAuthority.make();
-/** Of the same name, so that only its key tells it apart. */
+/** A CA with the same name as `authority` and a different key. */
 const impostor = await TestAuthority.make();
 const other = await TestAuthority.make("another authority");
 const sound = await authority.issue();
@@ -36,7 +36,7 @@ const WRONG: readonly (readonly [string, TlsRefusalCause, TlsMaterial])[] = [
 ];
 
 describe.each(WRONG)("a certificate %s", (_, cause, wrong) => {
-  test("is refused by who is called with it, and its holder is told so", async () => {
+  test("is refused when the caller presents it, and the caller learns of the refusal", async () => {
     const called = await startTlsPeer(sound);
     const caller = await startTlsPeer(wrong);
     const error = await errorOf(caller.peer.addSeed(called.peer.address));
@@ -44,7 +44,7 @@ describe.each(WRONG)("a certificate %s", (_, cause, wrong) => {
     expect(error.message).toContain("gossip_tls_refused_total");
   });
 
-  test("is refused by who calls and is shown it, and its holder is told so", async () => {
+  test("is refused when the called peer presents it, and that peer learns of the refusal", async () => {
     const called = await startTlsPeer(wrong);
     const caller = await startTlsPeer(sound);
     const error = await errorOf(caller.peer.addSeed(called.peer.address));
@@ -54,7 +54,7 @@ describe.each(WRONG)("a certificate %s", (_, cause, wrong) => {
   });
 });
 
-test("of one wrong certificate that comes again and again a few lines are written", async () => {
+test("repeated refusals of the same certificate are logged only a few times, and then summarized", async () => {
   const [, , expired] = WRONG[3] ?? expect.fail();
   const called = await startTlsPeer(sound);
   const caller = await startTlsPeer(expired);
@@ -68,7 +68,7 @@ test("of one wrong certificate that comes again and again a few lines are writte
   expect(called.logger.messages.at(-1)).toMatch(/^… \d+ more in \d+ s: TLS refused 127\.0\.0\.1/);
 });
 
-test("a peer whose certificate ends says so, and is joined no longer", async () => {
+test("a peer whose certificate expires logs a warning, and counts as not joined until it loads a valid one", async () => {
   const seed = await startTlsPeer(sound);
   const { peer, logger } = await startTlsPeer(await authority.issue({ to: ENDS_SOON_MS }), {
     seeds: [seed.peer.address],
@@ -81,7 +81,7 @@ test("a peer whose certificate ends says so, and is joined no longer", async () 
   expect(peer.health()).toEqual({ isJoined: true, stage: "agreed", score: 0 });
 });
 
-test("a certificate for another host than that dialled is refused", async () => {
+test("a certificate that does not name the dialled host is refused", async () => {
   const called = await startTlsPeer(await authority.issue({ hosts: ["other.test"] }), {
     advertiseAddress: "other.test:0",
   });
@@ -92,7 +92,7 @@ test("a certificate for another host than that dialled is refused", async () => 
 });
 
 describe("a peer without TLS", () => {
-  test("is refused by one that has it", async () => {
+  test("is refused when it dials a peer with TLS", async () => {
     const secure = await startTlsPeer(sound);
     const logger = new RecordingLogger();
     const plain = { peer: await startPeer({ logger }), logger };
@@ -102,7 +102,7 @@ describe("a peer without TLS", () => {
     expectAlone(secure, plain);
   });
 
-  test("is not linked with by one that has it", async () => {
+  test("gets no link when a peer with TLS dials it", async () => {
     const secure = await startTlsPeer(sound);
     const logger = new RecordingLogger();
     const plain = { peer: await startPeer({ logger }), logger };
@@ -113,7 +113,7 @@ describe("a peer without TLS", () => {
   });
 });
 
-describe("a caller on the port of a peer", () => {
+describe("a client of a peer's TLS port", () => {
   test("that speaks TLS 1.2 only is refused", async () => {
     const called = await startTlsPeer(sound);
     const socket = connectTls({ ...at(called), ...sound, maxVersion: "TLSv1.2" });
@@ -125,7 +125,7 @@ describe("a caller on the port of a peer", () => {
     await expectWarning(called, "it does not support TLS 1.3");
   });
 
-  test("without a certificate is refused, and told what is asked of it", async () => {
+  test('without a certificate is refused with the TLS alert "certificate required"', async () => {
     const called = await startTlsPeer(sound);
     const socket = connectTls({ ...at(called), ca: sound.ca });
     const code = await new Promise((resolve) => {
@@ -135,13 +135,13 @@ describe("a caller on the port of a peer", () => {
     await eventually(() => expect(called.peer.stats().tlsRefused["no-certificate"]).toBe(1));
   });
 
-  test("that takes up an old session has to show its certificate all the same", async () => {
+  test("cannot resume an earlier TLS session to skip the certificate check", async () => {
     const called = await startTlsPeer(sound);
     const session = await new Promise<Buffer | undefined>((resolve) => {
       const socket = connectTls({ ...at(called), ...sound, ALPNProtocols: ["h2"] });
       socket.once("session", (ticket) => resolve(ticket));
       socket.once("close", () => resolve(undefined));
-      // What comes of HTTP/2 shows that no ticket comes before it any more.
+      // Any session ticket arrives before the first HTTP/2 data, so the socket can be closed at that point.
       socket.once("data", () => setImmediate(() => socket.destroy()));
     });
     const isReused = await new Promise<boolean>((resolve, reject) => {
@@ -154,7 +154,7 @@ describe("a caller on the port of a peer", () => {
     expect(isReused).toBe(false);
   });
 
-  test("that only looks whether the port is open is no refusal", async () => {
+  test("that only connects and disconnects, like a port probe, is not counted as a refusal", async () => {
     const called = await startTlsPeer(sound);
     for (let count = 0; count < 5; count += 1) {
       await new Promise<void>((resolve) => {
@@ -172,7 +172,7 @@ describe("a caller on the port of a peer", () => {
     expect(tlsRefusedByOthers).toBe(0);
   });
 
-  test("that says nothing makes room for others, and does not keep them out", async () => {
+  test("that stays silent is evicted at maxHandshakes, so that other peers can still connect", async () => {
     const called = await startTlsPeer(sound, { limits: { maxHandshakes: 4 } });
     const sockets = Array.from({ length: 12 }, () => connectTcp(at(called)).on("error", () => {}));
     onTestFinished(() => {
@@ -184,7 +184,7 @@ describe("a caller on the port of a peer", () => {
     expect(peer.members().size).toBe(2);
   });
 
-  test("that does not finish its handshake is let go in time", async () => {
+  test("that does not finish its handshake is disconnected after a timeout", async () => {
     const called = await startTlsPeer(sound);
     const closed = new Promise<void>((resolve) => {
       connectTcp(at(called)).once("close", () => resolve());
@@ -195,7 +195,10 @@ describe("a caller on the port of a peer", () => {
   });
 });
 
-/** One refused for that cause, the other was told, and neither lists the other. */
+/**
+ * Asserts that `refuser` counted and logged a refusal for `cause`, that `refused` logged being refused, and that
+ * neither lists the other.
+ */
 async function expectRefusal(
   refuser: LoggedPeer,
   cause: TlsRefusalCause,

@@ -40,7 +40,7 @@ describe("the library", () => {
     expectNoSecret(error);
   });
 
-  test("keeps secrets out of a failed reload, its log, and the errors of the admin service", async () => {
+  test("keeps secrets out of the error and log of a failed reload, and out of the errors of the admin service", async () => {
     const lines: unknown[] = [];
     const log = (...line: unknown[]) => void lines.push(line);
     const logger = { debug: log, info: log, warn: log, error: log };
@@ -56,7 +56,7 @@ describe("the library", () => {
     }
   });
 
-  test("shows what evidently is a path, and a URL without its secrets", () => {
+  test("shows values that are clearly file paths, hides other values, and masks the credentials in a URL", () => {
     const paths = ["a-key.pem", "/none/tls.key", "./token", join(testFolder(), "none/token")];
     expect(paths.map(shownPath)).toEqual(paths);
     for (const secret of [TOKEN, "/9j+abc/defghijklmnop==", "eyJhbGci.eyJzdWIi.SflKxwRJSMeKKF2"]) {

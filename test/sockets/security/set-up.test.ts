@@ -1,5 +1,4 @@
-// docs/operate/security.md does what it says: the block that sets TLS up is run as it stands there, but for the
-// ports.
+// Runs the commands in docs/operate/security.md that set up TLS, unchanged except for the ports.
 
 import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
@@ -14,20 +13,20 @@ const MARKDOWN = readFileSync(
 );
 const BOUND_MS = 60_000;
 
-/** The commands of the block that begins with the authority. */
+/** Returns the commands of the code block that starts with `gossip certs init`. */
 function setUpCommands(): readonly string[] {
   const [, block = ""] = /^```sh\n(gossip certs init\n.*?)^```$/ms.exec(MARKDOWN) ?? [];
   return block.trim().split("\n");
 }
 
 test(
-  "two agents with certificates see each other, and their members need one too",
+  "the documented TLS setup starts two agents that see each other, and `gossip members` fails without the CA",
   async () => {
     const cwd = testFolder();
     const [one = 0, two = 0, adminPort = 0] = await freePorts(3);
     const admin = `127.0.0.1:${adminPort}`;
     const env: Record<string, string> = {
-      // What the block leaves to the defaults, which may be taken on this machine.
+      // The documented commands use the default ports, which may be in use on this machine.
       GOSSIP_LISTEN: `127.0.0.1:${one}`,
       GOSSIP_ADMIN: admin,
     };
@@ -42,7 +41,7 @@ test(
         onTestFinished(() => void agent.kill("SIGKILL"));
       } else {
         expect(program).toBe("gossip");
-        // The agents come up meanwhile.
+        // Retry, because the agents may still be starting.
         await eventually(async () => {
           const { code, stdout, stderr } = await gossip(argv, { env, cwd });
           expect({ command, code, stderr }).toEqual({ command, code: 0, stderr: "" });

@@ -31,7 +31,10 @@ function offerOf(key: string) {
   return { psk, identity: new TransportKeys([psk], () => {}).all[0]?.id ?? "" };
 }
 
-/** Whether the peer speaks HTTP/2 to this caller, and the last session ticket that it sent. */
+/**
+ * Connects with TLS, and returns whether the peer admitted the caller by sending HTTP/2 data, and the last session
+ * ticket that it sent.
+ */
 async function call(peer: Peer, options: ConnectionOptions) {
   const target = { host: "127.0.0.1", port: portOf(peer), rejectUnauthorized: false };
   const socket = connect({ ...target, ciphers: "TLS_AES_128_GCM_SHA256", ...options });
@@ -67,7 +70,7 @@ test("links are encrypted", async () => {
   expect(seen).not.toMatch(/first-member|127\.0\.0\.1|HTTP\/2/);
 });
 
-test("a handshake that its caller gives up is not blamed on a certificate", async () => {
+test("a handshake that the caller abandons is not logged as a certificate problem", async () => {
   const logger = new RecordingLogger();
   const member = await startPeer({ keys: [NEW], logger });
   const caller = connectTcp(portOf(member), "127.0.0.1").on("error", () => {});
@@ -78,7 +81,7 @@ test("a handshake that its caller gives up is not blamed on a certificate", asyn
   expect(logger.messages.join()).not.toMatch(/certificate/);
 });
 
-describe("an outsider is refused in both directions, with the reason", () => {
+describe("a peer with shared keys refuses inbound and outbound links, with the reason, if the other peer uses", () => {
   test.each([
     [
       "a wrong key",
@@ -103,7 +106,7 @@ describe("an outsider is refused in both directions, with the reason", () => {
   });
 });
 
-test("a caller with neither key nor certificate, or with only a key's name, is refused", async () => {
+test("a caller with neither a key nor a certificate, or with only a key's ID, is refused", async () => {
   const peer = await startPeer({ keys: [NEW] });
   const forged = { ...offerOf(NEW), psk: offerOf(OLD).psk };
   const strange = { ...forged, identity: "__proto__ é".repeat(9) };
@@ -115,7 +118,7 @@ test("a caller with neither key nor certificate, or with only a key's name, is r
   });
 });
 
-test("a caller that prefers SHA-384 still uses its key", async () => {
+test("a caller that prefers a SHA-384 cipher can still authenticate with its shared key", async () => {
   const ciphers = "TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256";
   const called = await call(await startPeer({ keys: [NEW] }), {
     ciphers,
@@ -124,7 +127,7 @@ test("a caller that prefers SHA-384 still uses its key", async () => {
   expect(called.isAdmitted).toBe(true);
 });
 
-test("a session ticket does not outlive its key", async () => {
+test("a session ticket cannot be used after its shared key is removed", async () => {
   const peer = await startPeer({ keys: [NEW, OLD] });
   const { isAdmitted, session } = await call(peer, { pskCallback: () => offerOf(OLD) });
   expect(isAdmitted).toBe(true);
@@ -132,7 +135,7 @@ test("a session ticket does not outlive its key", async () => {
   expect(await call(peer, { session })).toMatchObject({ isAdmitted: false });
 });
 
-test("a caller offers its next key, which is no refusal, until that key is withdrawn", async () => {
+test("a caller falls back to its second key without counting a refusal, and loses its link when that key is removed", async () => {
   const behind = await startPeer({ keys: [OLD] });
   const ahead = await startPeer({ keys: [NEW, OLD] });
   await ahead.addSeed(behind.address);
@@ -142,7 +145,7 @@ test("a caller offers its next key, which is no refusal, until that key is withd
   expect(ahead.links().filter((link) => link.roundTripMs !== undefined)).toEqual([]);
 });
 
-test("a rotation under load fails no member and loses no message", async () => {
+test("rotating the shared key under load causes no member failure and loses no message", async () => {
   const count = process.env["TEST_DETECTOR"] === "worker" ? 4 : 12;
   const options = { keys: [OLD], pingPeriodMs: 500 };
   const [offline, ...peers] = await startCluster(count, options);
@@ -173,7 +176,7 @@ test("a rotation under load fails no member and loses no message", async () => {
     for (const peer of peers) {
       rounds += 1;
       for (const topic of topics) topic.publish(new Uint8Array(100));
-      // A withdrawal makes all these peers shake hands again in one thread, which is slow on a busy machine.
+      // Removing a key makes all these peers repeat their handshakes in one thread, which is slow on a busy machine.
       const asked = peers.map((other) =>
         other.request(peer.address, "echo", new Uint8Array(1), { timeoutMs: 60_000 }),
       );
@@ -193,7 +196,7 @@ test("a rotation under load fails no member and loses no message", async () => {
   expect(failures).toEqual([]);
 });
 
-test("a keys file is reread, and a bad one changes nothing", async () => {
+test("reloadKeys rereads the keys file, and keeps the old keys if the file is invalid or readable by other users", async () => {
   needsPosix("file modes");
   const keysFile = join(testFolder(), "gossip.keys");
   writeFileSync(keysFile, `\ufeff# current\r\n${OLD}\r\n\r\n`, { mode: 0o600 });
@@ -216,8 +219,11 @@ test.each([
   [{ keys: [`${NEW}AAAA`] }, "key 1 has 48 characters"],
   [{ keysFile: NEW }, "may be a secret"],
   [{ keys: [NEW], tls: { ca: "a", cert: "b", key: "c" } }, "keys and tls cannot both be given"],
-])("wrong options are refused without repeating the key: %#", async (options, text) => {
-  const error = await errorOf(startPeer(options));
-  expect(error.message).toContain(text);
-  expect(inspect(error)).not.toContain(NEW.slice(8, 24));
-});
+])(
+  "invalid key options are rejected without repeating the key in the error: %#",
+  async (options, text) => {
+    const error = await errorOf(startPeer(options));
+    expect(error.message).toContain(text);
+    expect(inspect(error)).not.toContain(NEW.slice(8, 24));
+  },
+);

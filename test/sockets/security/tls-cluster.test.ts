@@ -1,5 +1,5 @@
-// A cluster over mutual TLS: it lives as one without, keeps its links while certificates change, and
-// ends those whose certificate is over.
+// Tests a cluster over mutual TLS: it keeps its links while certificates are replaced, and closes links whose
+// certificate has expired or lost its trust.
 
 import { once } from "node:events";
 import http2 from "node:http2";
@@ -15,12 +15,12 @@ import { startTlsCluster, startTlsPeer } from "../../support/tls-peers.js";
 const authority = await TestAuthority.make();
 const sound = await authority.issue();
 
-test("the authority is replaced without losing a member", async () => {
+test("the certificate authority can be replaced without losing a member", async () => {
   const next = await TestAuthority.make("the next authority");
   const cluster = await startTlsCluster([sound, sound, sound]);
   const peers = cluster.map(({ peer }) => peer);
   const steps = [
-    // All trust the new one, then all are signed by it, then the old one is dropped.
+    // First all peers trust the new CA, then all use certificates signed by it, and finally the old CA is dropped.
     await authority.issue({}, [authority, next]),
     await next.issue({}, [authority, next]),
     await next.issue(),
@@ -32,7 +32,8 @@ test("the authority is replaced without losing a member", async () => {
     await newcomer.peer.leave();
     await eventually(() => expectAllSeeAll(peers));
   }
-  // A newcomer that leaves at once may be found dead before its word is heard; none of these may.
+  // A newcomer that leaves immediately may be declared failed before its leave arrives. Check only the original
+  // members.
   const isOfThese = (message: string) => peers.some(({ address }) => message.includes(address));
   for (const { logger } of cluster) {
     const lost = logger.messages.filter((message) => /^(deleted|suspect)/.test(message));
@@ -55,7 +56,7 @@ test("a connection stays open when an authority is added and the certificate cha
   expect(session.closed).toBe(false);
 });
 
-test("a link ends when the authority of the other side is trusted no more, whoever opened it", async () => {
+test("a link closes when a reload removes the CA of the other side's certificate", async () => {
   const next = await TestAuthority.make("the next authority");
   const [old, changed, other] = await startTlsCluster([
     await authority.issue({}, [authority, next]),
@@ -71,7 +72,7 @@ test("a link ends when the authority of the other side is trusted no more, whoev
   expect(linked()).toEqual([other.peer.address]);
 });
 
-test("a handshake that began under an authority that is dropped by its end lets nobody in", async () => {
+test("a handshake is refused if the caller's CA is removed while the handshake is in progress", async () => {
   const next = await TestAuthority.make("the next authority");
   const { peer } = await startTlsPeer(await authority.issue({}, [authority, next]));
   const { ca, cert, key } = await authority.issue();
@@ -88,7 +89,10 @@ test("a handshake that began under an authority that is dropped by its end lets 
   expect(peer.links()).toEqual([]);
 });
 
-/** Leads to a peer, and holds back all but the first that the caller says. */
+/**
+ * Starts a proxy to a peer that forwards the caller's first chunk of data, and holds back the rest until `release` is
+ * called.
+ */
 async function slowConnection(address: string) {
   const [, port = ""] = address.split(":");
   const held: Buffer[] = [];
@@ -112,8 +116,8 @@ async function slowConnection(address: string) {
   return { port: (server.address() as net.AddressInfo).port, release: () => release() };
 }
 
-test("a link ends with the certificate of the other side, and comes back with a new one", async () => {
-  // OpenSSL reads the real clock, and the peers must join before this time.
+test("a link closes when the other side's certificate expires, and is restored after that certificate is renewed", async () => {
+  // OpenSSL uses the real clock, so the certificate must be valid for long enough that the peers can join.
   const short = await authority.issue({ to: 10_000 });
   const [lasting, brief] = await startTlsCluster([sound, short]);
   if (brief === undefined) return expect.fail("there are two");
@@ -129,7 +133,7 @@ test("a link ends with the certificate of the other side, and comes back with a 
   await eventually(() => expect(lasting.peer.links()).toHaveLength(1));
 });
 
-test("certificates that cannot be used change nothing, and say why", async () => {
+test("reloadTls rejects unusable certificates with an explanation, and keeps the current certificates", async () => {
   const { peer } = await startTlsPeer(sound);
   const stranger = await authority.issue({ hosts: ["10.9.9.9"] });
   const { key } = await authority.issue();

@@ -1,4 +1,5 @@
-// The adapters of a store. test/packed compares them with their hosts' own stores.
+// Tests the adapters that are built on a store. test/packed compares them with the default stores of their host
+// libraries.
 
 import { promisify } from "node:util";
 import session from "express-session";
@@ -29,7 +30,7 @@ function fastifyLimiter(peer, rule: object, options = {}) {
   return async () => (await promisify((done) => store.incr("ada", done, HOUR_MS))()).current;
 }
 
-/** Stands in for rate-limiter-flexible, whose base class keeps the settings. */
+/** A stub for the base class of rate-limiter-flexible, which stores the settings. */
 class FlexibleBase {
   constructor(settings: object) {
     Object.assign(this, settings);
@@ -74,7 +75,7 @@ test.each([
   ],
   ["flexible", flexibleLimiter, { points: 4, duration: 60, blockDuration: 60 }],
 ])(
-  "%s limiters that differ in any one field of their rule count apart",
+  "%s limiters whose rules differ in any single field keep separate counts",
   async (_, limiter, fields) => {
     const peer = await startPeer({ logger: spyLogger() });
     await limiter(peer, {})();
@@ -87,22 +88,26 @@ test.each([
 test.each([
   ["Express", expressLimiter, [{}, { skipFailedRequests: true }, { skipSuccessfulRequests: true }]],
   ["Fastify", fastifyLimiter, [{ max: 3 }, { max: 4 }, { max: 5 }]],
-])("%s limiters that collide without a prefix cause one warning", async (_, limiter, rules) => {
-  const logger = spyLogger();
-  const peer = await startPeer({ logger });
-  const warnings = () => logger.warn.mock.calls.filter(([, text]) => text.includes("prefix"));
-  for (const rule of rules) await limiter(peer, { ...rule, routeInfo: {} }, { prefix: "login" })();
-  for (const rule of [rules[0], rules[0]]) await limiter(peer, rule)();
-  expect(warnings()).toHaveLength(0);
-  for (const rule of rules) await limiter(peer, rule)();
-  expect(warnings()).toHaveLength(1);
-});
+])(
+  "%s limiters without a prefix whose keys would collide cause one warning",
+  async (_, limiter, rules) => {
+    const logger = spyLogger();
+    const peer = await startPeer({ logger });
+    const warnings = () => logger.warn.mock.calls.filter(([, text]) => text.includes("prefix"));
+    for (const rule of rules)
+      await limiter(peer, { ...rule, routeInfo: {} }, { prefix: "login" })();
+    for (const rule of [rules[0], rules[0]]) await limiter(peer, rule)();
+    expect(warnings()).toHaveLength(0);
+    for (const rule of rules) await limiter(peer, rule)();
+    expect(warnings()).toHaveLength(1);
+  },
+);
 
 test.each([
   ["Express", expressLimiter, [{}, { skipSuccessfulRequests: true }]],
   ["Fastify", fastifyLimiter, [{ max: 3 }, { max: 100 }]],
 ])(
-  "%s limiters count apart in any order of creation, unless they have one prefix",
+  "%s limiters with different rules keep separate counts in any order of creation, unless they share a prefix",
   async (_, limiter, rules) => {
     const [a, b] = await startCluster(2);
     const apart = [
@@ -116,7 +121,7 @@ test.each([
   },
 );
 
-test("lone limiters keep the keys of 0.3.0", async () => {
+test("a limiter that is the only one of its kind uses the same store keys as release 0.3.0", async () => {
   const peer = await startPeer();
   await expressLimiter(peer, {})();
   await fastifyLimiter(peer, { max: 3 })();
@@ -132,12 +137,15 @@ test("lone limiters keep the keys of 0.3.0", async () => {
   ]);
 });
 
-test.each([`${HOUR_MS}`, NaN, Infinity])("a limiter counts in a window of %s", async (windowMs) => {
-  const hit = expressLimiter(await startPeer(), { windowMs });
-  expect([await hit(), await hit()]).toEqual([1, 2]);
-});
+test.each([`${HOUR_MS}`, NaN, Infinity])(
+  "a limiter still counts hits if its windowMs is the string or non-finite number %s",
+  async (windowMs) => {
+    const hit = expressLimiter(await startPeer(), { windowMs });
+    expect([await hit(), await hit()]).toEqual([1, 2]);
+  },
+);
 
-test("Nest passes only the limit of a burst, and starts afresh after the block", async () => {
+test("the Nest throttler admits only as many calls of a burst as its limit, and restarts its count after the block", async () => {
   const storage = nestThrottlerStorage(await startPeer());
   const hit = () => storage.increment("ada", HOUR_MS, 3, 300, "default");
   const burst = await Promise.all(Array.from({ length: 20 }, hit));
@@ -145,7 +153,7 @@ test("Nest passes only the limit of a burst, and starts afresh after the block",
   await expect.poll(hit).toMatchObject({ isBlocked: false, totalHits: 1 });
 });
 
-test("a refund that fails is reported, and does not reject", async () => {
+test("a rate limiter's decrement that fails is reported to onError, and does not reject", async () => {
   const peer = await startPeer();
   const codes = [];
   const store = expressRateLimitStore(peer, { onError: ({ code }) => codes.push(code) });
@@ -170,7 +178,7 @@ test.each([
   },
 );
 
-test("parallel saves of a session share their writes, and one that is too large fails alone", async () => {
+test("concurrent saves of a session are batched into few writes, and an oversized save fails without failing the others", async () => {
   const sessions = sessionStore(await startPeer());
   await sessions.set("id", {});
   const set = vi.fn(sessions.store.set);
@@ -185,7 +193,7 @@ test("parallel saves of a session share their writes, and one that is too large 
   expect(set.mock.calls.length).toBeLessThan(10);
 });
 
-test("a loaded session has the expiry of its last touch, and costs no call of the application", async () => {
+test("a loaded session has the expiry of its last touch, and loading it calls none of the application's callbacks", async () => {
   const store = sessionStore(startPeer());
   const own = vi.fn();
   session({ store, genid: own, cookie: own, secret: "s", resave: false, saveUninitialized: false });
@@ -198,7 +206,7 @@ test("a loaded session has the expiry of its last touch, and costs no call of th
   expect(await store.ids()).toEqual(["id"]);
 });
 
-test("the warning for an option of a Redis store names its counterpart", async () => {
+test("the warning for an option of a Redis session store names the option to use instead", async () => {
   const logger = spyLogger();
   sessionStore(await startPeer({ logger }), { prefix: "shop:", ttl: 60 });
   expect(logger.warn.mock.calls.join()).toMatch(
@@ -210,8 +218,10 @@ test.each([
   ["unhandled", "start", ""],
   ["caught", "start", 'peer.catch(({ code }) => console.log("caught", code))'],
   ["warning", "start.then()", ""],
-])("a failed start reaches the application once: %s", async (how, promise, handler) => {
-  const program = `
+])(
+  "a failed Peer.start that several adapters wait for is reported to the application only once: %s",
+  async (how, promise, handler) => {
+    const program = `
     process.on("unhandledRejection", ({ code }) => console.log("unhandled", code));
     process.on("warning", ({ cause }) => cause && console.log("warning", cause.code));
     const start = require("gossip").Peer.start({ address: "no address" });
@@ -221,41 +231,45 @@ test.each([
     require("gossip/http").healthHandler(peer);
     require("gossip/rate-limit").expressRateLimitStore(peer).init({});
     require("gossip/keyv").keyvStore(peer).set("a", 1).catch(({ code, cause }) => console.log(code, cause.code));`;
-  await using child = startNode(["--input-type=commonjs", "--eval", program], { cwd: ROOT });
-  const lines = (await child.ended).stdout.trim().split("\n");
-  expect(lines.sort()).toEqual(["STOPPED INVALID_ADDRESS", `${how} INVALID_ADDRESS`]);
-});
+    await using child = startNode(["--input-type=commonjs", "--eval", program], { cwd: ROOT });
+    const lines = (await child.ended).stdout.trim().split("\n");
+    expect(lines.sort()).toEqual(["STOPPED INVALID_ADDRESS", `${how} INVALID_ADDRESS`]);
+  },
+);
 
-test("limiters of express-slow-down, whose rules are hidden, count apart", async () => {
+test("limiters of express-slow-down keep separate counts, although the store cannot see their rules", async () => {
   const peer = await startPeer();
   const [one, other] = [0, 1].map(() => expressLimiter(peer, { limit: 0 }));
   expect([await one(), await one(), await other()]).toEqual([1, 2, 1]);
 });
 
-test("Nest does not count a request that it refuses without a block", async () => {
+test("the Nest throttler does not count a refused request if there is no block duration", async () => {
   const storage = nestThrottlerStorage(await startPeer());
   const hit = (limit: number) => storage.increment("ada", HOUR_MS, limit, 0, "default");
   for (const isBlocked of [false, true, true]) expect(await hit(1)).toMatchObject({ isBlocked });
   expect(await hit(2)).toMatchObject({ isBlocked: false, totalHits: 2 });
 });
 
-test.each(["get", "has", "delete"])("a failed %s in the cache is reported", async (method) => {
-  const peer = await startPeer();
-  const onError = vi.fn();
-  const cache = keyvStore(peer, { onError });
-  await peer.stop();
-  await expect(cache[method]("page")).rejects.toMatchObject({ code: "STOPPED" });
-  await expect.poll(() => onError).toHaveBeenCalledOnce();
-});
+test.each(["get", "has", "delete"])(
+  "a failed %s of the Keyv store is reported to onError",
+  async (method) => {
+    const peer = await startPeer();
+    const onError = vi.fn();
+    const cache = keyvStore(peer, { onError });
+    await peer.stop();
+    await expect(cache[method]("page")).rejects.toMatchObject({ code: "STOPPED" });
+    await expect.poll(() => onError).toHaveBeenCalledOnce();
+  },
+);
 
-test("without onError, a repeated failure is logged once", async () => {
+test("without onError, a repeated failure of the Keyv store is logged once", async () => {
   const log = vi.fn();
   const cache = keyvStore(startPeer({ logger: { debug() {}, info() {}, warn: log, error: log } }));
   for (const value of [undefined, 1n]) await expect(cache.set("page", value)).rejects.toThrow();
   expect(log.mock.calls.join().match(/a write to the store/g)).toHaveLength(1);
 });
 
-test("a limiter's calls keep their order, before and after the start", async () => {
+test("a limiter's calls run in order, both before and after its peer has started", async () => {
   const store = expressRateLimitStore(startPeer());
   store.init({ windowMs: HOUR_MS, limit: 3 });
   for (const key of ["before", "after"]) {
@@ -265,7 +279,7 @@ test("a limiter's calls keep their order, before and after the start", async () 
   }
 });
 
-test("a stop leaves no timer of a deferred touch", async () => {
+test("stopping the peer cancels the timer of a deferred session touch", async () => {
   const peer = await startPeer();
   const store = sessionStore(peer);
   await store.set("id", { cookie: new session.Cookie({ maxAge: HOUR_MS }) });

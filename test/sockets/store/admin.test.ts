@@ -1,4 +1,4 @@
-// The keys of stores through the admin service.
+// Tests access to the keys of stores through the admin service.
 
 import { randomBytes } from "node:crypto";
 import { Code } from "@connectrpc/connect";
@@ -15,7 +15,7 @@ const bytesValue = (size: number) =>
   ({ kind: { case: "data", value: new Uint8Array(size) } }) as const;
 const first = (stream: AsyncIterable<unknown>) => stream[Symbol.asyncIterator]().next();
 
-/** A client at a member that holds nothing. */
+/** Starts `count` holders, and an admin client that is connected to a further member, which holds no shards. */
 async function startHolders(count: number, options = {}) {
   const [agent, ...holders] = await startCluster(1 + count);
   const stores = holders.map((peer) => peer.store("carts", options));
@@ -34,7 +34,7 @@ async function lastUsage(answers) {
 const usageOf = (client, request = {}) =>
   lastUsage(client.measureStoreUsage({ store: "carts", ...request }));
 
-/** More than the connection buffers, so that an export waits for its reader. */
+/** Writes more data than the connection can buffer, so that an export must wait for its reader. */
 async function fill(store): Promise<void> {
   for (let key = 0; key < 64; key += 1) await store.set(`${key}`, randomBytes(16_384));
 }
@@ -44,24 +44,27 @@ test.each([
   ["--admin-token-file", { hasStoreAccess: true, token: "a-token-of-sixteen-letters" }],
   ["--read-only", { hasStoreAccess: true, isReadOnly: true }],
   ['"carts" is unknown, because no member holds it: is it "cart"?', { hasStoreAccess: true }],
-])("every call says what is missing, and creates no store: %s", async (missing, options) => {
-  const peer = await startPeer();
-  peer.store("cart");
-  const client = clientOf(await serve(peer, options));
-  for (const call of [
-    "getStoreEntry",
-    "setStoreEntry",
-    "deleteStoreEntry",
-    "importStore",
-    "getStoreKeyPage",
-  ])
-    await expect(client[call](KEY)).rejects.toThrow(missing);
-  for (const call of ["listStoreKeys", "exportStore", "measureStoreUsage"])
-    await expect(first(client[call](KEY))).rejects.toThrow(missing);
-  expect(peer.storeStats().map(({ name }) => name)).toEqual(["cart"]);
-});
+])(
+  "every store call of the admin service fails with an explanation, and creates no store: %s",
+  async (missing, options) => {
+    const peer = await startPeer();
+    peer.store("cart");
+    const client = clientOf(await serve(peer, options));
+    for (const call of [
+      "getStoreEntry",
+      "setStoreEntry",
+      "deleteStoreEntry",
+      "importStore",
+      "getStoreKeyPage",
+    ])
+      await expect(client[call](KEY)).rejects.toThrow(missing);
+    for (const call of ["listStoreKeys", "exportStore", "measureStoreUsage"])
+      await expect(first(client[call](KEY))).rejects.toThrow(missing);
+    expect(peer.storeStats().map(({ name }) => name)).toEqual(["cart"]);
+  },
+);
 
-test("a write takes the holders' lifetime, a version and the largest value, and fixes no option", async () => {
+test("an admin write uses the holders' default TTL, supports ifVersion and the largest value, and does not fix the store's options at the agent", async () => {
   const options = { ttlMs: 3_600_000, whenFull: "evict" } as const;
   const { agent, store, client } = await startHolders(1, options);
   await client.setStoreEntry({ ...KEY, value: bytesValue(2 ** 20) });
@@ -74,7 +77,7 @@ test("a write takes the holders' lifetime, a version and the largest value, and 
   expect(await agent.store("carts", options).delete("ada")).toBe(true);
 });
 
-test("an export has every key once, although a holder stops during it", async () => {
+test("an export contains every key once, even if a holder stops during it", async () => {
   const { agent, holders, store, client } = await startHolders(3);
   const keys = Array.from({ length: 2_000 }, (_, index) => `key ${index}`);
   await Promise.all(keys.map((key) => store.set(key, 1)));
@@ -90,7 +93,7 @@ test("an export has every key once, although a holder stops during it", async ()
 test.each([
   ["two of three holders crash", 3],
   ["the only holder is replaced by an empty one", 1],
-])("an export fails without its last line if %s", async (_, count) => {
+])("an export fails with DataLoss and omits its end marker if %s", async (_, count) => {
   const { agent, holders, store, client } = await startHolders(count, { onError: () => {} });
   await fill(store);
   await eventually(() => expect(agent.storeStats()[0].shardsWithoutBackup % 64).toBe(0));
@@ -105,7 +108,7 @@ test.each([
   await expect(read()).rejects.toMatchObject({ code: Code.DataLoss });
 });
 
-test("usage counts the bytes that the holders count, for every kind of value", async () => {
+test("the usage scan reports the same bytes as the holders count, for every kind of value", async () => {
   const { holders, store, client } = await startHolders(1);
   expect(await usageOf(client)).toMatchObject({ keys: 0, groups: [], largest: [] });
   await store.set("user:é", { name: "Zoë 😀", tags: [null, 1e21] });
@@ -126,11 +129,11 @@ test.each([
   ["skips keys that are deleted after the scan has listed them", "clear"],
   ["counts every key once although a holder stops", "stop one"],
   ["fails if the store loses keys", "stop two"],
-])("usage reports its progress, and %s", async (_, fault) => {
+])("the usage scan reports its progress, and %s", async (_, fault) => {
   const { agent, holders, store } = await startHolders(3, { onError: () => {} });
   await Promise.all(Array.from({ length: 200 }, (_, index) => store.set(`${index}`, 1)));
   await eventually(() => expect(agent.storeStats()[0].shardsWithoutBackup).toBe(0));
-  // Without a connection in between, the scan waits at its first report.
+  // Call the scan directly. With no connection to buffer its output, it pauses at its first report.
   const visited = agent.runtime.usable.stores.visit("carts");
   const scan = measureUsage(agent, visited, { prefix: "", limit: 0 }, new AbortController().signal);
   expect((await scan.next()).value).toEqual({ keys: expect.any(Number) });
@@ -157,12 +160,15 @@ test.each([
   [false, { hasStoreBrowsing: true }],
   [false, { hasStoreAccess: true, hasStoreBrowsing: true, isReadOnly: true }],
   [true, { hasStoreAccess: true, hasStoreBrowsing: true }],
-])("browsing in the dashboard is %s with %o", async (storeBrowsing, options) => {
-  const client = clientOf(await serve(await startPeer(), options));
-  expect(await client.getHealth({})).toMatchObject({ storeBrowsing });
-});
+])(
+  "the health response reports storeBrowsing as %s for the options %o",
+  async (storeBrowsing, options) => {
+    const client = clientOf(await serve(await startPeer(), options));
+    expect(await client.getHealth({})).toMatchObject({ storeBrowsing });
+  },
+);
 
-test("a reader that gives up an export is no error of the agent", async () => {
+test("a client that aborts an export is not logged as an error of the agent", async () => {
   const peer = await startPeer();
   await fill(peer.store("carts"));
   const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
@@ -172,7 +178,7 @@ test("a reader that gives up an export is no error of the agent", async () => {
   expect(logger.error).not.toHaveBeenCalled();
 });
 
-test("an agent that is still joining waits, and tells an unknown store from an absent key", async () => {
+test("a store call to an agent that is still joining waits, and then distinguishes an unknown store from an absent key", async () => {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const agent = await startPeer({ seeds: [address] });
   const client = clientOf(await serve(agent, { hasStoreAccess: true }));
@@ -184,7 +190,7 @@ test("an agent that is still joining waits, and tells an unknown store from an a
   expect(await Promise.all(failures)).toEqual([Code.NotFound, Code.FailedPrecondition]);
 });
 
-test("only a watcher that asks gets the moves of stores, also at a member that holds none", async () => {
+test("store move events are sent only to watchers that set withStores, even at a member that holds no shards", async () => {
   const { holders, client } = await startHolders(2);
   const latestEvents = async (request) => {
     const events = [];

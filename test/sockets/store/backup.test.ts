@@ -1,4 +1,4 @@
-// The steps of docs/operate/backups.md, with real directories.
+// Follows the steps of docs/operate/backups.md with real directories.
 
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { testFolder } from "../../support/folder.js";
 const KEYS = Array.from({ length: 40 }, (_, index) => `k${index}`);
 const SHARDS = 8;
 
-/** Three members, each with a directory. */
+/** Three members, each with its own data directory. */
 class Cluster {
   readonly dirs = [testFolder(), testFolder(), testFolder()];
   readonly peers: Peer[] = [];
@@ -42,7 +42,7 @@ class Cluster {
   }
 }
 
-test("a backup of each member in turn opens in staging, and undoes a clear", async () => {
+test("a backup taken from one member at a time can be opened in a staging cluster, and restores keys after a clear", async () => {
   const [live, staging] = [new Cluster(), new Cluster()];
   const backups = live.dirs.map(() => testFolder());
   await live.start();

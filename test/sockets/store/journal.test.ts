@@ -1,4 +1,4 @@
-// A store's journal on a real disk, and what a start does with one that it cannot use.
+// Tests a store's journal on a real disk, and how a start handles an unusable journal.
 
 import {
   cpSync,
@@ -31,7 +31,9 @@ async function open(dataDir, options = {}, seeds = []) {
 
 const filesIn = (dataDir, pattern) => readdirSync(dataDir).filter((name) => pattern.test(name));
 
-/** A copy of the directory, as a crash leaves it right after the third write is acknowledged. */
+/**
+ * Returns a copy of a data directory in the state that a crash right after the third acknowledged write would leave.
+ */
 async function crashed() {
   const [running, dataDir] = [testFolder(), testFolder()];
   const { store } = await open(running);
@@ -46,22 +48,25 @@ test.each([
   ["is whole", (bytes) => bytes, "value-c"],
   ["ends in zeros", (bytes) => Buffer.concat([bytes, Buffer.alloc(99)]), "value-c"],
   ["has a torn tail", (bytes) => bytes.subarray(0, -3), undefined],
-])("a journal that %s opens quietly, and can be continued", async (_, change, last) => {
-  const { dataDir, file } = await crashed();
-  if (!IS_WINDOWS) expect(statSync(file).mode & 0o777).toBe(0o600);
-  writeFileSync(file, change(readFileSync(file)));
-  const first = await open(dataDir);
-  await first.store.delete("a");
-  await first.peer.stop();
-  rmSync(join(dataDir, filesIn(dataDir, /bin$/)[0]));
-  const { read, errors } = await open(dataDir);
-  expect([await read(), first.errors, errors]).toEqual([[undefined, "value-b", last], [], []]);
-});
+])(
+  "a journal that %s is loaded without errors, and can be appended to",
+  async (_, change, last) => {
+    const { dataDir, file } = await crashed();
+    if (!IS_WINDOWS) expect(statSync(file).mode & 0o777).toBe(0o600);
+    writeFileSync(file, change(readFileSync(file)));
+    const first = await open(dataDir);
+    await first.store.delete("a");
+    await first.peer.stop();
+    rmSync(join(dataDir, filesIn(dataDir, /bin$/)[0]));
+    const { read, errors } = await open(dataDir);
+    expect([await read(), first.errors, errors]).toEqual([[undefined, "value-b", last], [], []]);
+  },
+);
 
 test.each([
   ["is damaged", (bytes) => bytes.indexOf("value-b"), /is damaged after byte/, "value-a"],
   ["has a later format", () => 13, /has format 2/, undefined],
-])("a journal that %s is reported and kept aside", async (_, placeIn, message, first) => {
+])("a journal that %s is reported and moved aside", async (_, placeIn, message, first) => {
   const { dataDir, file } = await crashed();
   const bytes = readFileSync(file);
   writeFileSync(file, bytes.fill(2, placeIn(bytes), placeIn(bytes) + 1));
@@ -71,14 +76,14 @@ test.each([
   expect(readFileSync(join(dataDir, filesIn(dataDir, /aside/)[0]))).toEqual(bytes);
 });
 
-test("a journal is kept aside once an earlier release has removed the directory's id", async () => {
+test("a journal is moved aside if an earlier release has removed the directory's ID file", async () => {
   const { dataDir } = await crashed();
   rmSync(join(dataDir, ID_FILE));
   expect(await (await open(dataDir)).read(["a"])).toEqual([undefined]);
   expect(filesIn(dataDir, /aside/)).toHaveLength(1);
 });
 
-test("the file of a stop goes into the journal, and is removed before the next write", async () => {
+test("a store file saved at a stop is imported into the journal, and removed before the next write completes", async () => {
   const dataDir = testFolder();
   const first = await open(dataDir, { journal: false });
   await first.store.set("a", 1);
@@ -97,7 +102,7 @@ test("journal: false loads an earlier journal, and then removes it", async () =>
   await expect.poll(() => filesIn(dataDir, /journal/)).toEqual([]);
 });
 
-test("a journal stays while the process lacks file descriptors", async () => {
+test("a journal keeps working while the process is out of file descriptors", async () => {
   const { peer, store, errors } = await open(testFolder());
   await store.ready();
   const { disk } = peer.runtime.setup.storeFolder;
@@ -111,7 +116,7 @@ test("a journal stays while the process lacks file descriptors", async () => {
   expect([peer.storeStats()[0].own.journal, errors]).toEqual(["working", []]);
 });
 
-test("a worker reads the journal in an unused folder, which a late worker can still take", async () => {
+test("a pm2 worker recovers the journal in an unused worker folder, and a worker that starts later can still use that folder", async () => {
   vi.stubEnv("pm_id", "0");
   onTestFinished(() => void vi.unstubAllEnvs());
   const dataDir = testFolder();
@@ -122,7 +127,7 @@ test("a worker reads the journal in an unused folder, which a late worker can st
   await first.peer.leave();
   await second.store.set("a", 1);
   await second.peer.leave();
-  // The outdated folder is taken first.
+  // Make the newer folder look old, so that the restarted worker takes the outdated folder.
   utimesSync(join(dataDir, "w1", "snapshot.json"), 1, 1);
   const lone = await open(dataDir, options);
   expect([await lone.read(["a"]), lone.errors]).toEqual([[1], []]);
@@ -132,7 +137,7 @@ test("a worker reads the journal in an unused folder, which a late worker can st
   expect([await late.read(["a"]), filesIn(dataDir, /^w/)]).toEqual([[undefined], ["w1"]]);
 }, 60_000);
 
-test("a journal of format 1 opens whole", async () => {
+test("a journal of format 1 is loaded completely", async () => {
   const { dataDir, file } = await crashed();
   cpSync(new URL("../../released/store-journal-1.bin", import.meta.url), file);
   writeFileSync(join(dataDir, ID_FILE), "1\n");

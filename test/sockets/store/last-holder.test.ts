@@ -1,4 +1,5 @@
-// A program without a logger says when its last holder takes keys along, or when its variables are missing.
+// Checks that a program without a logger warns when the last holder of a store exits and loses its keys, or when its
+// environment variables are missing.
 
 import { optionsFromEnv, type Peer } from "gossip";
 import { shutDown } from "gossip/http";
@@ -31,7 +32,7 @@ async function fill(peer: Peer, options = {}, name = "sessions"): Promise<void> 
   await Promise.all(Array.from({ length: 25 }, (_, index) => store.set(`user ${index}`, index)));
 }
 
-describe("the last holder", () => {
+describe("the last holder of a store", () => {
   test.each([
     ["shutDown", "production", [LOSS]],
     ["leave", "production", [LOSS]],
@@ -39,17 +40,20 @@ describe("the last holder", () => {
     ["shutDown", undefined, [LOSS]],
     ["leave", undefined, []],
     ["stop", undefined, []],
-  ])("ends by %s with NODE_ENV %s", async (end, environment, expected) => {
-    vi.stubEnv("NODE_ENV", environment);
-    const peer = await startPeer();
-    await fill(peer);
-    await fill(peer, { whenFull: "evict" }, "cache");
-    await peer.store("empty").ready();
-    await ENDS[end](peer);
-    expect(warnings).toEqual(expected);
-  });
+  ])(
+    "warns of lost keys only at shutDown or in production: %s with NODE_ENV %s",
+    async (end, environment, expected) => {
+      vi.stubEnv("NODE_ENV", environment);
+      const peer = await startPeer();
+      await fill(peer);
+      await fill(peer, { whenFull: "evict" }, "cache");
+      await peer.store("empty").ready();
+      await ENDS[end](peer);
+      expect(warnings).toEqual(expected);
+    },
+  );
 
-  test.each(Object.keys(ENDS))("with a dataDir ends quietly by %s", async (end) => {
+  test.each(Object.keys(ENDS))("with a dataDir gives no warning at %s", async (end) => {
     vi.stubEnv("NODE_ENV", "production");
     const peer = await startPeer({ dataDir: testFolder() });
     await fill(peer);
@@ -66,7 +70,7 @@ describe("the last holder", () => {
     expect(warnings).toEqual([]);
   });
 
-  test("beside a member that holds nothing, warns once, and not of an evicting store", async () => {
+  test("warns once if the only other member holds nothing, and does not warn about a store that evicts", async () => {
     const peer = await startPeer();
     await (await startPeer({ seeds: [peer.address], ownsKeys: "auto" })).ready();
     await fill(peer);
@@ -84,7 +88,7 @@ describe("three holders", () => {
     return peers;
   }
 
-  test("that shut down in turn stay quiet until the last one ends", async () => {
+  test("that shut down one after another give no warning until the last one exits", async () => {
     const [last, ...others] = await startHolders();
     for (const peer of others) await ENDS.shutDown(peer);
     expect(warnings).toEqual([]);
@@ -92,7 +96,7 @@ describe("three holders", () => {
     expect(warnings).toEqual([LOSS]);
   });
 
-  test("that shut down together account for every key", async () => {
+  test("that shut down together report every key as lost", async () => {
     await Promise.all((await startHolders()).map(ENDS.shutDown));
     const counts = warnings.map((warning) => Number(/(\d+) keys? (is|are) lost/.exec(warning)[1]));
     expect(counts.reduce((sum, count) => sum + count, 0)).toBeGreaterThanOrEqual(25);
@@ -102,7 +106,7 @@ describe("three holders", () => {
 describe("a peer from optionsFromEnv", () => {
   const variables = { NODE_ENV: "production", GOSSIP_LISTEN: "127.0.0.1:0" };
 
-  test("warns once in production on loopback, unless it has seeds or a dataDir", async () => {
+  test("warns once if it listens on loopback in production, unless it has seeds or a dataDir", async () => {
     await startPeer(optionsFromEnv({ ...variables, NODE_ENV: "test" }));
     const seed = await startPeer({ ...optionsFromEnv(variables), dataDir: testFolder() });
     await startPeer({ ...optionsFromEnv(variables), seeds: [seed.address] });

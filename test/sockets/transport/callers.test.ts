@@ -1,4 +1,5 @@
-// How a caller is identified for its share of this peer's resources: by its certificate, wherever it calls from.
+// Tests how a caller is identified for its share of a peer's resources: by its certificate if it has one, and otherwise
+// by its IP address.
 
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
@@ -14,7 +15,10 @@ function transportWith(material: TlsMaterial | undefined): GrpcTransport {
   return closedAtEnd(new GrpcTransport(DEFAULT_LIMITS, { tls }));
 }
 
-/** Opens one link with each of the callers' materials, and returns the callers as the host identifies them. */
+/**
+ * Opens one link with the TLS material of each caller, and returns the identities that the host assigns to these
+ * callers.
+ */
 async function callersOf(
   host: TlsMaterial | undefined,
   callers: readonly (TlsMaterial | undefined)[],
@@ -27,7 +31,7 @@ async function callersOf(
   return links.map(({ link }) => link.caller);
 }
 
-test("all connections with one certificate are one caller, and a renewed one is the same", async () => {
+test("all connections whose certificates have the same peer id count as one caller, including a renewed certificate", async () => {
   const authority = await TestAuthority.make();
   const one = { peerIds: ["127.0.0.1:1"] };
   const [first, renewed] = [await authority.issue(one), await authority.issue(one)];

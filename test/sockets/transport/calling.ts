@@ -1,4 +1,4 @@
-// What the tests of transports share: a transport that listens, a call as a promise, and messages.
+// Shared helpers of the transport tests: a listening transport, calls as promises, and test messages.
 
 import { expect, onTestFinished } from "vitest";
 import type { GossipError } from "../../../src/base/core/errors.js";
@@ -16,10 +16,10 @@ import type {
 export const UNARY = "/test.Echo/Unary";
 export const STREAM = "/test.Echo/Stream";
 
-/** Answers a call with the messages that it brought. */
+/** Answers a call with the messages that it received. */
 export const echo: CallHandler = (call, respond) => respond(call.messages);
 
-/** Takes in a call and never answers it. */
+/** Accepts a call and never answers it. */
 export const neverRespond: CallHandler = () => {};
 
 /** Closes a transport when the test ends, unless the test did it. */
@@ -33,7 +33,7 @@ export function newTransport(limits = {}): GrpcTransport {
   return closedAtEnd(new GrpcTransport({ ...DEFAULT_LIMITS, ...limits }));
 }
 
-/** What a listener of these tests has for options. */
+/** Returns the default listen options of these tests, with `options` applied on top. */
 function listenOptions(handler: CallHandler, options: Partial<ListenOptions> = {}): ListenOptions {
   return {
     address: "127.0.0.1:0",
@@ -46,7 +46,7 @@ function listenOptions(handler: CallHandler, options: Partial<ListenOptions> = {
   };
 }
 
-/** Listens, and gives the address by which the listener can be called. */
+/** Makes the transport listen, and returns its address. */
 export async function listenWith(
   transport: Transport,
   handler: CallHandler,
@@ -57,7 +57,9 @@ export async function listenWith(
   return `${hostOf(all.address)}:${port}`;
 }
 
-/** A call with the outcome as a promise. The time it may take is not what ends a sound one. */
+/**
+ * Makes a call, and resolves with its outcome. The default timeout is long enough that a healthy call never reaches it.
+ */
 export function callBy(
   transport: Transport,
   request: Partial<CallRequest> & Pick<CallRequest, "address">,
@@ -70,29 +72,28 @@ export function callBy(
   });
 }
 
-/** The messages of an answer, as text. */
+/** Returns the messages of an answer as text. Fails the test if the call failed. */
 export function textsOf(outcome: CallOutcome): string[] {
   if (outcome.type === "failed") expect.fail(`the call failed: ${outcome.error}`);
   return toTexts(outcome.messages);
 }
 
-/** Messages as text. */
 export function toTexts(messages: readonly Uint8Array[]): string[] {
   return messages.map((bytes) => Buffer.from(bytes).toString());
 }
 
-/** Why a call failed. */
+/** Returns the error of a failed call. Fails the test if the call was answered. */
 export function errorOf(outcome: CallOutcome): GossipError {
   if (outcome.type === "failed") return outcome.error;
   return expect.fail("the call was answered");
 }
 
-/** Text as the bytes of one message. */
+/** Encodes text as the bytes of one message. */
 export function message(text: string): Uint8Array {
   return new Uint8Array(Buffer.from(text));
 }
 
-/** So many messages, each different. */
+/** Returns `count` distinct messages. */
 export function messagesOf(count: number): Uint8Array[] {
   return Array.from({ length: count }, (_, index) => message(`message ${index}`));
 }

@@ -1,15 +1,15 @@
-// Time as a test says, for what gRPC or we do after a long while.
+// Fake timers for testing the long timeouts of gRPC and of this package.
 
 import { onTestFinished, vi } from "vitest";
 import { renewTimers } from "../../../src/base/platform-timers.js";
 
-/** `eventually` advances fake timers as it polls, but never this far. */
+/** A timeout for tests with fake timers. `eventually` advances fake timers as it polls, but never this far. */
 export const FAKE_TIMEOUT_MS = 30_000;
 
-/** Timers made from now on run when the test says so; those of gRPC and of ours among them. */
+/** Fakes all timers that are created from here on, including those of gRPC and of this package, until the test ends. */
 export function useFakeTimers(): void {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval"] });
-  // Ours are those of the platform, whatever a test puts in their place.
+  // The package keeps its own references to the platform's timers, so it must be told to pick up the fakes.
   renewTimers();
   onTestFinished(() => {
     vi.useRealTimers();

@@ -1,5 +1,5 @@
-// Run as a process of its own, with little memory: a server that says how many messages of a call
-// it kept, and how many it dropped.
+// Runs as a separate process with little memory. Serves calls by answering with how many of their messages it kept and
+// how many it dropped.
 
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
 import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
@@ -16,5 +16,5 @@ const port = await transport.listen({
   sendTimeoutMs: 600_000,
 });
 process.send?.(`127.0.0.1:${port}`);
-// Whoever started it went.
+// Exit when the parent process disconnects.
 process.on("disconnect", () => void transport.close());

@@ -1,6 +1,6 @@
-// HTTP/2 frames as bytes, for what no HTTP/2 library would send or tell.
+// Reads and writes raw HTTP/2 frames, for traffic that an HTTP/2 library would not send or expose.
 
-/** The frame types of RFC 9113 that the tests meet. */
+/** The frame types of RFC 9113 that the tests use. */
 export const FRAME = {
   data: 0,
   headers: 1,
@@ -16,7 +16,6 @@ export const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 const FRAME_HEADER_BYTES = 9;
 
-/** A frame. */
 export interface Frame {
   readonly type: number;
   readonly flags: number;
@@ -24,7 +23,7 @@ export interface Frame {
   readonly payload: Buffer;
 }
 
-/** The bytes of a frame. */
+/** Encodes a frame. */
 export function frame({ type, flags, streamId, payload }: Frame): Buffer {
   const header = Buffer.alloc(FRAME_HEADER_BYTES);
   header.writeUIntBE(payload.byteLength, 0, 3);
@@ -34,7 +33,7 @@ export function frame({ type, flags, streamId, payload }: Frame): Buffer {
   return Buffer.concat([header, payload]);
 }
 
-/** Makes frames of the bytes of one direction as they come. */
+/** Parses frames incrementally from the bytes of one direction of a connection. */
 export class FrameReader {
   #unread: Buffer = Buffer.alloc(0);
 

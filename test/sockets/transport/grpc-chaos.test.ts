@@ -1,5 +1,5 @@
-// Calls to servers that misbehave at random, from callers that close at random: each call
-// ends once, and none leaves anything behind.
+// Makes calls to servers that misbehave at random, from callers that close at random. Each call must complete exactly
+// once, and leak no connection.
 
 import type { ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
@@ -36,7 +36,7 @@ class Chance {
   }
 }
 
-/** What a TCP server may do with a connection. */
+/** Returns a TCP connection handler that misbehaves in a randomly chosen way. */
 function tcpMischief(chance: Chance): (socket: Socket) => void {
   const choices: readonly ((socket: Socket) => void)[] = [
     () => {},
@@ -56,12 +56,12 @@ function tcpMischief(chance: Chance): (socket: Socket) => void {
   };
 }
 
-/** What an HTTP/2 server may do with a call. */
+/** Returns an HTTP/2 call handler that misbehaves in a randomly chosen way. */
 function callMischief(chance: Chance): (stream: ServerHttp2Stream) => void {
   const choices: readonly ((stream: ServerHttp2Stream) => void)[] = [
     () => {},
     (stream) => stream.close(chance.below(14)),
-    // Not while the session is reading: that crashes Node 22.
+    // Defer this, because destroying a session while it is reading crashes Node 22.
     (stream) => setImmediate(() => stream.session?.destroy()),
     (stream) => sayGoodbye(stream, chance.below(3)),
     (stream) => {
@@ -82,7 +82,7 @@ function sayGoodbye({ session }: ServerHttp2Stream, code: number): void {
   setImmediate(() => session?.close());
 }
 
-/** What one of our own servers may do with a call. */
+/** Returns a handler for this package's own server that answers immediately, late or never, at random. */
 function answerMischief(chance: Chance): CallHandler {
   return ({ messages }, respond) => {
     const answers = chance.pick([messages, [], [new Uint8Array(chance.below(200_000))]]);
@@ -95,7 +95,7 @@ function answerMischief(chance: Chance): CallHandler {
 }
 
 test.each([1, 2, 3])(
-  "calls to misbehaving servers end once, and leave nothing behind (seed %i)",
+  "calls to misbehaving servers complete exactly once, and leak no connection (seed %i)",
   async (seed) => {
     const chance = new Chance(seed);
     const tcpServer = await TestTcpServer.start(tcpMischief(chance));

@@ -1,5 +1,5 @@
-// The calling side on gRPC against servers that misbehave: each call ends in time with an error that
-// says why, leaves nothing behind, and does not affect the next call.
+// Tests the gRPC client against servers that misbehave. Each call must end in time with an explanatory error, leak
+// nothing, and not affect the next call.
 
 import type { ServerHttp2Stream } from "node:http2";
 import { connect } from "node:net";
@@ -28,7 +28,7 @@ import {
   TestTcpServer,
 } from "./http2-server.js";
 
-/** Serves successive calls with these behaviours in turn, and repeats the last. */
+/** Serves each successive call with the next of these behaviours, and then keeps repeating the last. */
 function oneAfterAnother(...serves: readonly ServeCall[]): ServeCall {
   let calls = 0;
   return (stream, path) => {
@@ -40,7 +40,7 @@ function oneAfterAnother(...serves: readonly ServeCall[]): ServeCall {
 const answerOk = answering(message("ok"));
 
 describe("a call to a silent server", () => {
-  test("is CALL_TIMEOUT, and every connection to the server is closed", async () => {
+  test("fails with CALL_TIMEOUT, and every connection to the server is closed", async () => {
     const server = await TestTcpServer.start((socket) => socket.resume());
     const caller = newTransport();
     const { address } = server;
@@ -58,13 +58,13 @@ describe("a call to a silent server", () => {
       `${address} did not answer within ${FAKE_TIMEOUT_MS} ms`,
     );
     expect(caller.connectionCount).toBe(0);
-    // The server has seen the end of each of them; it never ends one itself.
+    // The server never closes a connection itself, so the caller must have closed each of them.
     await eventually(() => {
       expect(Array.from(server.sockets, (socket) => socket.readableEnded)).not.toContain(false);
     });
   });
 
-  test("is CALL_TIMEOUT if the server does not read, however much there is to send", async () => {
+  test("fails with CALL_TIMEOUT if the server does not read a large request", async () => {
     const server = await TestHttp2Server.start((stream) => stream.pause());
     const caller = newTransport();
     const outcome = await callBy(caller, {
@@ -76,7 +76,7 @@ describe("a call to a silent server", () => {
     await eventually(() => expect(server.sessions.size).toBe(0));
   });
 
-  test("is CALL_TIMEOUT if the server's answer never ends", async () => {
+  test("fails with CALL_TIMEOUT if the server's answer never ends", async () => {
     const server = await TestHttp2Server.start((stream) => {
       respondTo(stream);
       const chunk = Buffer.concat(messagesOf(1_000).map((one) => framed(one)));
@@ -92,7 +92,7 @@ describe("a call to a silent server", () => {
     await eventually(() => expect(server.sessions.size).toBe(0));
   });
 
-  test("does not end another call on the same connection", async () => {
+  test("that times out does not end another call on the same connection", async () => {
     const streams = new Map<string, ServerHttp2Stream>();
     const server = await TestHttp2Server.start((stream, path) => {
       streams.set(path, stream);
@@ -125,7 +125,7 @@ describe("a server that is not a peer", () => {
     ["HTTP/1.1", "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n"],
     ["an empty greeting, then nonsense", `\0\0\0\x04\0\0\0\0\0${"nonsense".repeat(100)}`],
     ["one zero byte after another", Buffer.alloc(100_000)],
-  ])("and answers with %s causes CALL_UNREACHABLE or CALL_FAILED at once", async (_, bytes) => {
+  ])("and answers with %s causes CALL_UNREACHABLE or CALL_FAILED immediately", async (_, bytes) => {
     const server = await TestTcpServer.start((socket) => {
       socket.resume();
       socket.write(bytes);
@@ -174,14 +174,17 @@ describe("a server that is not a peer", () => {
       },
       "answered",
     ],
-  ])("and answers with %s does no harm", async (_, serve, expected) => {
-    const server = await TestHttp2Server.start(oneAfterAnother(serve, answerOk));
-    const caller = newTransport();
-    const { address } = server;
-    const outcome = await callBy(caller, { address });
-    expect(outcome.type === "failed" ? outcome.error.code : outcome.type).toBe(expected);
-    expect(textsOf(await callBy(caller, { address }))).toEqual(["ok"]);
-  });
+  ])(
+    "and answers with %s gives the expected outcome, and the next call succeeds",
+    async (_, serve, expected) => {
+      const server = await TestHttp2Server.start(oneAfterAnother(serve, answerOk));
+      const caller = newTransport();
+      const { address } = server;
+      const outcome = await callBy(caller, { address });
+      expect(outcome.type === "failed" ? outcome.error.code : outcome.type).toBe(expected);
+      expect(textsOf(await callBy(caller, { address }))).toEqual(["ok"]);
+    },
+  );
 });
 
 describe("a connection that breaks", () => {
@@ -190,21 +193,24 @@ describe("a connection that breaks", () => {
     ["with a reset in the middle of the call", (server) => server.reset(), Buffer.alloc(0)],
     ["in the middle of the answer", (server) => server.cut(), framed(message("half of it"))],
     ["in the middle of a message", (server) => server.cut(), Buffer.from([0, 0, 0, 0, 9, 1])],
-  ])("%s fails the call at once; the next is made on a new one", async (_, breakIt, part) => {
-    let isFirst = true;
-    const server = await TestHttp2Server.start((stream, path) => {
-      if (!isFirst) return answerOk(stream, path);
-      isFirst = false;
-      respondTo(stream);
-      stream.write(part, () => setImmediate(() => breakIt(server)));
-    });
-    const caller = newTransport();
-    const { address } = server;
-    const failed = await callBy(caller, { address, timeoutMs: 600_000 });
-    expect(errorOf(failed).code).toBe("CALL_UNREACHABLE");
-    expect(textsOf(await callBy(caller, { address }))).toEqual(["ok"]);
-    expect(server.connections).toBe(2);
-  });
+  ])(
+    "%s fails the call immediately, and the next call uses a new connection",
+    async (_, breakIt, part) => {
+      let isFirst = true;
+      const server = await TestHttp2Server.start((stream, path) => {
+        if (!isFirst) return answerOk(stream, path);
+        isFirst = false;
+        respondTo(stream);
+        stream.write(part, () => setImmediate(() => breakIt(server)));
+      });
+      const caller = newTransport();
+      const { address } = server;
+      const failed = await callBy(caller, { address, timeoutMs: 600_000 });
+      expect(errorOf(failed).code).toBe("CALL_UNREACHABLE");
+      expect(textsOf(await callBy(caller, { address }))).toEqual(["ok"]);
+      expect(server.connections).toBe(2);
+    },
+  );
 
   test("while it is idle is replaced without a failed call", async () => {
     const server = await TestHttp2Server.start(answerOk);
@@ -213,7 +219,7 @@ describe("a connection that breaks", () => {
     for (let round = 1; round <= 5; round += 1) {
       expect(textsOf(await callBy(caller, { address }))).toEqual(["ok"]);
       expect(server.connections).toBe(round);
-      // The caller has had no turn to notice when it calls again.
+      // The next call starts in the same tick, before the caller can notice that the connection was cut.
       server.cut();
     }
   });
@@ -249,7 +255,7 @@ describe("a server that sends GOAWAY", () => {
   /** A GOAWAY without an error: no call has been accepted, and none will be. */
   const GOAWAY = frame({ type: FRAME.goaway, flags: 0, streamId: 0, payload: Buffer.alloc(8) });
 
-  // Node before 20.18 treats it as an error of the stream.
+  // Node before 20.18 reports this GOAWAY as a stream error, hence the two possible codes.
   test("before the first call causes CALL_UNREACHABLE or CALL_FAILED", async () => {
     const server = await TestTcpServer.start((socket) => {
       socket.resume();
@@ -289,14 +295,14 @@ describe("a server that sends GOAWAY", () => {
   });
 });
 
-test("an address that refused is not dialled again before the next call", async () => {
+test("an address that refused a connection is not redialled in the background before the next call", async () => {
   useFakeTimers();
   const address = await unusedAddress();
   const caller = newTransport();
   expect(errorOf(await callBy(caller, { address })).code).toBe("CALL_UNREACHABLE");
   const server = await TestTcpServer.start(() => {}, { port: portOf(address) });
   await vi.advanceTimersByTimeAsync(60_000);
-  // A connection that was made meanwhile is accepted before this one.
+  // Any connection that the caller made while the timers advanced would be accepted before this probe.
   const probe = connect(portOf(address), "127.0.0.1");
   onTestFinished(() => void probe.destroy());
   await eventually(() => {
@@ -307,7 +313,7 @@ test("an address that refused is not dialled again before the next call", async 
 });
 
 describe("a healthy connection", () => {
-  test("stays in use after a method that the server does not have", async () => {
+  test("stays in use after a call of a method that the server does not implement", async () => {
     const server = await TestHttp2Server.start((stream, path) => {
       if (path === UNARY) return answerOk(stream, path);
       respondTo(stream, { "grpc-status": "12", "grpc-message": "no such method" });
@@ -334,7 +340,7 @@ describe("a healthy connection", () => {
     expect(server.connections).toBe(1);
   });
 
-  test("gets no keepalive pings, neither idle nor in the middle of a call", async () => {
+  test("gets no keepalive pings, either while idle or during a call", async () => {
     useFakeTimers();
     const responds: (() => void)[] = [];
     const server = await TestHttp2Server.start((stream, path) => {

@@ -12,26 +12,36 @@ test.each([
     "127.0.0.1:7946: connect ECONNREFUSED",
   ],
   [
-    "a refused connection on IPv6",
+    "the error for a refused IPv6 connection names the address once",
     "[::1]:7946",
     "connect ECONNREFUSED ::1:7946",
     "[::1]:7946: connect ECONNREFUSED",
   ],
   [
-    "a refused connection to one of the addresses of a name",
+    "the error for a refused connection to a host name includes the resolved IP address",
     "peer:7946",
     "connect ECONNREFUSED 10.0.0.5:7946",
     "peer:7946: connect ECONNREFUSED 10.0.0.5:7946",
   ],
   [
-    "a name that is not found",
+    "the error for a host name that is not found keeps the resolver's message",
     "peer:7946",
     "getaddrinfo ENOTFOUND peer",
     "peer:7946: getaddrinfo ENOTFOUND peer",
   ],
   ["a reset", "127.0.0.1:7946", "read ECONNRESET", "127.0.0.1:7946: read ECONNRESET"],
-  ["no reason at all", "127.0.0.1:7946", "", "127.0.0.1:7946: UNAVAILABLE"],
-  ["a reason of blanks", "127.0.0.1:7946", " \n ", "127.0.0.1:7946: UNAVAILABLE"],
+  [
+    "the error for a failure without a reason shows the status name",
+    "127.0.0.1:7946",
+    "",
+    "127.0.0.1:7946: UNAVAILABLE",
+  ],
+  [
+    "the error for a failure with a blank reason shows the status name",
+    "127.0.0.1:7946",
+    " \n ",
+    "127.0.0.1:7946: UNAVAILABLE",
+  ],
 ])("%s", (_, address, details, expected) => {
   const cause = { code: STATUS.UNAVAILABLE, details };
   const error = callError(address, cause);
@@ -45,7 +55,7 @@ test.each([
   [STATUS.RESOURCE_EXHAUSTED, "CALL_FAILED", "a:1: RESOURCE_EXHAUSTED: because"],
   [STATUS.INTERNAL, "CALL_FAILED", "a:1: INTERNAL: because"],
   [STATUS.CANCELLED, "CALL_FAILED", "a:1: CANCELLED: because"],
-])("a status %i of the other side is %s", (code, expectedCode, message) => {
+])("gRPC status %i from the server becomes %s", (code, expectedCode, message) => {
   expect(callError("a:1", { code, details: "because" })).toMatchObject({
     code: expectedCode,
     message,
@@ -64,7 +74,7 @@ test.each([
   ["EADDRINUSE", "ADDRESS_IN_USE", /^a:1 is in use: .* choose another port/],
   ["EADDRNOTAVAIL", "LISTEN_FAILED", /^cannot listen on a:1 \(EADDRNOTAVAIL\): .* this machine$/],
   ["EACCES", "LISTEN_FAILED", /^cannot listen on a:1 \(EACCES\): choose a port above 1023/],
-])("a port that cannot be listened on because of %s is %s", (code, expectedCode, message) => {
+])("a listen error %s becomes %s", (code, expectedCode, message) => {
   const cause = Object.assign(new Error("listen failed"), { code });
   const error = listenError("a:1", cause);
   expect(error).toMatchObject({ code: expectedCode, message: expect.stringMatching(message) });

@@ -1,5 +1,5 @@
-// A caller that sends a million messages gets its answer, and its messages are not kept. The
-// server's process has too little memory to keep them.
+// Checks that a call with a million messages is answered without buffering all of them. The server's process has too
+// little memory to hold them.
 
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
@@ -24,7 +24,7 @@ async function startFloodedServer(): Promise<string> {
   return String(await child.messages.next());
 }
 
-test("a million messages in one call are answered, and not kept", async () => {
+test("a call with a million messages is answered, and only the first 1,000 messages are kept", async () => {
   const address = await startFloodedServer();
   const call = new Http2Caller(address).begin().read();
   const chunk = Buffer.concat(

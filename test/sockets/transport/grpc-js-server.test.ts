@@ -1,5 +1,5 @@
-// Our calls against a grpc-js server, to check gRPC's semantics against another implementation.
-// grpc-server.test.ts has the other direction.
+// Tests this package's gRPC client against a grpc-js server, to check its semantics against another implementation.
+// grpc-server.test.ts tests the server side.
 
 import {
   Metadata,
@@ -53,7 +53,7 @@ test.each([
   [status.UNIMPLEMENTED, "CALL_UNSUPPORTED"],
   [status.DEADLINE_EXCEEDED, "CALL_TIMEOUT"],
 ])(
-  "the status %i is %s, with its details, even in a trailers-only response",
+  "gRPC status %i becomes %s with its details, even in a trailers-only response",
   async (code, expected) => {
     for (const hasBody of [false, true]) {
       const { call } = await serve((one) => {
@@ -69,7 +69,7 @@ test.each([
   },
 );
 
-test("the server learns the deadline, and sees the call cancelled", async () => {
+test("the server receives the call's deadline, and sees the call cancelled at the timeout", async () => {
   const calls: Call[] = [];
   const { call } = await serve((one) => calls.push(one));
   useFakeTimers();
@@ -81,7 +81,7 @@ test("the server learns the deadline, and sees the call cancelled", async () => 
   expect(Number(calls[0]?.getDeadline())).toBeLessThan(Number.POSITIVE_INFINITY);
 });
 
-test("a message above the limit of either side fails that call alone", async () => {
+test("a message above the size limit of either side fails only that call", async () => {
   const { call } = await serve(echo, { "grpc.max_receive_message_length": 2_000 });
   for (const bytes of [1_001, 2_001]) {
     const error = errorOf(await call({ messages: [new Uint8Array(bytes)] }));
@@ -99,7 +99,7 @@ test("metadata in headers and trailers is ignored", async () => {
   expect(textsOf(await call())).toEqual(["ping"]);
 });
 
-test("calls beyond the server's concurrent streams wait for their turn", async () => {
+test("calls beyond the server's limit on concurrent streams are queued, and then answered", async () => {
   const { call } = await serve(echo, { "grpc.max_concurrent_streams": 1 });
   await call();
   const outcomes = await Promise.all(Array.from({ length: 8 }, () => call()));
@@ -117,7 +117,7 @@ test("a pending call is answered after a GOAWAY", async () => {
 
 test("keepalive pings of the server are acknowledged", async () => {
   const options = { "grpc.keepalive_time_ms": 10, "grpc.keepalive_timeout_ms": 1_000 };
-  // Without acks the server would end the connection before it answers.
+  // If its pings were not acknowledged, the server would close the connection before it answers.
   const { call } = await serve((one) => setTimeout(echo, 1_500, one), options);
   expect(textsOf(await call())).toEqual(["ping"]);
 });

@@ -1,5 +1,5 @@
-// Links on gRPC against what a real network and other programs do to them: slow readers, frames
-// that are too big, connections that break, and sides that are left open.
+// Tests gRPC links under adverse conditions: slow readers, oversized frames, broken connections, and streams that are
+// left half open.
 
 import type { ServerHttp2Stream } from "node:http2";
 import { beforeEach, describe, expect, test, vi } from "vitest";
@@ -33,7 +33,7 @@ async function flood({ link }: TestLink): Promise<void> {
   await eventually(() => expect(link.unsentBytes).toBeLessThan(MANY * FRAME.byteLength));
 }
 
-describe("a link to a name", () => {
+describe("a link to a host name", () => {
   let names: TestNames;
   beforeEach(() => {
     names = new TestNames();
@@ -75,7 +75,7 @@ describe("a link to a name", () => {
   test.each([
     ["is not found", [], "neither DNS nor the hosts file has the name (ENOTFOUND)"],
     ["leads to nobody", ["127.0.0.1"], "connect ECONNREFUSED"],
-  ])("that %s is broken, with the reason", async (_what, found, reason) => {
+  ])("that %s breaks, with the reason", async (_what, found, reason) => {
     const address = `peer.test:${portOf(await unusedAddress())}`;
     const near = TestLink.open(transportWithNames(), { address });
     await names.find(...found);
@@ -85,13 +85,13 @@ describe("a link to a name", () => {
     ]);
   });
 
-  test("that times out cancels the look-up", async () => {
+  test("that times out cancels its DNS lookup", async () => {
     const near = TestLink.open(transportWithNames(), { address: "peer.test:1", timeoutMs: 50 });
     await eventually(() => expect(near.ends).toMatchObject([{ type: "timed-out" }]));
     expect(names.lookups).toMatchObject([{ isCancelled: true }]);
   });
 
-  test("leaves no look-up behind when the transport closes, and neither does a port probe", async () => {
+  test("has its DNS lookup cancelled when the transport closes, as does a port probe", async () => {
     const transport = transportWithNames();
     const near = TestLink.open(transport, { address: "peer.test:1" });
     const onPortProbed = vi.fn();
@@ -132,7 +132,7 @@ describe("the bytes that a slow reader has not read", () => {
     });
   });
 
-  test("keep neither side from closing", async () => {
+  test("do not prevent either side from closing the link", async () => {
     const server = await TestHttp2Server.start((stream) => respondTo(stream));
     const opener = newTransport();
     const near = TestLink.open(opener, { address: server.address });
@@ -197,19 +197,22 @@ describe("a link breaks", () => {
     expect(caller.connectionCount).toBe(0);
   });
 
-  test.each(["cut", "reset"] as const)("as its connection is %s amid a flood", async (end) => {
-    const server = await TestHttp2Server.start((stream) => {
-      respondTo(stream);
-      stream.once("data", () => server[end]());
-    });
-    const caller = newTransport();
-    const near = TestLink.open(caller, { address: server.address });
-    for (let count = 0; count < MANY; count += 1) near.link.send(FRAME);
-    const unreachable = { type: "broken", error: { code: "CALL_UNREACHABLE" } };
-    expect(await near.ended()).toMatchObject(unreachable);
-    expect(near.link.unsentBytes).toBe(0);
-    expect(caller.connectionCount).toBe(0);
-  });
+  test.each(["cut", "reset"] as const)(
+    "when its connection is %s while many frames are queued",
+    async (end) => {
+      const server = await TestHttp2Server.start((stream) => {
+        respondTo(stream);
+        stream.once("data", () => server[end]());
+      });
+      const caller = newTransport();
+      const near = TestLink.open(caller, { address: server.address });
+      for (let count = 0; count < MANY; count += 1) near.link.send(FRAME);
+      const unreachable = { type: "broken", error: { code: "CALL_UNREACHABLE" } };
+      expect(await near.ended()).toMatchObject(unreachable);
+      expect(near.link.unsentBytes).toBe(0);
+      expect(caller.connectionCount).toBe(0);
+    },
+  );
 
   test("on a frame above maxMessageBytes from the side that opened it", async () => {
     const host = await hostLinks(newTransport({ maxMessageBytes: 1_000 }));
@@ -265,7 +268,7 @@ describe("a link breaks", () => {
 });
 
 describe("a link that is left half open", () => {
-  test("by the caller after our close costs the caller its connection", async () => {
+  test("by the caller after the server closes it gets its connection closed", async () => {
     const host = await hostLinks(newTransport(), ({ link }) => link.close(), SHORT);
     const caller = new Http2Caller(host.address);
     const call = caller.begin({ ":path": LINK }).read();
@@ -273,7 +276,7 @@ describe("a link that is left half open", () => {
     await caller.waitForClose();
   });
 
-  test("by the caller after our refusal costs the caller its connection", async () => {
+  test("by the caller after the server refuses it gets its connection closed", async () => {
     const host = await hostLinks(
       newTransport(),
       ({ link }) => link.refuse("not \ud800 you"),
@@ -285,7 +288,7 @@ describe("a link that is left half open", () => {
     await caller.waitForClose();
   });
 
-  test("by the accepting side after our close does not keep our connection open", async () => {
+  test("by the server after the caller closes it does not keep the caller's connection open", async () => {
     const server = await TestHttp2Server.start((stream) => {
       stream.resume();
       respondTo(stream);
@@ -304,7 +307,7 @@ test("port probes do not use up inbound connection slots", async () => {
   const host = await hostLinks(newTransport({ maxInboundConnections: 2 }));
   const caller = newTransport();
   for (let count = 0; count < 50; count += 1) {
-    // A single transport may not probe a port this often.
+    // Use a new transport each time, because one transport may not probe a port this often.
     expect(await portProbeBy(newTransport(), host.address)).toBe("accepted");
   }
   await eventually(async () => {

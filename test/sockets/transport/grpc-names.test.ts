@@ -1,5 +1,5 @@
-// Peers that are advertised under a DNS name: all its addresses are tried, and the name is looked up
-// again when none of them answered.
+// Tests calls to peers that advertise a DNS name. All addresses of the name are tried, and the name is resolved again
+// if none of them answered.
 
 import { networkInterfaces } from "node:os";
 import { beforeEach, expect, test } from "vitest";
@@ -21,7 +21,7 @@ function newTransport(): GrpcTransport {
   return closedAtEnd(new GrpcTransport(DEFAULT_LIMITS, {}, names.resolver));
 }
 
-test("a name is looked up once for many calls", async () => {
+test("a host name is resolved once for many calls", async () => {
   const port = portOf(await listenWith(newTransport(), echo));
   const caller = newTransport();
   const request = { address: `peer.test:${port}`, messages: [message("hello")] };
@@ -32,7 +32,10 @@ test("a name is looked up once for many calls", async () => {
   expect(names.lookups).toEqual([]);
 });
 
-/** Listens where an IPv4 address of the same name is tried first. */
+/**
+ * Listens on the second loopback address, so that 127.0.0.1 is tried first if a name resolves to both. Returns the
+ * port.
+ */
 async function listenSecond(): Promise<number> {
   const address = ANOTHER_LOOPBACK.includes(":")
     ? `[${ANOTHER_LOOPBACK}]:0`
@@ -40,7 +43,7 @@ async function listenSecond(): Promise<number> {
   return portOf(await listenWith(newTransport(), echo, { address }));
 }
 
-test("an address of a name that stays silent is skipped for one that answers", async () => {
+test("if one address of a host name stays silent, the call uses another address that answers", async () => {
   const port = await listenSecond();
   const silent = await TestTcpServer.start((socket) => socket.resume(), { port });
   const caller = newTransport();
@@ -54,7 +57,7 @@ test("an address of a name that stays silent is skipped for one that answers", a
   });
 });
 
-test("a name whose addresses all refuse is CALL_UNREACHABLE, and is looked up again", async () => {
+test("a call to a host name whose addresses all refuse fails with CALL_UNREACHABLE, and the next call resolves the name again", async () => {
   const server = await TestHttp2Server.start(answering(message("ok")));
   const address = `peer.test:${portOf(server.address)}`;
   const caller = newTransport();
@@ -69,7 +72,7 @@ test("a name whose addresses all refuse is CALL_UNREACHABLE, and is looked up ag
   expect(textsOf(await call)).toEqual(["ok"]);
 });
 
-test("a look-up that does not end is CALL_TIMEOUT, and its late result causes no dial", async () => {
+test("a DNS lookup that hangs fails the call with CALL_TIMEOUT, and its late result causes no dial", async () => {
   const server = await TestHttp2Server.start(answering(message("ok")));
   const address = `peer.test:${portOf(server.address)}`;
   const caller = newTransport();

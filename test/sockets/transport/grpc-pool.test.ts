@@ -8,7 +8,7 @@ import { eventually } from "../../support/eventually.js";
 import { callBy, closedAtEnd, errorOf, message, textsOf } from "./calling.js";
 import { answering, answerNow, TestHttp2Server } from "./http2-server.js";
 
-/** A server that answers when it is told to. */
+/** A server that holds its calls until `answerAll` is called. */
 interface PatientServer {
   readonly server: TestHttp2Server;
   readonly address: string;
@@ -91,7 +91,7 @@ test("calls wait in order while all connections are busy", async () => {
   }
   for (const { waiting, answerAll } of servers) {
     await eventually(() => expect(waiting).toHaveLength(1));
-    // No more than two have been called at any time.
+    // At most two servers have a pending call at any time.
     expect(servers.filter((server) => server.waiting.length > 0).length).toBeLessThanOrEqual(2);
     expect(caller.connectionCount).toBeLessThanOrEqual(2);
     answerAll();
@@ -100,7 +100,7 @@ test("calls wait in order while all connections are busy", async () => {
   expect(ends).toEqual(servers.map(({ address }) => `answered ${address}`));
 });
 
-test("a call that gets no connection in time is CALL_TIMEOUT, and is not made later", async () => {
+test("a call that gets no connection in time fails with CALL_TIMEOUT, and is not sent later", async () => {
   const [busy, other] = await startServers(2, startPatientServer);
   if (!busy || !other) expect.fail();
   const caller = newCaller(1);
@@ -113,7 +113,7 @@ test("a call that gets no connection in time is CALL_TIMEOUT, and is not made la
   await eventually(() => expect(busy.waiting).toHaveLength(1));
   busy.answerAll();
   expect(textsOf(await slow)).toEqual(["ok"]);
-  // This call would come after the timed-out one, if that were still queued.
+  // If the timed-out call were still queued, it would be sent before this call.
   const next = callBy(caller, { address: busy.address });
   await eventually(() => expect(busy.waiting).toHaveLength(1));
   busy.answerAll();
@@ -139,7 +139,7 @@ test("a waiting call does not block later calls whose connection is open", async
   expect((await Promise.all(calls)).map(textsOf)).toEqual(new Array<string[]>(5).fill(["ok"]));
 });
 
-test("an abandoned connection counts until its last call has ended", async () => {
+test("a connection that is abandoned after a timeout counts against maxConnections until its last call has ended", async () => {
   const [slow, other] = await startServers(2, startPatientServer);
   if (!slow || !other) expect.fail();
   const caller = newCaller(2);
@@ -160,7 +160,7 @@ test("an abandoned connection counts until its last call has ended", async () =>
   await eventually(() => expect(slow.server.sessions.size).toBe(1));
 });
 
-test("closing ends the waiting calls, and opens no connection for them", async () => {
+test("closing the transport fails the queued calls with STOPPED, and opens no connection for them", async () => {
   const servers = await startServers(4, startPatientServer);
   const caller = newCaller(1);
   const calls = servers.map(({ address }) => callBy(caller, { address }));

@@ -1,5 +1,5 @@
-// The listening side on gRPC against callers that misbehave: each is answered or cut off in bounded
-// time, and other callers are not affected.
+// Tests the gRPC server against callers that misbehave. Each must be answered or disconnected in bounded time, without
+// affecting other callers.
 
 import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
@@ -46,15 +46,15 @@ function standStill(durationMs: number): void {
   while (performance.now() < endMs);
 }
 
-describe("a caller that does not finish", () => {
-  test("is answered with what it sent in time", async () => {
+describe("a caller that does not finish its request", () => {
+  test("is answered based on the messages that it sent before the timeout", async () => {
     const address = await startServer(echo);
     const call = new Http2Caller(address).begin().read().send("one").send("two");
     expect(await call.status()).toBe("0 OK");
     expect(call.bytesReceived).toBe(framed(message("one")).length + framed(message("two")).length);
   });
 
-  test("while this process stalls gets its timeout restarted once", async () => {
+  test("while the server's process stalls gets its receive timeout restarted once", async () => {
     // A legacy peer treats an answer that arrives before it has sent everything as an error.
     const address = await startServer(echo, { receiveTimeoutMs: 300 });
     const caller = new Http2Caller(address);
@@ -67,7 +67,7 @@ describe("a caller that does not finish", () => {
     expect(call.bytesReceived).toBe(framed(message("one")).length + framed(message("two")).length);
   });
 
-  test("even after its answer loses its stream and its connection", async () => {
+  test("even after it has been answered is disconnected", async () => {
     const address = await startServer(echo);
     const caller = new Http2Caller(address);
     const call = caller.begin().read();
@@ -77,7 +77,7 @@ describe("a caller that does not finish", () => {
     await expectServing(address);
   });
 
-  test("even after its answer, and keeps sending, loses its connection too", async () => {
+  test("and keeps sending after it has been answered is disconnected", async () => {
     const address = await startServer(echo);
     const caller = new Http2Caller(address);
     const call = caller.begin().read();
@@ -88,7 +88,7 @@ describe("a caller that does not finish", () => {
     await expectServing(address);
   });
 
-  test("keeps the connection until its other calls have ended", async () => {
+  test("keeps its connection until its other calls have ended", async () => {
     const responds: (() => void)[] = [];
     const address = await startServer(
       (call, respond) => {
@@ -110,7 +110,7 @@ describe("a caller that does not finish", () => {
     await caller.waitForClose();
   });
 
-  test("because it disconnected does no harm, and neither does a late answer to it", async () => {
+  test("because it disconnected does not affect the server, even if its call is answered later", async () => {
     const responds: (() => void)[] = [];
     const address = await startServer(
       (call, respond) => {
@@ -134,7 +134,7 @@ describe("a caller that does not finish", () => {
 });
 
 describe("a caller that does not read", () => {
-  /** 32 MiB: far more than fits on the way. */
+  /** 32 MiB, far more than the windows and buffers between server and caller can hold. */
   const ANSWER = new Array<Uint8Array>(512).fill(new Uint8Array(65_536));
 
   /** Answers a call without messages with the large answer, and echoes any other. */
@@ -142,7 +142,7 @@ describe("a caller that does not read", () => {
     respond(call.messages.length === 0 ? ANSWER : call.messages);
   };
 
-  test("the answer loses its connection, and others are served meanwhile", async () => {
+  test("its answer is disconnected after sendTimeoutMs, while other callers are still served", async () => {
     useFakeTimers();
     const address = await startServer(muchOrEcho, { sendTimeoutMs: FAKE_TIMEOUT_MS });
     const caller = new Http2Caller(address);
@@ -155,7 +155,7 @@ describe("a caller that does not read", () => {
     await expectServing(address);
   });
 
-  test("from its socket at all is cut off too", async () => {
+  test("from its socket at all is disconnected too", async () => {
     // While this caller is connected, no other can connect.
     const address = await startServer(muchOrEcho, { maxInboundConnections: 1 });
     const caller = await RawCaller.start(address);
@@ -169,7 +169,7 @@ describe("a caller that does not read", () => {
     await caller.waitForClose();
   });
 
-  test("fast, but reads in time, gets the whole answer", async () => {
+  test("quickly, but finishes within the timeout, gets the complete answer", async () => {
     const address = await startServer(muchOrEcho, { sendTimeoutMs: 20_000 });
     const call = new Http2Caller(address).begin().end();
     call.stream.on("readable", () => {
@@ -213,7 +213,7 @@ describe("a caller that does not speak gRPC", () => {
   });
 });
 
-describe("idle connections", () => {
+describe("idle connections at the gRPC server", () => {
   const MINUTE_MS = 60_000;
 
   test.each<[string, (address: string) => Promise<RawCaller>]>([
@@ -228,7 +228,7 @@ describe("idle connections", () => {
         return caller;
       },
     ],
-  ])("one that %s is closed, even if it keeps its side open", async (_, open) => {
+  ])("a connection that %s is closed, even if the client keeps its side open", async (_, open) => {
     useFakeTimers();
     const address = await startServer(echo);
     const caller = await open(address);
@@ -239,7 +239,7 @@ describe("idle connections", () => {
     expect(other).toMatchObject({ hasGoaway: false, isClosed: false });
   });
 
-  test("one that has made calls is closed after an hour without a call", async () => {
+  test("a connection that has made calls is closed after an hour without a call", async () => {
     useFakeTimers();
     const address = await startServer(echo, { sendTimeoutMs: 30_000 });
     const [idle, other] = [new Http2Caller(address), new Http2Caller(address)];
@@ -255,7 +255,7 @@ describe("idle connections", () => {
     expect(other).toMatchObject({ hasGoaway: false, isClosed: false });
   });
 
-  test("one with a pending call is not idle, and gets no keepalive pings", async () => {
+  test("a connection with a pending call does not count as idle, and gets no keepalive pings", async () => {
     useFakeTimers();
     const responds: (() => void)[] = [];
     const address = await startServer((_, respond) => responds.push(() => respond([])));
@@ -289,7 +289,7 @@ describe("limits on callers", () => {
     expect(await next.status()).toBe("0 OK");
   });
 
-  test("connections without a call make room for those that have one", async () => {
+  test("at maxInboundConnections, connections without a call are evicted to admit new callers", async () => {
     const address = await startServer(echo, { maxInboundConnections: 3 });
     const silent: RawCaller[] = [];
     for (let count = 0; count < 5; count += 1) silent.push(await RawCaller.connect(address));
@@ -297,7 +297,7 @@ describe("limits on callers", () => {
     await expectServing(address);
   });
 
-  test("among many connections, a silent one gets no session, and a caller is served", async () => {
+  test("with many open connections, a silent connection gets no HTTP/2 session, and a real caller is still served", async () => {
     const address = await startServer(echo);
     for (let count = 0; count < EAGER_SESSIONS; count += 1) await RawCaller.connect(address);
     const silent = await RawCaller.connect(address);
@@ -305,7 +305,7 @@ describe("limits on callers", () => {
     expect(silent.framesOf(FRAME.settings, 0)).toEqual([]);
   });
 
-  test("a call beyond maxCallsPerConnection is refused, and harms no other", async () => {
+  test("a call beyond maxCallsPerConnection is refused without affecting the other calls", async () => {
     const responds: (() => void)[] = [];
     const address = await startServer((_, respond) => responds.push(() => respond([])), {
       maxCallsPerConnection: 2,
@@ -350,7 +350,7 @@ describe("limits on callers", () => {
     await expectServing(address);
   });
 
-  test("a connection may reset 200 calls at once, and no more", async () => {
+  test("a connection may reset a burst of 200 calls, and is closed at the next reset", async () => {
     const clock = vi.spyOn(platformTimers, "monotonicMs").mockReturnValue(5_000);
     onTestFinished(() => clock.mockRestore());
     const cut: string[] = [];
@@ -396,7 +396,7 @@ describe("limits on callers", () => {
     await expectServing(address);
   });
 
-  test("a compressed message counts with its full length", async () => {
+  test("a compressed message counts against maxMessageBytes with its decompressed size", async () => {
     const address = await startServer(echo, { maxMessageBytes: 1_000 });
     const caller = new Http2Caller(address);
     const gzip = { "grpc-encoding": "gzip" };
@@ -413,14 +413,14 @@ describe("limits on callers", () => {
 });
 
 describe("listening", () => {
-  test("at an address of another machine is LISTEN_FAILED", async () => {
+  test("on an address of another machine fails with LISTEN_FAILED", async () => {
     await expect(startServer(echo, { address: "192.0.2.1:0" })).rejects.toMatchObject({
       code: "LISTEN_FAILED",
       message: expect.stringContaining("192.0.2.1:0 (EADDRNOTAVAIL)"),
     });
   });
 
-  test("at a name that cannot be found is LISTEN_FAILED, and can be tried again", async () => {
+  test("on a host name that cannot be resolved fails with LISTEN_FAILED, and can be retried", async () => {
     const transport = newTransport();
     const address = "no-such-host.invalid:0";
     await expect(listenWith(transport, echo, { address })).rejects.toMatchObject({
@@ -429,7 +429,7 @@ describe("listening", () => {
     await expectServing(await listenWith(transport, echo));
   });
 
-  test("is STOPPED if the transport closes before the host is resolved", async () => {
+  test("fails with STOPPED if the transport closes before the host name is resolved", async () => {
     const transport = newTransport();
     const listening = listenWith(transport, echo, { address: "localhost:0" });
     const expectation = expect(listening).rejects.toMatchObject({ code: "STOPPED" });
@@ -438,7 +438,7 @@ describe("listening", () => {
   });
 });
 
-test("a caller that resets its connection at any moment leaves the others alone", async () => {
+test("a caller that resets its connection at any stage of a call does not affect other callers", async () => {
   const address = await startServer(echo);
   const moments: ((caller: RawCaller) => void)[] = [
     () => {},
