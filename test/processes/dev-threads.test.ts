@@ -1,4 +1,5 @@
-// In development, Nitro runs the server in a worker thread, and starts the next thread before the previous one has ended.
+// Tests peers in overlapping worker threads. In development, Nitro runs the server in a worker thread, and starts the
+// next thread before the previous one has exited.
 
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
@@ -7,7 +8,10 @@ import { Worker } from "node:worker_threads";
 import { expect, onTestFinished, test } from "vitest";
 import { testFolder } from "../support/folder.js";
 
-/** It reports "waiting" or "started", and then answers each message with a count and the number of members. */
+/**
+ * The worker thread's program. It posts "waiting" or "started", and then answers each message with an incremented
+ * counter and the number of members.
+ */
 const SERVER = `
   import { parentPort, workerData } from "node:worker_threads";
   import { sharedPeer } from ${JSON.stringify(new URL("../../dist/index.js", import.meta.url))};
@@ -38,7 +42,7 @@ function newProject(server = SERVER) {
   return { dataDir, startThread };
 }
 
-test("a thread keeps the keys of an overlapping earlier thread that is then terminated", async () => {
+test("a new thread recovers the stored keys of an earlier thread that is terminated while the new thread starts", async () => {
   const { dataDir, startThread } = newProject();
   let earlier = startThread();
   await earlier.visit();
@@ -52,14 +56,14 @@ test("a thread keeps the keys of an overlapping earlier thread that is then term
   expect(existsSync(join(dataDir, "w1"))).toBe(false);
 });
 
-test("a thread that calls Peer.start does not wait for another thread's folder", async () => {
+test("a thread that calls `Peer.start` does not wait for another thread to release the data directory", async () => {
   const server = SERVER.replace("{ sharedPeer }", "{ Peer }").replace("sharedPeer(", "Peer.start(");
   const { startThread } = newProject(server);
   await startThread().visit();
   expect(await once(startThread().thread, "message")).toEqual(["started"]);
 });
 
-test("a thread joins an earlier thread that keeps running", async () => {
+test("a new thread forms a cluster with an earlier thread that keeps running", async () => {
   const { startThread } = newProject();
   await startThread().visit();
   expect(await startThread().visit()).toEqual({ count: 2, members: 2 });

@@ -27,7 +27,7 @@ test("examples/traces.ts: one OpenTelemetry trace spans three processes", async 
   });
 });
 
-test("reports the error of a handler and of its request", async () => {
+test("a handler's error appears in the gossip:end events of both the handler and the request", async () => {
   await using peer = await Peer.start({ address: "127.0.0.1:0" });
   const ended = [];
   const onEnd = ({ type, error }) => ended.push([type, error.message]);

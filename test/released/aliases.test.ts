@@ -1,4 +1,5 @@
-// Deprecated names act like the current ones. `npm run test:released` checks that none is missing.
+// Checks that deprecated names behave like their replacements. `npm run test:released` checks that no released name is
+// missing.
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -26,24 +27,27 @@ describe("options", () => {
     ["maxGoneMembers", "maxDeadMembers"],
     ["maxRefutedVerdicts", "maxRefutedReports"],
     ["maxAccusations", "maxFailureReports"],
-  ])("%s and %s are one limit", (old, current) => {
-    for (const name of [old, current]) {
-      for (const base of [{}, DEFAULT_LIMITS]) {
-        const limits = { ...base, [name]: 7 };
-        const expected = { [old]: 7, [current]: 7 };
-        expect(resolveOptions({ address, limits }).limits).toHaveProperty(current, 7);
-        expect(new Simulator({ seed: 1, peers: 1, options: { limits } }).limits).toMatchObject(
-          expected,
-        );
+  ])(
+    "%s and %s are one limit: either name sets it, and conflicting values are rejected",
+    (old, current) => {
+      for (const name of [old, current]) {
+        for (const base of [{}, DEFAULT_LIMITS]) {
+          const limits = { ...base, [name]: 7 };
+          const expected = { [old]: 7, [current]: 7 };
+          expect(resolveOptions({ address, limits }).limits).toHaveProperty(current, 7);
+          expect(new Simulator({ seed: 1, peers: 1, options: { limits } }).limits).toMatchObject(
+            expected,
+          );
+        }
       }
-    }
-    const resolve = (limits: object) => () => resolveOptions({ address, limits });
-    expect(resolve({ [old]: -1 })).toThrow(`limits.${old} must be a whole number`);
-    expect(resolve({ [old]: 7, [current]: 8 })).toThrow(`give only ${current}`);
-  });
+      const resolve = (limits: object) => () => resolveOptions({ address, limits });
+      expect(resolve({ [old]: -1 })).toThrow(`limits.${old} must be a whole number`);
+      expect(resolve({ [old]: 7, [current]: 8 })).toThrow(`give only ${current}`);
+    },
+  );
 });
 
-test("statistics, steps, metrics and simulator hooks have their old names", async () => {
+test("statistics, steps, metrics and simulator hooks have their old names as deprecated aliases", async () => {
   const { portProbeMs: knockMs, ...costs } = MEASURED_COSTS;
   const sim = new Simulator({ seed: 1, peers: 5, costs: { ...costs, knockMs } });
   sim.expectAgreement({ withinMs: 60_000 });
@@ -98,7 +102,7 @@ describe("the command", () => {
     expect(settings.allowedAddresses).toHaveLength(20_000);
   });
 
-  test("refuses a pipe that holds too much", async () => {
+  test("refuses a pipe that holds too much data (more than 1 MiB)", async () => {
     const path = join(testFolder(), "pipe");
     makePipe(path);
     writeFile(path, "x".repeat(2_000_000)).catch(() => {});
@@ -117,7 +121,7 @@ describe("the admin service", () => {
     expect([await statusOf("GetStats"), await statusOf("ListTopics")]).toEqual([200, 400]);
   });
 
-  test("divides a long member list only for gRPC clients", async () => {
+  test("divides a long member list only for gRPC clients, which receive it in pages", async () => {
     const limits = { maxMetadataBytes: 1_048_576, maxMessageBytes: 8 * 1_048_576 };
     const sim = new Simulator({ seed: 1, peers: 4, options: { limits } });
     for (const { peer } of sim.peers) peer.update({ metadata: { blob: "x".repeat(1_000_000) } });

@@ -1,4 +1,5 @@
-// A build of the packages, as a user has it: a release, or the tarballs of this checkout.
+// Helpers for using a build of the packages as a user would. A build is either a release or the packed tarballs of this
+// checkout.
 
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
@@ -20,7 +21,10 @@ interface Package {
   readonly exports: Record<string, string | Record<string, string>>;
 }
 
-/** Packs this checkout as it is built, and unpacks it in a project. Other packages resolve to the checkout's. */
+/**
+ * Packs this checkout's current build, and unpacks it into a project under .cache. Its dependencies resolve to the
+ * checkout's node_modules.
+ */
 export async function packCheckout(): Promise<BuiltRevision> {
   const source = join(ROOT, ".cache/released");
   rmSync(source, { recursive: true, force: true });
@@ -35,7 +39,7 @@ export async function packCheckout(): Promise<BuiltRevision> {
   return { name: "checkout", source };
 }
 
-/** `gossip`, and `gossip-agent` where the build has it. */
+/** Returns the manifest of `gossip`, and of `gossip-agent` if the build has that package. */
 export function packagesOf({ source }: BuiltRevision): Package[] {
   const { resolve } = createRequire(join(source, "package.json"));
   return ["gossip", "gossip-agent"].flatMap((name) => {
@@ -49,7 +53,10 @@ export function packagesOf({ source }: BuiltRevision): Package[] {
   });
 }
 
-/** The public entry points by specifier, each with its declarations and the URL of its code. */
+/**
+ * Returns the build's public entry points by import specifier, each with the path of its declarations and the URL of
+ * its code.
+ */
 export function entriesOf(build: BuiltRevision): Map<string, { types: string; url: string }> {
   const entries = new Map<string, { types: string; url: string }>();
   for (const { name, folder, exports } of packagesOf(build)) {
@@ -68,7 +75,10 @@ export function load(build: BuiltRevision, specifier: string) {
   return import(entriesOf(build).get(specifier)?.url ?? "");
 }
 
-/** Compiles a member's program once, because loading tsx in each process would cost more than the peer. */
+/**
+ * Bundles a member's program ahead of time, because loading tsx in each process would cost more than running the peer.
+ * Returns the bundle's path.
+ */
 export function bundled(file: string, folder: string): string {
   const outfile = join(folder, "member.mjs");
   const entryPoints = [fileURLToPath(new URL(file, import.meta.url))];
@@ -76,7 +86,7 @@ export function bundled(file: string, folder: string): string {
   return outfile;
 }
 
-/** The value of each setting of an agent that was given none. */
+/** Returns the default value of each agent setting, as `gossip agent --check` reports it. */
 export async function checkedSettings(build: BuiltRevision): Promise<Record<string, unknown>> {
   const checked: Record<string, { value: unknown }> = JSON.parse(
     await outputOf(gossip(build, ["agent", "--check", "--json"])),
@@ -84,7 +94,7 @@ export async function checkedSettings(build: BuiltRevision): Promise<Record<stri
   return Object.fromEntries(Object.entries(checked).map(([key, { value }]) => [key, value]));
 }
 
-/** Starts the build's command, without the caller's GOSSIP_ variables. */
+/** Starts the build's `gossip` command, without inheriting this process's GOSSIP_ variables. */
 export function gossip(build: BuiltRevision, argv: readonly string[], env = {}): Child {
   const { folder = "", bin } = packagesOf(build).find((each) => each.bin !== undefined) ?? {};
   const inherited = Object.keys(process.env).filter((name) => name.startsWith("GOSSIP_"));
@@ -93,7 +103,7 @@ export function gossip(build: BuiltRevision, argv: readonly string[], env = {}):
   });
 }
 
-/** The output of a command that has to succeed. */
+/** Waits for a command and returns its standard output. Throws if it fails or takes too long. */
 export async function outputOf(child: Child): Promise<string> {
   const timer = setTimeout(() => child.kill(), PATIENCE_MS);
   const { code, signal, stdout, stderr } = await child.ended;
@@ -111,7 +121,7 @@ export async function startAgent(build: BuiltRevision, argv: readonly string[] =
   return { child, address, admin, [Symbol.asyncDispose]: () => child.stop() };
 }
 
-/** Waits until `faultsOf` finds nothing; fails with its last findings. */
+/** Polls `faultsOf` until it returns no problems. On timeout, throws the problems that it returned last. */
 export async function settle(faultsOf: () => string[] | Promise<string[]>): Promise<void> {
   const deadline = performance.now() + PATIENCE_MS;
   for (let faults = await faultsOf(); faults.length > 0; faults = await faultsOf()) {

@@ -1,4 +1,5 @@
-// The defaults of a release still hold: those that it lists, and those that show only in behaviour.
+// Checks that a release's defaults are unchanged, both the values that it exports and those that are only visible in
+// its behaviour.
 
 import { deepEqual } from "node:assert/strict";
 import type { Peer, Subscription } from "gossip";
@@ -31,7 +32,10 @@ async function defaultsOf(build: BuiltRevision): Promise<Record<string, unknown>
   };
 }
 
-/** Makes calls without options, in virtual time. */
+/**
+ * Makes calls without options in virtual time, and returns the default timeouts, concurrency and retention that their
+ * behaviour reveals.
+ */
 async function observed({ Simulator }: typeof Simulation): Promise<object> {
   const sim = new Simulator({ seed: 1, peers: 1 });
   const peer: Peer = sim.peer(0).peer;

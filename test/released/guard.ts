@@ -1,6 +1,9 @@
-// `npm run test:released`: what worked with a release works with the packed checkout.
-// `-- --add COMMIT` freezes the names of a new release in names/. `-- --only TEXT` selects checks.
-// `-- --skip PATTERN` leaves checks out. `-- --build` only builds the releases, for a later run.
+// `npm run test:released` checks that everything that worked with a release still works with the packed checkout.
+//
+// - `-- --add COMMIT` records the public names of a new release in names/.
+// - `-- --only TEXT` runs the checks whose title contains TEXT.
+// - `-- --skip PATTERN` skips the checks whose title matches PATTERN.
+// - `-- --build` only builds the releases, for a later run.
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -20,7 +23,7 @@ import { upgrade } from "./upgrade.js";
 
 const NAMES = new URL("names/", import.meta.url);
 const COMMITS = readdirSync(NAMES).map((file) => file.replace(".txt", ""));
-/** Where these contradict 0.2.0, its defaults stand. */
+/** The releases whose defaults are not checked, because those of 0.2.0 take precedence where they differ. */
 const SUPERSEDED = ["0f4be30", "070bc21"];
 const { values } = parseArgs({
   options: {
@@ -39,7 +42,7 @@ else {
   writeFileSync(new URL(`${release.name}.txt`, NAMES), await freeze(release));
   console.log(`Commit test/released/names/${release.name}.txt`);
 }
-// A check that failed may have left a child process behind.
+// Exit explicitly, because a failed check may have left a child process running.
 process.exit();
 
 async function checkReleases(): Promise<void> {

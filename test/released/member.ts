@@ -1,21 +1,22 @@
-// One member of a cluster that is being upgraded. It uses as much as its build offers, all the time.
+// One member of a cluster that is being upgraded. It continuously uses metadata and, if its build has them, topics and
+// requests.
 
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import type * as Gossip from "gossip";
 import { serve } from "../support/child.js";
 
-/** What a member has seen. Other members are keyed by their names, which are never reused. */
+/** A member's observations. Other members are keyed by name, because names are never reused. */
 export interface View {
   readonly hasMessages: boolean;
-  /** The number that it wrote last, in its metadata and on the topic. */
+  /** The latest counter value that this member has written to its metadata and published on the topic. */
   readonly tick: number;
-  /** The tick in the metadata of each member that it lists. */
+  /** The tick in the metadata of each listed member. */
   readonly listed: Record<string, number>;
-  /** The last tick that it received from each publisher. */
+  /** The latest tick received from each publisher. */
   readonly received: Record<string, number>;
-  /** The reason for each failure that it saw. */
+  /** The reason given for each member that was reported as failed. */
   readonly failed: Record<string, string>;
-  /** Messages that were lost without a gap, repeated or reordered. */
+  /** Describes each message that was duplicated, reordered, or lost without a gap event. */
   readonly faults: string[];
 }
 

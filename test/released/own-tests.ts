@@ -1,4 +1,4 @@
-// Runs a release's own tests, where `gossip` is another build.
+// Runs a release's own tests with `gossip` resolved to another build.
 
 import {
   cpSync,
@@ -13,10 +13,10 @@ import { join } from "node:path";
 import { type BuiltRevision, ROOT } from "../../scripts/revision.js";
 import { startNode } from "../support/child.js";
 
-/** What the tests read. From `src` they take only tools, such as generated clients. */
+/** The paths that the release's tests read. From `src` they import only helpers, such as generated clients. */
 const COPIED = ["test", "examples", "bench", "proto", "src", "docs", "packages/agent/package.json"];
 
-/** Options of Vitest. */
+/** The Vitest options that select a release's tests. */
 interface Selection {
   readonly include: readonly string[];
   readonly maxWorkers: number;
@@ -26,12 +26,12 @@ interface Selection {
 const REPLACES_AN_INTERNAL = "a journal stays while the process lacks file descriptors";
 const SKIPPED_OF_0_4 = [
   REPLACES_AN_INTERNAL,
-  // It expects a loss of data, which 0.3.0 did not have.
+  // This test expects a loss of data that did not happen in 0.3.0.
   "a cache write that fails with (STORE_FULL|INVALID_VALUE) deletes the old value",
 ];
 const SKIPPED_OF_0_5 = [
   REPLACES_AN_INTERNAL,
-  // Its timer of 1 ms cuts a shutdown short and loses data, which 0.4.0 did not.
+  // This test expects a 1 ms timer to cut a shutdown short and lose data, which did not happen in 0.4.0.
   "a watchdog's timer ends the process",
 ];
 
@@ -42,7 +42,10 @@ const PUBLIC_STORE_TESTS = [
   "test/processes/cli/store*.test.ts",
 ];
 
-/** By release: those that use only the public API. The simulated ones open their stores through an internal. */
+/**
+ * For each release, the store and adapter tests that use only the public API. The simulated tests are excluded, because
+ * they open their stores through an internal API.
+ */
 export const STORE_AND_ADAPTER_TESTS: Readonly<Record<string, Selection>> = {
   a8614dc: {
     include: PUBLIC_STORE_TESTS,
@@ -66,8 +69,9 @@ export const STORE_AND_ADAPTER_TESTS: Readonly<Record<string, Selection>> = {
 };
 
 /**
- * The release's application tests that `test:long` does not already run. While the checkout has their folder unchanged,
- * those are the tests of the examples, unless these are unchanged too.
+ * Returns the release's application tests that `test:long` does not already cover. If test/applications differs from
+ * the checkout's, that is all of them. If only the examples differ, it is the tests that use an example. Otherwise it
+ * is none.
  */
 export function applicationTestsOf({ source }: BuiltRevision): string[] {
   const folder = "test/applications";
@@ -98,7 +102,7 @@ export async function runOwnTests(
   symlinkSync(join(build.source, "node_modules/gossip/dist"), join(cwd, "dist"), "junction");
   const manifest = JSON.parse(readFileSync(join(release.source, "package.json"), "utf8"));
   const test = { ...selection, testTimeout: 120_000, expect: { poll: { timeout: 20_000 } } };
-  // With the release's own versions of these files, `gossip` would be the release.
+  // Replace these files, because the release's own versions would resolve `gossip` to the release itself.
   const files = {
     "package.json": JSON.stringify({ ...manifest, name: "tests" }),
     "tsconfig.base.json": '{"compilerOptions":{"target":"es2022"}}',

@@ -1,4 +1,5 @@
-// A member of a cluster in which only some releases have shards. It uses as much as its build offers.
+// A member of a mixed-version cluster in which only some builds have shards. It uses the features that its build
+// offers.
 
 import type * as Gossip from "gossip";
 import { serve } from "../support/child.js";

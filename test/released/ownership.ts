@@ -1,4 +1,5 @@
-// Shards move with their state, maps and presence spread, and key owners agree, while a member of a release is in the cluster.
+// Checks that shards move with their state, maps and presence replicate, and key owners agree, while a member that runs
+// a release is in the cluster.
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import type { BuiltRevision } from "../../scripts/revision.js";

@@ -7,28 +7,31 @@ import { type BuiltRevision, ROOT } from "../../scripts/revision.js";
 import { start, startNode } from "../support/child.js";
 import { outputOf, settle, startAgent } from "./build.js";
 
-/** How long a program that never ends is watched for an error after it has joined. */
+/** How long to watch a long-running program for errors after it has joined. */
 const WATCH_MS = 1_500;
 
-/** Output that differs between two runs, or that no release promises. */
+/** Patterns for output that is ignored, because it differs between runs or no release guarantees it. */
 const VARYING = [
   // The ids of traces, spans and messages.
   /\b[\da-f]{16,}\b|(?<= id: ).*/g,
-  // Ports, times and sizes of heaps; and the owner of a key, which depends on the ports.
+  // Ports, times and heap sizes, and a key's owner, which depends on the ports.
   /\d{5,}|(?<=belongs to ).*/g,
-  // The log.
+  // Log lines.
   /^\[peer\d\] .*/gm,
-  // The course of a simulation.
+  // A simulation's trace hash and changes of leader.
   /(?<=trace |changes of leader: ).*/g,
 ];
 
-/** Each program must print every line that it prints with its release. */
+/**
+ * Runs each of the release's programs with both builds. Throws unless `build` prints every line that the release
+ * prints.
+ */
 export async function runPrograms(release: BuiltRevision, build: BuiltRevision): Promise<void> {
   const folder = join(build.source, release.name);
   cpSync(join(release.source, "examples"), folder, { recursive: true });
   const readme = readFileSync(join(release.source, "README.md"), "utf8");
   for (const [index, [, code = ""]] of [...readme.matchAll(/^```ts\n(.*?)^```/gms)].entries()) {
-    // Each program listens on a free port of loopback, and every other address is the agent's.
+    // Make each program listen on a free loopback port, and replace every other address with the agent's.
     const local = code.replaceAll(/(address: )?"[\w.]+:\d+"/g, (_, own) =>
       own === undefined ? "String(process.argv[2])" : `${own}"127.0.0.1:0"`,
     );
@@ -53,7 +56,7 @@ export async function runPrograms(release: BuiltRevision, build: BuiltRevision):
   if (faults.length > 0) throw new Error(faults.join("\n"));
 }
 
-/** Returns the output. Programs that need a cluster get an agent of their own. */
+/** Runs one program and returns its output. A program that needs a cluster gets its own agent. */
 async function run(folder: string, file: string, build: BuiltRevision): Promise<string> {
   const path = join(folder, file);
   if (file.endsWith("shop.js")) return await visitShop(path);
@@ -70,7 +73,10 @@ async function run(folder: string, file: string, build: BuiltRevision): Promise<
   return program.hasEnded ? await outputOf(program) : program.stdout;
 }
 
-/** The shop is a server, so its output is its answers to one customer. */
+/**
+ * Starts the example shop, and returns its responses to one customer's requests. The shop is a server, so these
+ * responses are the output to compare.
+ */
 async function visitShop(path: string): Promise<string> {
   const env = { PORT: "0", HOST: "127.0.0.1", GOSSIP_LISTEN: "127.0.0.1:0" };
   await using shop = startNode([path], { env });
@@ -92,12 +98,15 @@ function linesOf(output: string): string[] {
   return steady.split("\n").map((line) => line.replace(/,$/, ""));
 }
 
-/** The uses of a release's types in types/, if it has any. */
+/** Returns the path of the file in types/ that exercises a release's types. Not every release has one. */
 export function typeUsesOf({ name }: BuiltRevision): string {
   return join(import.meta.dirname, "types", `${name}.ts`);
 }
 
-/** They must compile against the release too, or they would prove nothing. */
+/**
+ * Compiles the release's file in types/ against both builds. It must also compile against the release, or it would
+ * prove nothing.
+ */
 export async function compileTypeUses(release: BuiltRevision, build: BuiltRevision): Promise<void> {
   for (const { source } of [release, build]) {
     const folder = join(source, `types-${release.name}`);
@@ -106,7 +115,7 @@ export async function compileTypeUses(release: BuiltRevision, build: BuiltRevisi
   }
 }
 
-/** With the compiler options of the release. */
+/** Compiles `folder` with the release's compiler options, and throws on errors. */
 async function compile(folder: string, { source }: BuiltRevision): Promise<void> {
   const config = {
     extends: join(source, "tsconfig.base.json"),

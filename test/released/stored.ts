@@ -1,4 +1,5 @@
-// What one build stored opens in another: the files of two agents, and the cursor of a subscriber.
+// Checks that one build can read what another build stored: the snapshots, config files and certificates of two agents,
+// and a subscriber's cursor.
 
 import { deepEqual } from "node:assert/strict";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -38,7 +39,7 @@ export async function openStored(release: BuiltRevision, build: BuiltRevision): 
   await settle(() => (isSaved() ? [] : ["the release wrote no snapshot"]));
   await Promise.all([oldA.child.stop(), oldB.child.stop()]);
 
-  // Without seeds, only the snapshot can bring them together.
+  // The agents have no seeds, so they can find each other only through the snapshot.
   await using b = await startAgent(build, [...config("b"), "--listen", oldB.address]);
   await using a = await startAgent(build, [...config("a"), "--listen", oldA.address]);
   await settle(() =>
@@ -52,7 +53,9 @@ export async function openStored(release: BuiltRevision, build: BuiltRevision): 
   await outputOf(gossip(build, ["certs", "renew", "a", "--dir", certs]));
 }
 
-/** A subscriber of `reader` goes on exactly after the cursor that a subscriber of `writer` saved. */
+/**
+ * Checks that a subscriber on the build `reader` resumes exactly after a cursor that was saved on the build `writer`.
+ */
 export async function resumeCursor(writer: BuiltRevision, reader: BuiltRevision): Promise<void> {
   const start = async (build: BuiltRevision, ...seeds: string[]): Promise<Gossip.Peer> =>
     (await load(build, "gossip")).Peer.start({
@@ -73,11 +76,11 @@ export async function resumeCursor(writer: BuiltRevision, reader: BuiltRevision)
   deepEqual(event.type === "message" ? [...event.value] : event, [2]);
 }
 
-/** A config file with every limit of the release, and every setting that has a default. */
+/** Returns the contents of a config file with every limit of the release, and every setting that has a default. */
 async function allSettings(release: BuiltRevision): Promise<object> {
   const { DEFAULT_LIMITS } = await load(release, "gossip");
   const settings = await checkedSettings(release);
-  // A file may hold only one name of a setting.
+  // A config file may not contain both a setting and its deprecated alias.
   if ("deadRetention" in settings) delete settings["goneRetention"];
   const entries = Object.entries(settings)
     .filter(([key, value]) => value !== null && key !== "advertise")

@@ -1,4 +1,5 @@
-// The public names of a build: exports and their members, flags, variables, routes, JSON fields and metrics.
+// Collects the public names of a build: exports and their members, flags, environment variables, routes, JSON fields
+// and metrics.
 
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,16 +10,19 @@ import { entriesOf, gossip, outputOf, packagesOf, startAgent } from "./build.js"
 /** Each name is `subject: name`, like `flag events: --latest`. */
 type Names = string[];
 
-/** Names that a later release replaced, where both cannot hold. The upgrade notes list them. */
+/**
+ * Released names that are allowed to be missing, because they cannot coexist with their replacements. The upgrade notes
+ * list them.
+ */
 const SUPERSEDED = [
-  // A flat list cannot hide an alias from a sum over the kinds.
+  // In a flat list of figures, an alias would be counted twice by anyone who sums over the kinds.
   /figures: (frames|bytes)(In|Out)\.(ask|evidence)$/,
   /figures: rejected\.(teller-often-wrong|verdict-unknown|too-many-accusations)$/,
-  // Metadata in the output of --json is plain text, and no longer { "text": … }.
+  // The output of --json has metadata values as plain strings, where early releases had { "text": … }.
   /^json gossip .*metadata\.zone: text$/,
 ];
 
-/** The text of a frozen list: one line for each subject. */
+/** Returns the build's public names in the format of the files in names/, with one line for each subject. */
 export async function freeze(build: BuiltRevision): Promise<string> {
   const lines = new Map<string, string>();
   for (const name of [...(await namesOf(build))].sort()) {
@@ -28,7 +32,7 @@ export async function freeze(build: BuiltRevision): Promise<string> {
   return `${[...lines.values()].join("\n")}\n`;
 }
 
-/** The names of a frozen list that the build lacks. */
+/** Returns the names in `frozen`, a release's recorded list, that the build lacks. */
 export async function missingFrom(build: BuiltRevision, names: Set<string>, frozen: string) {
   const missing: Names = [];
   for (const line of frozen.trim().split("\n")) {
@@ -47,11 +51,11 @@ export async function namesOf(build: BuiltRevision): Promise<Set<string>> {
   return new Set([...found.flat(), ...typeNames(build), ...protoNames(build)]);
 }
 
-/** Whether the command accepts a flag or a variable that its help omits. */
+/** Returns true if the CLI accepts a flag or environment variable even though its help does not list it. */
 async function isHidden(build: BuiltRevision, subject: string, word: string): Promise<boolean> {
   const [kind, , ...command] = subject.split(" ");
   if (kind === "flag") {
-    // The command reports the first flag that it does not know, and runs nothing.
+    // The CLI reports the first unknown flag and runs nothing. If it reports `--unknown`, it has accepted `word`.
     const { stderr } = await gossip(build, [...command, word, "1", "--unknown"]).ended;
     return stderr.includes("unknown option '--unknown'");
   }
@@ -73,7 +77,7 @@ async function valueNames(build: BuiltRevision): Promise<Names> {
   return names;
 }
 
-/** Exported types, with the members of each, and the members of those that have no name of their own. */
+/** Returns the names of the exported types, of their members, and of those members' own members. */
 function typeNames(build: BuiltRevision): Names {
   const entries = entriesOf(build);
   const files = Array.from(entries.values(), ({ types }) => types);
@@ -109,7 +113,7 @@ function typeNames(build: BuiltRevision): Names {
   return names;
 }
 
-/** The flags and variables in the help of a command and of its subcommands. */
+/** Returns the commands, flags and environment variables in the help of a command and of its subcommands. */
 async function commandNames(build: BuiltRevision, path: readonly string[]): Promise<Names> {
   const help = await outputOf(gossip(build, [...path, "--help"]));
   const sections = (heading: RegExp) =>
@@ -135,23 +139,25 @@ async function commandNames(build: BuiltRevision, path: readonly string[]): Prom
   return names;
 }
 
-/** What a running agent answers: its routes, their JSON, the JSON of commands, and its metrics. */
+/**
+ * Starts an agent, and returns its routes, the JSON fields of those routes and of the CLI's output, and its metrics.
+ */
 async function agentNames(build: BuiltRevision): Promise<Names> {
   await using agent = await startAgent(build, ["--name", "a", "--metadata", "zone=eu"]);
   const { address, admin } = agent;
   const names: Names = [];
   const routes = filesOf(build, "dist", ".js").flatMap((code) =>
-    // The bundler breaks long lines inside strings.
+    // Remove the line continuations that the bundler inserts into long strings.
     matches(code.replaceAll("\\\n", ""), /"(\/v1\/[\w/-]+)"/g),
   );
   for (const route of new Set(["/", "/metrics", ...routes])) {
     const query = route === "/v1/explain" ? `?address=${address}` : "";
     const response = await fetch(`http://${admin}${route}${query}`);
     const isJson = response.headers.get("content-type")?.startsWith("application/json");
-    // The API's own errors are JSON with a code, as for a missing parameter.
+    // A JSON error, such as for a missing parameter, also proves that the route exists.
     if (response.ok || isJson) names.push(`route GET: ${route}`);
     if (route === "/metrics") names.push(...metricNames(await response.text()));
-    // The history is empty or not, depending on the moment.
+    // Skip the fields of the history, because whether it is empty depends on timing.
     else if (!response.ok || !isJson || route.endsWith("/history")) await response.body?.cancel();
     else names.push(...fieldsOf(`json ${route}`, await response.json()));
   }

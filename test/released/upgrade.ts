@@ -1,4 +1,5 @@
-// Upgrades a cluster of eight under traffic, member by member. Every second member that is replaced crashes.
+// Upgrades a cluster of eight members under traffic, one member at a time. The replaced members alternately leave and
+// crash.
 
 import { equal } from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -20,8 +21,9 @@ interface Member {
 }
 
 /**
- * `inPlace`: a new member takes the old one's address and data directory, and some are then rolled back.
- * Otherwise it joins through the old one.
+ * Replaces each member that runs `release` with one that runs `build`. With `inPlace`, each new member takes over the
+ * old member's address and data directory, and some members are then rolled back. Otherwise each new member joins with
+ * the old member as its seed.
  */
 export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPlace: boolean) {
   const folder = mkdtempSync(join(tmpdir(), "gossip-"));
@@ -35,7 +37,8 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
     const options = {
       address: listen,
       info: { name },
-      // A busy machine can stall a starting process for seconds. A crash closes the port, and needs no timeout.
+      // A long timeout, because a busy machine can stall a starting process for seconds. A crash is still detected at
+      // once, because the port closes.
       probeTimeoutMs: 10_000,
       seeds: seed === undefined ? [] : [seed.address],
       ...(inPlace && { dataDir: join(folder, String(index % SIZE)) }),
@@ -58,7 +61,7 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
   try {
     const first = await start(release, 0);
     const others = Array.from({ length: SIZE - 1 }, (_, index) => start(release, index + 1, first));
-    // Each new member is appended, so the second round meets the upgraded ones.
+    // The loop appends each new member, so it continues into the upgraded members to roll them back.
     const line = [first, ...(await Promise.all(others))];
     await checkCluster([...members]);
     for (const [index, old] of line.entries()) {
@@ -77,7 +80,7 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
       await checkNoFaults([...members], stopped);
     }
   } catch (error) {
-    // Tells a starved process from a lost message.
+    // Add each process's CPU use and stalls to the error, to distinguish a starved process from a lost message.
     const loads = Array.from(members, ({ child }) => child.call("load").catch(String));
     throw new Error(`${error}\n${(await Promise.all(loads)).join("; ")}`, { cause: error });
   } finally {
@@ -85,7 +88,10 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
   }
 }
 
-/** Waits until each member lists exactly the others and has what they have sent by now. Then each asks each. */
+/**
+ * Waits until every member lists exactly these members, and has received the updates and messages sent so far. Then
+ * sends a request between every pair of members that support requests.
+ */
 async function checkCluster(members: readonly Member[]): Promise<void> {
   const sent = await viewsOf(members);
   const names = String(members.map(({ name }) => name).sort());

@@ -1,4 +1,4 @@
-// A peer that was away for longer than the tombstone retention revives no forgotten member.
+// Tests that a peer that was away for longer than the tombstone retention does not resurrect forgotten members.
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator, type SimulatorOptions } from "../../src/simulator/index.js";
@@ -19,20 +19,20 @@ function clusterOf(peers: number, more: Partial<SimulatorOptions> = {}): Simulat
   return sim;
 }
 
-/** Runs until the others have forgotten the dead, and watches the lists from then on. */
+/** Runs until `others` have forgotten `dead`, and returns a watch on the member lists from then on. */
 function forgottenBy(sim: Simulator, others: readonly SimPeer[], dead: SimPeer): ListWatch {
   sim.runFor(AWAY_MS);
   expect(others.filter((peer) => peer.remembers(dead.address))).toEqual([]);
   return new ListWatch(sim);
 }
 
-describe("a dead member that the others have forgotten", () => {
+describe("a dead member whose tombstone has expired at the other members", () => {
   test.each([
     { sleepers: 1, countsSleep: false },
     { sleepers: 1, countsSleep: true },
     { sleepers: 2, countsSleep: false },
   ])(
-    "stays forgotten when $sleepers sleeping peers wake (their clocks count sleep: $countsSleep)",
+    "is not listed again when $sleepers suspended peers wake up (their clocks include the time asleep: $countsSleep)",
     (how) => {
       const sim = clusterOf(6);
       const sleepers = sim.peers.slice(0, how.sleepers);
@@ -49,7 +49,7 @@ describe("a dead member that the others have forgotten", () => {
   );
 
   test.each(["its own", "old"] as const)(
-    "stays forgotten when a peer starts with %s disk",
+    "is not listed again when a peer that was down restarts with %s disk contents",
     (disk) => {
       const sim = clusterOf(6, { options: { ...OPTIONS, dataDir: "disk" } });
       const [back, dead] = [sim.peer(0), sim.peer(2)];
@@ -70,7 +70,7 @@ describe("a dead member that the others have forgotten", () => {
 });
 
 test.each([1, 3, 4])(
-  "a peer that slept sends no dead member to a legacy peer (seed %i)",
+  "a peer that wakes from a long sleep does not gossip a long-dead member to a legacy peer (seed %i)",
   (seed) => {
     const sim = new Simulator({
       seed,
@@ -84,7 +84,7 @@ test.each([1, 3, 4])(
     sim.sleep(sleeper);
     sim.killHost(dead);
     sim.runFor(25 * MINUTE_MS);
-    // The restart clears what the legacy peer had been told.
+    // Restart the legacy peer, so that it has no record of the dead member.
     sim.crash(original);
     sim.runFor(30_000);
     sim.restart(original);
@@ -97,7 +97,7 @@ test.each([1, 3, 4])(
 );
 
 test.each(["asleep", "paused"])(
-  "a peer that was %s does not pass on a legacy peer that died meanwhile",
+  "a peer that was %s does not gossip a legacy peer that died during its absence",
   (how) => {
     const options = { ...OPTIONS, pingPeriodMs: 5_000 };
     const sim = new Simulator({ seed: 1, peers: 4, originals: 2, options });
@@ -109,7 +109,7 @@ test.each(["asleep", "paused"])(
     else sim.pause(away);
     sim.killHost(dead);
     sim.runFor(25 * MINUTE_MS);
-    // The restart clears what the legacy peer had been told.
+    // Restart the other legacy peer, so that it has no record of the dead member.
     sim.crash(other);
     sim.runFor(MINUTE_MS);
     sim.restart(other);
@@ -122,7 +122,7 @@ test.each(["asleep", "paused"])(
   },
 );
 
-test("a clock that is set ahead changes no list, because the surviving links show that no peer slept", () => {
+test("a forward clock jump changes no member list, because the intact links show that the peer did not sleep", () => {
   const sim = clusterOf(6);
   const lists = new ListWatch(sim);
   sim.jumpClock(sim.peer(0), AWAY_MS);
@@ -131,7 +131,7 @@ test("a clock that is set ahead changes no list, because the surviving links sho
   expect(sim.agrees).toBe(true);
 });
 
-test("a clock that is set ahead changes no list, even with stale links to a vanished majority", () => {
+test("a forward clock jump changes no member list, even if the peer has stale links to a majority of hosts that vanished", () => {
   const sim = clusterOf(8);
   const rest = sim.peers.slice(0, 3);
   for (const peer of sim.peers.slice(3)) sim.killHost(peer);
@@ -143,7 +143,7 @@ test("a clock that is set ahead changes no list, even with stale links to a vani
   expect([lists.additions, lists.removals]).toEqual([[], []]);
 });
 
-test("requests and retained messages expire during a long sleep", async () => {
+test("a queued request and a retained message expire while their peer sleeps for 25 hours", async () => {
   const options = { pingPeriodMs: PING_PERIOD_MS };
   const sim = new Simulator({ seed: 1, peers: 3, start: "converged", options });
   const [sleeper, asker] = [sim.peer(0), sim.peer(1)];
@@ -176,34 +176,37 @@ test("requests and retained messages expire during a long sleep", async () => {
   expect(told).not.toContain("message");
 });
 
-/** The number of links that a peer has opened, most of them to addresses without a peer. */
+/** Returns the number of links that a peer has opened, including attempts at addresses where no peer runs. */
 function linksOpened({ native }: SimPeer): number {
   return native?.counters.linksOpened ?? 0;
 }
 
-/** The number of members that a peer's next boot would dial. */
+/** Returns the number of members that the peer would save, and dial after a restart. */
 function kept({ native, host }: SimPeer): number {
   return [...(native?.keptMembers(host.monotonicMs()) ?? [])].length;
 }
 
-alone("withholds its list after a sleep that may have outlasted the tombstones", (scene) => {
-  const { stage, subject, forger } = scene;
-  const asker = nth(forger.members(subject, 3), 0);
-  stage.pass(3 * SECOND_MS);
-  const answer = (seq: number) => {
-    asker.sends({ type: "probe", seq, fingerprint: { count: 3, lanes: [1, 2, 3, 4] } });
-    stage.pass(HEARD_MS);
-    return asker.got("probe-answer").find((each) => each.seq === seq)?.comparison.type;
-  };
-  stage.check("the peer compares its list", answer(1) === "different");
-  stage.sim.jumpClock(subject, 30 * HOUR_MS);
-  stage.check("the peer withholds its list while it may have slept", answer(2) === "busy");
-  stage.pass(5 * SECOND_MS);
-  stage.check("the peer compares its list again", answer(3) === "different");
-});
+alone(
+  "a peer refuses to exchange its member list just after a sleep that may have outlasted the tombstones",
+  (scene) => {
+    const { stage, subject, forger } = scene;
+    const asker = nth(forger.members(subject, 3), 0);
+    stage.pass(3 * SECOND_MS);
+    const answer = (seq: number) => {
+      asker.sends({ type: "probe", seq, fingerprint: { count: 3, lanes: [1, 2, 3, 4] } });
+      stage.pass(HEARD_MS);
+      return asker.got("probe-answer").find((each) => each.seq === seq)?.comparison.type;
+    };
+    stage.check("the peer compares its list", answer(1) === "different");
+    stage.sim.jumpClock(subject, 30 * HOUR_MS);
+    stage.check("the peer withholds its list while it may have slept", answer(2) === "busy");
+    stage.pass(5 * SECOND_MS);
+    stage.check("the peer compares its list again", answer(3) === "different");
+  },
+);
 
 alone(
-  "drops its list after a long isolation, and looks for a few former members",
+  "a peer discards its member list after a long isolation, and redials at most maxFormerMembers of the former members",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 20);
     stage.pass(SECOND_MS);
@@ -230,7 +233,7 @@ alone(
 );
 
 alone(
-  "stops dialling former members when their time is over",
+  "a peer stops dialling former members when their retention expires",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 5);
     stage.pass(SECOND_MS);
@@ -251,7 +254,7 @@ alone(
 );
 
 scenario(
-  "three peers reunite after they have forgotten each other",
+  "three peers reunite after a split that outlasted their tombstones",
   { peers: 3, options: SLOW, isChecked: false },
   (stage) => {
     const { sim } = stage;

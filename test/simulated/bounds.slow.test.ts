@@ -1,11 +1,11 @@
-// Bounds on what other members can make a peer send or open.
+// Tests the limits on how much other members can make a peer send, and how many links they can make it open.
 
 import { HEARD_MS, LINKED_MS } from "./support/durations.js";
 import { forged, nowhere } from "./support/forger.js";
 import { alone } from "./support/scene.js";
 import { scenario } from "./support/stage.js";
 
-/** Records of failed members. */
+/** Returns forged records of `count` failed members. */
 function tombstones(count: number, from = 1_000) {
   return Array.from({ length: count }, (_, index) =>
     forged(nowhere(from + index), { status: "failed" }),
@@ -13,7 +13,7 @@ function tombstones(count: number, from = 1_000) {
 }
 
 alone(
-  "limits the rate of answers and whole lists on one link",
+  "a peer rate-limits the probe answers and full member lists that it sends on one link",
   ({ stage, subject, forger }) => {
     const link = forger.links(subject, nowhere(1));
     stage.pass(HEARD_MS);
@@ -37,7 +37,7 @@ alone(
 );
 
 alone(
-  "respects maxLinks while it asks others for their links",
+  "a peer respects maxLinks while `askLinks` queries many members",
   ({ stage, subject, forger }) => {
     forger.members(subject, 25, 100);
     stage.pass(LINKED_MS);
@@ -58,7 +58,7 @@ alone(
 );
 
 scenario(
-  "repeated stalls worsen local health up to its bound",
+  "repeated stalls raise the local health score, but not above its maximum",
   { peers: 1, isChecked: false },
   (stage) => {
     const { sim } = stage;

@@ -1,4 +1,4 @@
-// Which reports about members a peer accepts. All other members are scripted.
+// Tests which reports about members a peer accepts. All members except the peer under test are scripted.
 
 import { HEARD_MS, LINKED_MS } from "./support/durations.js";
 import { type ForgedLink, forged, GENERATION, nowhere } from "./support/forger.js";
@@ -6,11 +6,11 @@ import { alone, effectsOf, lists, nth, type Scene, tell, twoOf } from "./support
 
 /** A failure report takes effect after two probe timeouts. */
 const GRACE_MS = 1_000;
-/** An unconfirmed report on a member that answers takes effect after eight periods. */
+/** An unconfirmed failure report about a member that still answers takes effect after eight ping periods. */
 const LONG_GRACE_MS = 8_000;
 const MANY = 24;
 
-/** Closes and returns the links of the members that the subject does not watch. */
+/** Closes the links of the members that the peer under test does not watch, and returns those links. */
 function unwatched({ stage, subject }: Scene, links: readonly ForgedLink[]): ForgedLink[] {
   const watched = new Set(subject.peer.watchersOf(subject.address));
   const others = links.filter(({ address }) => !watched.has(address));
@@ -26,7 +26,7 @@ function watched({ subject }: Scene, links: readonly ForgedLink[]): ForgedLink[]
 }
 
 alone(
-  "holds back reports about unwatched members unless a member or the leaver sends them",
+  "a peer applies a report about an unwatched member at once only if it is plausible and comes from a member, even one that has just left",
   (scene) => {
     const { stage, subject, forger } = scene;
     const links = forger.members(subject, MANY);
@@ -54,7 +54,7 @@ alone(
 );
 
 alone(
-  "a report that a responsive member left or failed waits for its answer",
+  "a peer delays a report that a responsive member left or failed, so that the member can refute it",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 4);
     const [reporter, member] = [nth(links, 0), nth(links, 1)];
@@ -78,14 +78,14 @@ alone(
 );
 
 alone(
-  "removes a suspected member at once when it is reported failed",
+  "a peer removes a member that it already suspects as soon as that member is reported failed",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 6);
     const [reporter, member] = [nth(links, 0), nth(links, 1)];
     stage.pass(2_500);
     member.answers = false;
     const isSuspected = () => subject.peer.detail(member.address)?.isSuspected === true;
-    // It is heard, and does not answer.
+    // The member keeps sending frames, but does not answer probes.
     for (let step = 0; step < 100 && !isSuspected(); step += 1) {
       stage.pass(100);
       member.tells([]);
@@ -98,7 +98,7 @@ alone(
 );
 
 alone(
-  "tells a member, and its next boot, that it is held as failed",
+  "a peer sends a failed member's record to that member when it reconnects, even after a restart",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 3);
     const [reporter, member] = [nth(links, 0), nth(links, 1)];
@@ -124,20 +124,23 @@ alone(
   },
 );
 
-alone("raises its version above that of an earlier boot", ({ stage, subject, forger }) => {
-  const reporter = nth(forger.members(subject, 1), 0);
-  stage.pass(HEARD_MS);
-  const version = (subject.native?.own.version ?? 0) + 1_000;
-  reporter.tells([forged(subject.address, { generation: GENERATION - 60_000, version })]);
-  stage.pass(HEARD_MS);
-  stage.check(
-    "the version rises to three above the earlier boot's",
-    subject.native?.own.version === version + 3,
-  );
-});
+alone(
+  "a peer raises its version above the version that its previous process instance had",
+  ({ stage, subject, forger }) => {
+    const reporter = nth(forger.members(subject, 1), 0);
+    stage.pass(HEARD_MS);
+    const version = (subject.native?.own.version ?? 0) + 1_000;
+    reporter.tells([forged(subject.address, { generation: GENERATION - 60_000, version })]);
+    stage.pass(HEARD_MS);
+    stage.check(
+      "the version rises to three above the earlier boot's",
+      subject.native?.own.version === version + 3,
+    );
+  },
+);
 
 alone(
-  "dials the members beyond one reporter's allowance before it lists them",
+  "when one member reports more new members than its allowance, a peer dials the excess members before it lists them",
   ({ stage, subject, forger }) => {
     const reporters = forger.members(subject, 3);
     stage.pass(32_000);
@@ -151,18 +154,21 @@ alone(
   },
 );
 
-alone("three newcomers share one allowance of reported members", ({ stage, subject, forger }) => {
-  const newcomers = forger.members(subject, 3);
-  stage.pass(HEARD_MS);
-  for (const [number, link] of newcomers.entries()) {
-    const told = Array.from({ length: 8 }, (_, index) => nowhere(100 + 10 * number + index));
-    link.tells(told.map((address) => forged(address)));
-  }
-  stage.pass(HEARD_MS);
-  stage.atMost("members", subject.listSize, 1 + 3 + 8);
-});
+alone(
+  "three newly joined members share one allowance for the new members that they report",
+  ({ stage, subject, forger }) => {
+    const newcomers = forger.members(subject, 3);
+    stage.pass(HEARD_MS);
+    for (const [number, link] of newcomers.entries()) {
+      const told = Array.from({ length: 8 }, (_, index) => nowhere(100 + 10 * number + index));
+      link.tells(told.map((address) => forged(address)));
+    }
+    stage.pass(HEARD_MS);
+    stage.atMost("members", subject.listSize, 1 + 3 + 8);
+  },
+);
 
-alone("dials a candidate at once when it refutes a report", (scene) => {
+alone("a peer immediately dials an unverified member whose incarnation has risen", (scene) => {
   const { stage, subject } = scene;
   const [reporter] = twoOf(scene, 2);
   reporter.tells(Array.from({ length: 9 }, (_, index) => forged(nowhere(100 + index))));

@@ -1,4 +1,5 @@
-// No claim can block a peer's own updates. Implausible or excessive claims are rejected.
+// Tests forged claims about members. No claim may block a peer's own updates, and implausible or excessive claims are
+// rejected.
 
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
@@ -21,7 +22,7 @@ function coreAndForger() {
   return { lone, forger };
 }
 
-describe("a claim about another member", () => {
+describe("a forged record about another member", () => {
   test.each([
     ["an incarnation beyond the range", { incarnation: MAX_COUNTER + 1 }, "version-out-of-range"],
     ["a version beyond the range", { version: MAX_COUNTER + 1 }, "version-out-of-range"],
@@ -45,8 +46,8 @@ describe("a claim about another member", () => {
   });
 });
 
-describe("the reason why a member is not listed", () => {
-  test("is recorded once if its clock is ahead", () => {
+describe("the rejection reason that `explain` shows for an unlisted member", () => {
+  test("is recorded only once for a member whose clock is too far ahead", () => {
     const lone = new LoneNode();
     const ahead = lone.meets(OTHER);
     const itself = forged(OTHER, { generation: GENERATION + 48 * HOUR_MS });
@@ -56,26 +57,26 @@ describe("the reason why a member is not listed", () => {
     expect(steps).toMatchObject([{ by: OTHER, reason: expect.stringMatching(/set the clock/) }]);
   });
 
-  test("is recorded if the table is full", () => {
+  test("names maxMembers if the member table is full", () => {
     const lone = new LoneNode({ limits: { maxMembers: 1 } });
     lone.meets(OTHER).tells(forged(OTHER));
     const reason = expect.stringContaining("limits.maxMembers, 1");
     expect(lone.core.explain(OTHER)).toMatchObject([{ type: "rejected", reason }]);
   });
 
-  test("is not recorded for members that others invent", () => {
+  test("is not recorded for a member that only a third party reported", () => {
     const { lone, forger } = coreAndForger();
     forger.tells(forged(SUBJECT, { generation: GENERATION + 48 * HOUR_MS }));
     expect(lone.core.explain(SUBJECT)).toEqual([]);
   });
 });
 
-describe("a claim about ourselves", () => {
+describe("a forged record about the peer itself", () => {
   test.each([
     ["a declaration at the highest incarnation", { incarnation: MAX_COUNTER, status: "failed" }],
     ["a goodbye at the highest incarnation", { incarnation: MAX_COUNTER, status: "left" }],
     ["info of the highest version", { version: MAX_COUNTER }],
-  ] as const)("with %s makes us start a new generation with our own info", (_, what) => {
+  ] as const)("with %s makes the peer start a new generation with its own info", (_, what) => {
     const { lone, forger } = coreAndForger();
     forger.tells(forged(US, what));
     lone.advance(5_000);
@@ -92,7 +93,7 @@ describe("a claim about ourselves", () => {
     ["at the limit is exceeded, with a warning", 24, 1],
     ["beyond the limit is ignored, with a warning", 47, 1],
     ["minutes ahead is exceeded without a warning", 0.5, 0],
-  ])("with a generation %s", (_, hours, warnings) => {
+  ])("has this effect on the peer's generation: a forged generation %s", (_, hours, warnings) => {
     const { lone, forger } = coreAndForger();
     for (let count = 0; count < 3; count += 1) {
       forger.tells(forged(US, { generation: GENERATION + hours * HOUR_MS }));
@@ -107,8 +108,8 @@ describe("a claim about ourselves", () => {
   });
 });
 
-describe("failure reports that do not change the list", () => {
-  test("still count: after Dead@10, Alive@2 does not revive the member", () => {
+describe("failure reports that do not change which members are listed", () => {
+  test("still raise the incarnation, so a live record at incarnation 2 does not revive a member that failed at incarnation 10", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER), forged(SUBJECT, { incarnation: 1 }));
@@ -127,7 +128,7 @@ describe("failure reports that do not change the list", () => {
     expect(lone.core.lists(SUBJECT)).toBe(true);
   });
 
-  test("are passed on to other members", () => {
+  test("are forwarded to other members", () => {
     const lone = new LoneNode();
     const [other, third] = [lone.meets(OTHER), lone.meets("10.0.0.3:7946")];
     other.tells(forged(OTHER), forged("10.0.0.3:7946"));
@@ -137,7 +138,7 @@ describe("failure reports that do not change the list", () => {
     expect(third.heardOf(SUBJECT)).toMatchObject({ incarnation: 10, status: "failed" });
   });
 
-  test("are refuted by their subject, however high their incarnation", () => {
+  test("are refuted by the reported member, however high their incarnation", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER));
@@ -157,7 +158,7 @@ describe("a member that floods a peer with requests", () => {
   test.each([
     ["symbols", { type: "symbols-request", seq: 1, from: 0, count: 512 }],
     ["records", { type: "records-request", seq: 1, hashes: [], all: true }],
-  ] as const)("for %s is rate limited", (_, frame) => {
+  ] as const)("for %s is rate limited to maxRequestsPerSecond", (_, frame) => {
     const lone = new LoneNode();
     const liar = lone.meets("10.0.0.9:7946");
     for (let count = 0; count <= maxRequestsPerSecond; count += 1) liar.sends(frame);
@@ -168,7 +169,7 @@ describe("a member that floods a peer with requests", () => {
   });
 });
 
-test("a reporter is no longer believed at once after maxRefutedReports refuted declarations", () => {
+test("a member's failure reports stop taking effect immediately after maxRefutedReports of them were refuted", () => {
   const limits = { maxRefutedReports: 3 };
   const lone = new LoneNode({ limits });
   const liar = lone.meets("10.0.0.9:7946");

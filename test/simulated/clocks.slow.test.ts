@@ -1,47 +1,55 @@
-// Which time a peer uses when its clock, its stored time and its members disagree.
+// Tests which time a peer uses when its own clock, its stored time and the other members' clocks disagree.
 
 import { DAY_MS, HOUR_MS, LINKED_MS, SECOND_MS } from "./support/durations.js";
 import { GENERATION, nowhere } from "./support/forger.js";
 import { alone, hoursOff } from "./support/scene.js";
 import { CALM_MS, scenario } from "./support/stage.js";
 
-scenario("lists a member that restarts with its clock days ahead", { peers: 6 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(CALM_MS);
-  const peer = sim.peer(4);
-  sim.crash(peer);
-  stage.pass(3_000);
-  sim.jumpClock(peer, 30 * DAY_MS);
-  sim.restart(peer, "back");
-  stage.until("all peers list the member", () => sim.agrees && peer.listSize === 6, 10_000);
-  sim.jumpClock(peer, -30 * DAY_MS);
-  stage.pass(2_000);
-  sim.restart(peer, "again");
-  stage.until(
-    "all peers list the newest name",
-    () =>
-      sim.running.every((other) => other.peer.members().get(peer.address)?.info.name === "again"),
-    10_000,
-  );
-});
+scenario(
+  "a member that restarts with its clock 30 days ahead is listed, and again after the clock is corrected",
+  { peers: 6 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(CALM_MS);
+    const peer = sim.peer(4);
+    sim.crash(peer);
+    stage.pass(3_000);
+    sim.jumpClock(peer, 30 * DAY_MS);
+    sim.restart(peer, "back");
+    stage.until("all peers list the member", () => sim.agrees && peer.listSize === 6, 10_000);
+    sim.jumpClock(peer, -30 * DAY_MS);
+    stage.pass(2_000);
+    sim.restart(peer, "again");
+    stage.until(
+      "all peers list the newest name",
+      () =>
+        sim.running.every((other) => other.peer.members().get(peer.address)?.info.name === "again"),
+      10_000,
+    );
+  },
+);
 
-scenario("agrees without a warning after a fast clock is corrected", { peers: 5 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(CALM_MS);
-  for (const byMs of [20 * HOUR_MS, -20 * HOUR_MS, -20 * HOUR_MS, 20 * HOUR_MS]) {
-    sim.jumpClock(sim.peer(2), byMs);
-    stage.pass(5_000);
-    sim.restart(sim.peer(4));
-    stage.untilAgreed(5_000);
-  }
-  stage.check(
-    "no peer raises a warning",
-    sim.running.every(({ peer }) => (peer.health().warnings ?? []).length === 0),
-  );
-});
+scenario(
+  "the cluster agrees without warnings while one member's clock jumps 20 hours forward and back",
+  { peers: 5 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(CALM_MS);
+    for (const byMs of [20 * HOUR_MS, -20 * HOUR_MS, -20 * HOUR_MS, 20 * HOUR_MS]) {
+      sim.jumpClock(sim.peer(2), byMs);
+      stage.pass(5_000);
+      sim.restart(sim.peer(4));
+      stage.untilAgreed(5_000);
+    }
+    stage.check(
+      "no peer raises a warning",
+      sim.running.every(({ peer }) => (peer.health().warnings ?? []).length === 0),
+    );
+  },
+);
 
 alone(
-  "one other clock corrects a wrong stored time",
+  "one other member's correct clock overrides a wrong time that the peer has stored",
   ({ stage, subject, forger }) => {
     const { sim } = stage;
     sim.jumpClock(subject, 20 * HOUR_MS);
@@ -52,7 +60,7 @@ alone(
     sim.restart(subject);
     stage.check("the peer uses its stored time", hoursOff(subject) > 19);
     const clock = GENERATION + Math.floor(sim.nowMs);
-    // Three members on one host, which also use the wrong time, have one vote.
+    // Three members that share the wrong time are on one host, so together they count as one vote.
     for (const port of [1, 2, 3]) {
       forger.links(subject, `10.7.7.7:${port}`, { clock: clock + 20 * HOUR_MS });
     }
@@ -65,7 +73,7 @@ alone(
   { dataDir: "disk" },
 );
 
-alone("catches up with the time after its machine has slept", ({ stage, subject }) => {
+alone("a peer's time catches up after its machine has slept for 14 hours", ({ stage, subject }) => {
   const { sim } = stage;
   sim.sleep(subject);
   stage.pass(14 * HOUR_MS);

@@ -46,7 +46,7 @@ describe("a clock that was set back before a restart", () => {
     ["almost a day", 23 * HOUR_MS],
     ["three days", 3 * DAY_MS],
     ["years", 1_000 * DAY_MS],
-  ])("by %s: the peer takes its previous generation plus one", (_, byMs) => {
+  ])("by %s: the peer uses its previous generation plus one", (_, byMs) => {
     restartSetBackBy(byMs);
   });
 
@@ -54,26 +54,29 @@ describe("a clock that was set back before a restart", () => {
     ["two days behind", -2 * DAY_MS],
     ["weeks behind", -20 * DAY_MS],
     ["two days ahead", 2 * DAY_MS],
-  ])("a first peer, which has no seeds, is corrected by its data directory: %s", (_, byMs) => {
-    const sim = new Simulator({
-      seed: 1,
-      peers: 3,
-      start: "stopped",
-      seedsOf: (index) => (index === 0 ? [] : [0]),
-      options: { dataDir: "/data" },
-    });
-    for (const peer of sim.peers) sim.restart(peer);
-    sim.expectAgreement({ withinMs: 10_000 });
-    const first = sim.peer(0);
-    sim.crash(first);
-    sim.jumpClock(first, byMs);
-    sim.runFor(20_000);
-    sim.restart(first);
-    sim.expectAgreement({ withinMs: 5_000 });
-    expect(first.peer.health().isJoined).toBe(true);
-  });
+  ])(
+    "a peer without seeds rejoins through its data directory although its clock is %s",
+    (_, byMs) => {
+      const sim = new Simulator({
+        seed: 1,
+        peers: 3,
+        start: "stopped",
+        seedsOf: (index) => (index === 0 ? [] : [0]),
+        options: { dataDir: "/data" },
+      });
+      for (const peer of sim.peers) sim.restart(peer);
+      sim.expectAgreement({ withinMs: 10_000 });
+      const first = sim.peer(0);
+      sim.crash(first);
+      sim.jumpClock(first, byMs);
+      sim.runFor(20_000);
+      sim.restart(first);
+      sim.expectAgreement({ withinMs: 5_000 });
+      expect(first.peer.health().isJoined).toBe(true);
+    },
+  );
 
-  test("removes no other member from a list", () => {
+  test("causes no member to be removed from any list", () => {
     const sim = new Simulator({ seed: 1, peers: 12, start: "converged" });
     sim.runFor(5_000);
     const peer = sim.peer(3);
@@ -86,7 +89,7 @@ describe("a clock that was set back before a restart", () => {
   });
 });
 
-test("peers that adopted a first clock two days ahead agree again after it is corrected", () => {
+test("peers that adopted the time of a first member whose clock was two days ahead agree again after that clock is corrected", () => {
   const sim = new Simulator({ seed: 1, peers: 3, start: "stopped" });
   const twoDaysMs = 48 * 3_600_000;
   const [first, second] = [sim.peer(0), sim.peer(1)];
@@ -103,7 +106,7 @@ test("peers that adopted a first clock two days ahead agree again after it is co
   sim.expectAgreement({ withinMs: 20_000 });
 });
 
-test("a peer whose clock was years ahead drops its tombstones of that time, which others reject", async () => {
+test("a peer discards the tombstones that it created while its clock was years ahead, because other members reject them", async () => {
   const run = { seed: 8_004_605, peers: 6, faults: [2, 6, 7, 9, 10], faultsForMs: 20_000 };
   expect((await runRandom(run)).violations).toEqual([]);
 });

@@ -1,10 +1,13 @@
-// `gossip/cron` warns of jobs that no member runs.
+// Tests that `gossip/cron` warns about jobs that no member runs.
 
 import { expect, test, vi } from "vitest";
 import { runCoordinator } from "../../src/adapters/cron.js";
 import { Simulator } from "../../src/simulator/index.js";
 
-/** A first member, and the warnings of all members that name `where`. */
+/**
+ * Starts the first member. Returns it with a function that adds a second member, and a function that returns the logged
+ * warnings that mention `where`.
+ */
 async function start() {
   const warn = vi.fn();
   const logger = { debug() {}, info() {}, warn, error() {} };
@@ -27,16 +30,19 @@ function fireJobs({ shouldRun }) {
 test.each([
   ["older", 4_000],
   ["newer", 61_000],
-])("an owner without a coordinator causes one warning if it is %s", async (age, withinMs) => {
-  const { sim, first, add, warnings } = await start();
-  const second = await add();
-  const coordinator = runCoordinator(age === "older" ? second : first);
-  for (const _ of [1, 2]) {
-    fireJobs(coordinator);
-    await sim.runForAsync(withinMs);
-    expect(warnings()).toHaveLength(1);
-  }
-});
+])(
+  "a member that owns jobs but has no coordinator causes exactly one warning, if it is the %s member",
+  async (age, withinMs) => {
+    const { sim, first, add, warnings } = await start();
+    const second = await add();
+    const coordinator = runCoordinator(age === "older" ? second : first);
+    for (const _ of [1, 2]) {
+      fireJobs(coordinator);
+      await sim.runForAsync(withinMs);
+      expect(warnings()).toHaveLength(1);
+    }
+  },
+);
 
 test.each([
   ["creates its coordinator late", (peer) => runCoordinator(peer)],
@@ -55,7 +61,7 @@ test.each([
   expect(warnings()).toEqual([]);
 });
 
-test("a member that where excludes causes no warning", async () => {
+test("a member without a coordinator causes no warning if `where` excludes it", async () => {
   const { sim, add, warnings } = await start();
   const worker = await add();
   fireJobs(runCoordinator(worker, { where: ({ address }) => address === worker.address }));

@@ -1,4 +1,5 @@
-// Callers' reports: which members they degrade, for how long, and at what cost.
+// Tests callers' reports of failed calls: which members they mark as degraded, for how long, and how much traffic they
+// cause.
 
 import type { CallOutcome } from "gossip";
 import { expect, test } from "vitest";
@@ -21,7 +22,7 @@ function cluster() {
   return { sim, address, report, health };
 }
 
-test("only a majority of at least two callers degrades a member, and successful calls restore it", async () => {
+test("a member is degraded only if at least two callers and a majority of its callers report failures, and successful calls restore it", async () => {
   const { report, health } = cluster();
   await report([0], "failed");
   expect(health()).toEqual(["serving"]);
@@ -34,7 +35,7 @@ test("only a majority of at least two callers degrades a member, and successful 
   expect(health()).toEqual(["serving"]);
 });
 
-test("a degraded member stays listed, owns no key, and is reported to event readers and newcomers", async () => {
+test("a degraded member stays listed but owns no key, and its health reaches event readers and new members", async () => {
   const { sim, address, report, health } = cluster();
   const { peer } = sim.peer(3);
   const told: string[] = [];
@@ -55,7 +56,7 @@ test("a degraded member stays listed, owns no key, and is reported to event read
   expect(peer.stats().epochChanges).toBe(1);
 });
 
-test("reports are dropped when their caller dies, and expire", async () => {
+test("a caller's report of failed calls is dropped when the caller dies, and otherwise expires", async () => {
   const { sim, report, health } = cluster();
   await report([1, 2], "failed");
   sim.crash(sim.peer(1));
@@ -73,7 +74,7 @@ test("reports are dropped when their caller dies, and expire", async () => {
   ).toEqual([]);
 });
 
-test("successful calls send nothing, and flapping outcomes send at most five updates a second", async () => {
+test("reporting successful calls sends nothing, and alternating outcomes send at most five updates per second", async () => {
   const { sim, address, report } = cluster();
   const { peer } = sim.peer(0);
   const updates = () => sim.peer(1).peer.stats().rumorsNew;
@@ -88,7 +89,7 @@ test("successful calls send nothing, and flapping outcomes send at most five upd
   expect(updates() - before).toBeLessThanOrEqual(10);
 });
 
-test("a report counts only for another member, and an invalid outcome is refused", () => {
+test("`report` ignores unknown addresses and the peer's own address, and throws on an invalid outcome", () => {
   const { sim, address } = cluster();
   const { peer } = sim.peer(0);
   for (const each of ["__proto__", peer.address, address]) peer.report(each, "failed");

@@ -1,4 +1,4 @@
-// What failure detection costs, and how it behaves under packet loss and mass failures.
+// Tests the cost of failure detection, and its behaviour under packet loss and mass failures.
 
 import { expect, test } from "vitest";
 import { NodeCounters } from "../../src/base/core/node-counters.js";
@@ -39,7 +39,7 @@ test.each(["crash", "killHost"] as const)(
   },
 );
 
-scenario("a short stall removes no member", { peers: 16 }, (stage) => {
+scenario("a stall of 1.4 s removes no member", { peers: 16 }, (stage) => {
   const { sim } = stage;
   stage.pass(CALM_MS);
   const watch = new ListWatch(sim);
@@ -52,7 +52,7 @@ scenario("a short stall removes no member", { peers: 16 }, (stage) => {
   stage.atMost("health score of the stalled peer", sim.peer(5).native?.healthScore ?? 9, 0);
 });
 
-scenario("a vanished host costs a bounded number of probes", { peers: 24 }, (stage) => {
+scenario("detecting a vanished host takes a bounded number of probes", { peers: 24 }, (stage) => {
   const { sim } = stage;
   stage.pass(CALM_MS);
   const before = counted(sim);
@@ -82,32 +82,40 @@ scenario(
   },
 );
 
-scenario("an immediate restart removes no member", { peers: 16 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(CALM_MS);
-  const watch = new ListWatch(sim);
-  const before = counted(sim);
-  sim.crash(sim.peer(7));
-  stage.pass(25);
-  sim.restart(sim.peer(7));
-  stage.pass(3_000);
-  stage.atMost("members removed", watch.removals.length, 0);
-  stage.atMost("exchanges", grown(before, counted(sim)).probesServed, 40);
-});
+scenario(
+  "a member that restarts within 25 ms is not removed from any list",
+  { peers: 16 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(CALM_MS);
+    const watch = new ListWatch(sim);
+    const before = counted(sim);
+    sim.crash(sim.peer(7));
+    stage.pass(25);
+    sim.restart(sim.peer(7));
+    stage.pass(3_000);
+    stage.atMost("members removed", watch.removals.length, 0);
+    stage.atMost("exchanges", grown(before, counted(sim)).probesServed, 40);
+  },
+);
 
-scenario("a stalled member returns at a bounded cost", { peers: 16 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(CALM_MS);
-  const before = counted(sim);
-  sim.pause(sim.peer(7));
-  stage.pass(12_000);
-  sim.resume(sim.peer(7));
-  stage.until("the member is back", () => sim.agrees, 270);
-  stage.pass(3_000);
-  const { indirectProbesServed, differencesFound } = grown(before, counted(sim));
-  stage.atMost("indirect probes", indirectProbesServed, 14);
-  stage.atMost("exchanges that found a difference", differencesFound, 6);
-});
+scenario(
+  "a member that stalled for 12 s rejoins with a bounded number of probes and exchanges",
+  { peers: 16 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(CALM_MS);
+    const before = counted(sim);
+    sim.pause(sim.peer(7));
+    stage.pass(12_000);
+    sim.resume(sim.peer(7));
+    stage.until("the member is back", () => sim.agrees, 270);
+    stage.pass(3_000);
+    const { indirectProbesServed, differencesFound } = grown(before, counted(sim));
+    stage.atMost("indirect probes", indirectProbesServed, 14);
+    stage.atMost("exchanges that found a difference", differencesFound, 6);
+  },
+);
 
 scenario("a member that loses half of its packets stays listed", { peers: 12 }, (stage) => {
   const { sim } = stage;
@@ -121,20 +129,24 @@ scenario("a member that loses half of its packets stays listed", { peers: 12 }, 
   stage.atMost("list changes", rumorsNew, 0);
 });
 
-scenario("20 of 24 restart together and open a bounded number of links", { peers: 24 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(CALM_MS);
-  const before = counted(sim);
-  const starting = sim.peers.slice(4);
-  for (const peer of starting) sim.crash(peer);
-  stage.pass(8_000);
-  for (const peer of starting) sim.restart(peer, { seeds: [sim.peer(0).address] });
-  stage.until("all lists are complete", () => sim.agrees, 200);
-  stage.pass(15_000);
-  const { linksOpened, wholeListsSent } = grown(before, counted(sim));
-  stage.atMost("links opened", linksOpened, 300);
-  stage.check("newcomers are sent whole lists", wholeListsSent >= 5);
-});
+scenario(
+  "when 20 of 24 peers restart together, they open a bounded number of links",
+  { peers: 24 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(CALM_MS);
+    const before = counted(sim);
+    const starting = sim.peers.slice(4);
+    for (const peer of starting) sim.crash(peer);
+    stage.pass(8_000);
+    for (const peer of starting) sim.restart(peer, { seeds: [sim.peer(0).address] });
+    stage.until("all lists are complete", () => sim.agrees, 200);
+    stage.pass(15_000);
+    const { linksOpened, wholeListsSent } = grown(before, counted(sim));
+    stage.atMost("links opened", linksOpened, 300);
+    stage.check("newcomers are sent whole lists", wholeListsSent >= 5);
+  },
+);
 
 scenario("five members that leave together cause no suspicion", { peers: 16 }, (stage) => {
   const { sim } = stage;
@@ -146,19 +158,23 @@ scenario("five members that leave together cause no suspicion", { peers: 16 }, (
   stage.atMost("suspicions", grown(before, counted(sim)).suspicions, 0);
 });
 
-scenario("a member stays listed when a firewall refuses most peers", { peers: 12 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(CALM_MS);
-  const subject = sim.peer(3);
-  const others = sim.peers.filter((peer) => peer !== subject);
-  const before = counted(sim);
-  sim.refuse(others.slice(0, 8), [subject]);
-  sim.resetConnections(subject);
-  stage.pass(5_000);
-  const { indirectProbesServed, rumorsNew } = grown(before, counted(sim));
-  stage.atMost("list changes", rumorsNew, 0);
-  stage.atMost("indirect probes", indirectProbesServed, 13);
-});
+scenario(
+  "a member stays listed when a firewall refuses most peers' connections to it",
+  { peers: 12 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(CALM_MS);
+    const subject = sim.peer(3);
+    const others = sim.peers.filter((peer) => peer !== subject);
+    const before = counted(sim);
+    sim.refuse(others.slice(0, 8), [subject]);
+    sim.resetConnections(subject);
+    stage.pass(5_000);
+    const { indirectProbesServed, rumorsNew } = grown(before, counted(sim));
+    stage.atMost("list changes", rumorsNew, 0);
+    stage.atMost("indirect probes", indirectProbesServed, 13);
+  },
+);
 
 /** The sum of the counters of all running native peers. */
 function counted(sim: Simulator): NodeCounters {

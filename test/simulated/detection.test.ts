@@ -7,7 +7,10 @@ import { eventsOf } from "./support/sim-events.js";
 
 const SEEDS = [1, 2, 3, 4, 5];
 
-/** Each seed meets the watchers' turns at another phase. */
+/**
+ * Creates a converged cluster. The warm-up time depends on the seed, so that each seed hits a different phase of the
+ * watchers' probe schedule.
+ */
 function cluster(seed: number, peers: number): Simulator {
   const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
   sim.runFor(15_000 + 370 * seed);
@@ -15,7 +18,7 @@ function cluster(seed: number, peers: number): Simulator {
 }
 
 test.each(SEEDS.flatMap((seed) => [3, 5, 16].map((peers) => [peers, seed] as const)))(
-  "all of %i peers remove a vanished host within 3.5 s (seed %i)",
+  "in a cluster of %i, all peers remove a vanished host within 3.5 s (seed %i)",
   (peers, seed) => {
     const sim = cluster(seed, peers);
     const gone = sim.peer(seed % peers);
@@ -25,14 +28,17 @@ test.each(SEEDS.flatMap((seed) => [3, 5, 16].map((peers) => [peers, seed] as con
   },
 );
 
-test.each([2, 5, 16])("each of %i idle peers sends a probe about every second period", (peers) => {
-  const sim = cluster(1, peers);
-  const sent = () => sim.peers.reduce((sum, { host }) => sum + host.counters.messagesSent, 0);
-  const before = sent();
-  sim.runFor(60_000);
-  // Each probe has an ack.
-  expect((sent() - before) / 2 / peers / 60).toBeLessThan(0.56);
-});
+test.each([2, 5, 16])(
+  "in an idle cluster of %i, each peer sends about one probe per two ping periods",
+  (peers) => {
+    const sim = cluster(1, peers);
+    const sent = () => sim.peers.reduce((sum, { host }) => sum + host.counters.messagesSent, 0);
+    const before = sent();
+    sim.runFor(60_000);
+    // Divide by two, because each probe also causes an acknowledgement.
+    expect((sent() - before) / 2 / peers / 60).toBeLessThan(0.56);
+  },
+);
 
 test.each(SEEDS)(
   "a member that loses most packets is removed within 20 s, and stays removed (seed %i)",
@@ -58,7 +64,7 @@ function pair(): Simulator {
 }
 
 describe("in a cluster of two, a peer", () => {
-  test("removes a vanished host only after the longest suspicion", () => {
+  test("removes a vanished host only after the maximum suspicion timeout, 8 to 12 s", () => {
     const sim = pair();
     const [left, dead] = [sim.peer(0), sim.peer(1)];
     sim.killHost(dead);
@@ -91,7 +97,7 @@ describe("in a cluster of two, a peer", () => {
     expect(sim.runUntil(isAlone, { withinMs: 500 })).toBeDefined();
   });
 
-  test("removes a crashed member just as fast long after a third peer left", () => {
+  test("removes a crashed member within half a ping period, even if a third peer left a minute earlier", () => {
     const sim = new Simulator({ seed: 1, peers: 3, start: "converged" });
     sim.leave(sim.peer(2));
     sim.runFor(60_000);
@@ -101,7 +107,7 @@ describe("in a cluster of two, a peer", () => {
   });
 });
 
-test("a peer that lost its only other member counts as joined again once that member is forgotten", () => {
+test("a peer that lost its only other member reports isJoined again after that member's tombstone expires", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 2,
@@ -120,7 +126,7 @@ test("a peer that lost its only other member counts as joined again once that me
 describe.each([
   ["send but not receive", "inbound"],
   ["receive but not send", "outbound"],
-] as const)("one peer that can %s", (_, broken) => {
+] as const)("a peer that can %s", (_, broken) => {
   function cutOneWay(sim: Simulator, bad: SimPeer, others: readonly SimPeer[]): void {
     if (broken === "inbound") sim.cut(others, [bad]);
     else sim.cut([bad], others);
@@ -138,7 +144,7 @@ describe.each([
     expect(isListedByNone(others, bad)).toBe(true);
     expect(lists.removedByOthersThan(bad)).toEqual([bad.name]);
     expect(lists.relistedBy(bad)).toEqual([]);
-    // The peer also sends a bounded number of probes to check whether it is cut off.
+    // The isolated peer probes to check whether it is cut off, and the number of these probes must be bounded too.
     expect(bad.peer.stats().probesSent).toBeLessThan(20 * 200);
 
     sim.heal();
@@ -148,7 +154,7 @@ describe.each([
   });
 });
 
-test("every suspicion ends with an event: cleared, failed or left", async () => {
+test("every member-suspected event is followed by suspicion-cleared, member-failed or member-left", async () => {
   const sim = new Simulator({ seed: 3, peers: 12, start: "converged" });
   sim.runFor(3_000);
   const logs = sim.peers.filter(({ index }) => index !== 7 && index !== 8).map(eventsOf);

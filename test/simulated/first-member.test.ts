@@ -1,4 +1,5 @@
-// A peer acts alone only once it has reason to think that it is the first member.
+// Tests that a starting peer acts alone, for example by opening empty shards, only when it has evidence that it is the
+// first member.
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
@@ -7,7 +8,7 @@ import { settle } from "./support/settle.js";
 const text = (value: string) => Buffer.from(value);
 const NAME = "pods.test:7946";
 
-/** Hosts shards, and counts those that open empty. */
+/** Makes a peer hold shards, and counts in `opens` the shards that open without state. */
 function host({ peer }: SimPeer, opens = { empty: 0 }) {
   const open = (_: number, bytes?: Uint8Array) => {
     if (bytes === undefined) opens.empty += 1;
@@ -29,51 +30,57 @@ function publishAndFlush({ peer }: SimPeer, options = {}) {
   return peer.flush(options);
 }
 
-describe.each([0, 300, 3_000, 11_000, 60_000])("the seed returns after %i ms", (awayMs) => {
+describe.each([0, 300, 3_000, 11_000, 60_000])("a seed that restarts after %i ms", (awayMs) => {
   test.each([
     [2, "leave"],
     [5, "leave"],
     [5, "crash"],
-  ] as const)("to %i members after a %s, and finds their state", async (peers, how) => {
-    const sim = new Simulator({ seed: awayMs + peers, peers });
+  ] as const)(
+    "rejoins a cluster of %i after a %s, and finds the cluster's existing state",
+    async (peers, how) => {
+      const sim = new Simulator({ seed: awayMs + peers, peers });
+      const seed = sim.peer(0);
+      const opens = { empty: 0 };
+      for (const peer of sim.peers) host(peer, opens);
+      await settle(sim, sim.peer(1).peer.map("flags").set("a", text("chosen"), { seenBy: "all" }));
+      await sim.runForAsync(5_000);
+      opens.empty = 0;
+      if (how === "leave") await settle(sim, seed.peer.leave());
+      else sim.crash(seed);
+      await sim.runForAsync(awayMs);
+
+      sim.restart(seed);
+      host(seed, opens);
+      const flags = seed.peer.map("flags");
+      expect(
+        await settle(
+          sim,
+          flags.ready().then(() => flags.has("a")),
+        ),
+      ).toBe(true);
+      await sim.runForAsync(5_000);
+      expect(seed.peer.stats().shardsOpen).toBeGreaterThan(0);
+      if (how === "leave") expect(opens.empty).toBe(0);
+    },
+  );
+});
+
+test.each([2, 5])(
+  "a restarted seed in a cluster of %i delivers its first unretained topic message to all subscribers",
+  async (peers) => {
+    const sim = new Simulator({ seed: 1, peers });
     const seed = sim.peer(0);
-    const opens = { empty: 0 };
-    for (const peer of sim.peers) host(peer, opens);
-    await settle(sim, sim.peer(1).peer.map("flags").set("a", text("chosen"), { seenBy: "all" }));
+    const rooms = sim.peers.slice(1).map(({ peer }) => peer.subscribe("room"));
     await sim.runForAsync(5_000);
-    opens.empty = 0;
-    if (how === "leave") await settle(sim, seed.peer.leave());
-    else sim.crash(seed);
-    await sim.runForAsync(awayMs);
-
+    sim.crash(seed);
+    await sim.runForAsync(3_000);
     sim.restart(seed);
-    host(seed, opens);
-    const flags = seed.peer.map("flags");
-    expect(
-      await settle(
-        sim,
-        flags.ready().then(() => flags.has("a")),
-      ),
-    ).toBe(true);
-    await sim.runForAsync(5_000);
-    expect(seed.peer.stats().shardsOpen).toBeGreaterThan(0);
-    if (how === "leave") expect(opens.empty).toBe(0);
-  });
-});
+    await settle(sim, publishAndFlush(seed));
+    for (const room of rooms) expect((await settle(sim, room.next())).value.type).toBe("message");
+  },
+);
 
-test.each([2, 5])("a restarted seed among %i delivers its first room message", async (peers) => {
-  const sim = new Simulator({ seed: 1, peers });
-  const seed = sim.peer(0);
-  const rooms = sim.peers.slice(1).map(({ peer }) => peer.subscribe("room"));
-  await sim.runForAsync(5_000);
-  sim.crash(seed);
-  await sim.runForAsync(3_000);
-  sim.restart(seed);
-  await settle(sim, publishAndFlush(seed));
-  for (const room of rooms) expect((await settle(sim, room.next())).value.type).toBe("message");
-});
-
-test("a seed and another member that restart together wait for the one that kept running", async () => {
+test("a seed and another member that restart together open no empty shards while a third member still has the state", async () => {
   const sim = new Simulator({ seed: 1, peers: 3 });
   const opens = { empty: 0 };
   for (const peer of sim.peers) host(peer, opens);
@@ -90,7 +97,7 @@ test("a seed and another member that restart together wait for the one that kept
 });
 
 test.each([3_000, 3_300, 3_600])(
-  "no signal or remote call makes a seed open empty after %i ms away",
+  "a request's abort signal or a remote request does not make a seed that was down for %i ms open empty shards",
   async (awayMs) => {
     const sim = new Simulator({ seed: 1, peers: 3 });
     const [seed, caller] = [sim.peer(0), sim.peer(2)];
@@ -109,7 +116,7 @@ test.each([3_000, 3_300, 3_600])(
   },
 );
 
-test("a seed that has gone is redialled every second for five minutes, and then less often", () => {
+test("a seed that has left is redialled every second for five minutes, and less often after that", () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
   sim.runFor(5_000);
   sim.leave(sim.peer(0));
@@ -124,7 +131,7 @@ test("a seed that has gone is redialled every second for five minutes, and then 
 });
 
 describe("a peer on a fixed port without seeds", () => {
-  test("is ready and owns keys at once, and listens before it opens shards", async () => {
+  test("is ready and owns keys at once, but waits about 2 s for other members before it opens shards", async () => {
     const sim = new Simulator({ seed: 1, peers: 1, options: { ready: "auto" } });
     const { peer } = sim.peer(0);
     host(sim.peer(0));
@@ -138,7 +145,7 @@ describe("a peer on a fixed port without seeds", () => {
     expect([peer.health().stage, peer.stats().shardsOpen]).toEqual(["alone", 8]);
   });
 
-  test("refuses no burst of room messages while it listens", () => {
+  test("accepts a burst of unretained topic messages while it waits for other members", () => {
     const options = { limits: { maxPublishQueueBytes: 2 ** 20 } };
     const { peer } = new Simulator({ seed: 1, peers: 1, options }).peer(0);
     const room = peer.topic("room", { retain: false });
@@ -146,7 +153,7 @@ describe("a peer on a fixed port without seeds", () => {
     expect(peer.stats().rejected.undelivered).toBe(0);
   });
 
-  describe.each([1, 2])("among %i", (peers) => {
+  describe.each([1, 2])("in a cluster of %i", (peers) => {
     const calls: [string, (sim: SimPeer, wait: object) => Promise<unknown>][] = [
       ["a map's ready()", ({ peer }, wait) => peer.map("flags").ready(wait)],
       [
@@ -158,63 +165,80 @@ describe("a peer on a fixed port without seeds", () => {
       ["a request to a shard", (sim, wait) => host(sim).request("key", "get", text(""), wait)],
     ];
 
-    test.each(calls)("does not fail %s with a short timeout", async (_, call) => {
+    test.each(calls)("completes %s at startup despite a timeout of 100 ms", async (_, call) => {
       const sim = new Simulator({ seed: 1, peers });
       await settle(sim, call(sim.peer(0), { timeoutMs: 100 }));
     });
 
-    test.each(calls)("does not fail %s with a signal", async (_, call) => {
-      const sim = new Simulator({ seed: 1, peers });
-      await settle(sim, call(sim.peer(0), { signal: abortAfter(sim, 1_200) }));
-    });
+    test.each(calls)(
+      "completes %s at startup before its signal aborts at 1.2 s",
+      async (_, call) => {
+        const sim = new Simulator({ seed: 1, peers });
+        await settle(sim, call(sim.peer(0), { signal: abortAfter(sim, 1_200) }));
+      },
+    );
   });
 
-  describe.each([1, 3])("as one of %i candidates", (candidates) => {
-    test.each(["timeout", "signal"])("answers another member within its %s", async (limit) => {
-      const sim = new Simulator({ seed: 1, peers: candidates + 1 });
-      for (const peer of sim.peers.slice(0, candidates)) host(peer);
-      const wait = limit === "signal" ? { signal: abortAfter(sim, 1_200) } : { timeoutMs: 1_200 };
-      const carts = sim.peer(candidates).peer.shards("carts", { count: 8 });
-      await settle(sim, carts.request("key", "get", text(""), wait));
-    });
+  describe.each([1, 3])("as one of %i candidates for a set of shards", (candidates) => {
+    test.each(["timeout", "signal"])(
+      "answers another member's shard request at startup before the request's %s ends it",
+      async (limit) => {
+        const sim = new Simulator({ seed: 1, peers: candidates + 1 });
+        for (const peer of sim.peers.slice(0, candidates)) host(peer);
+        const wait = limit === "signal" ? { signal: abortAfter(sim, 1_200) } : { timeoutMs: 1_200 };
+        const carts = sim.peer(candidates).peer.shards("carts", { count: 8 });
+        await settle(sim, carts.request("key", "get", text(""), wait));
+      },
+    );
   });
 
-  test.each([0, 200])("hands its shards to a successor that was ready %i ms ago", async (agoMs) => {
-    const sim = new Simulator({ seed: 1, peers: 2, start: "stopped", options: { ready: "auto" } });
-    const [first, second] = [sim.peer(0), sim.peer(1)];
+  test.each([0, 200])(
+    "hands its shards over with their state when it leaves %i ms after a second member became ready",
+    async (agoMs) => {
+      const sim = new Simulator({
+        seed: 1,
+        peers: 2,
+        start: "stopped",
+        options: { ready: "auto" },
+      });
+      const [first, second] = [sim.peer(0), sim.peer(1)];
+      const opens = { empty: 0 };
+      first.start();
+      await settle(sim, host(first).request("key", "get", text(""), { timeoutMs: 100 }));
+      second.start();
+      host(second, opens);
+      void second.peer.ready().then(() => sim.after(agoMs, () => void first.peer.leave()));
+      await sim.runForAsync(1_000);
+      expect([second.peer.stats().shardsOpen, opens.empty]).toEqual([8, 0]);
+    },
+  );
+});
+
+test.each([0, 2])(
+  "a peer whose seed is a legacy peer opens empty shards only if the cluster has no native members (native members: %i)",
+  async (natives) => {
+    const seedsOf = (index: number) => (index > natives ? [] : [natives + 1]);
+    const sim = new Simulator({
+      seed: 1,
+      peers: natives + 1,
+      originals: 1,
+      seedsOf,
+      start: "stopped",
+    });
+    for (const process of sim.processes.slice(1).reverse()) process.start();
     const opens = { empty: 0 };
-    first.start();
-    await settle(sim, host(first).request("key", "get", text(""), { timeoutMs: 100 }));
-    second.start();
-    host(second, opens);
-    void second.peer.ready().then(() => sim.after(agoMs, () => void first.peer.leave()));
-    await sim.runForAsync(1_000);
-    expect([second.peer.stats().shardsOpen, opens.empty]).toEqual([8, 0]);
-  });
-});
+    for (const peer of sim.running) host(peer, opens);
+    await sim.runForAsync(10_000);
+    opens.empty = 0;
+    sim.peer(0).start();
+    host(sim.peer(0), opens);
+    await sim.runForAsync(3_000);
+    expect(sim.peer(0).peer.stats().shardsOpen).toBeGreaterThan(0);
+    expect(opens.empty).toBe(natives === 0 ? 8 : 0);
+  },
+);
 
-test.each([0, 2])("a legacy seed with %i native members behind it", async (natives) => {
-  const seedsOf = (index: number) => (index > natives ? [] : [natives + 1]);
-  const sim = new Simulator({
-    seed: 1,
-    peers: natives + 1,
-    originals: 1,
-    seedsOf,
-    start: "stopped",
-  });
-  for (const process of sim.processes.slice(1).reverse()) process.start();
-  const opens = { empty: 0 };
-  for (const peer of sim.running) host(peer, opens);
-  await sim.runForAsync(10_000);
-  opens.empty = 0;
-  sim.peer(0).start();
-  host(sim.peer(0), opens);
-  await sim.runForAsync(3_000);
-  expect(sim.peer(0).peer.stats().shardsOpen).toBeGreaterThan(0);
-  expect(opens.empty).toBe(natives === 0 ? 8 : 0);
-});
-
-describe("beside addresses without a peer", () => {
+describe("a peer whose other seed addresses have no running peer", () => {
   const addresses = [0, 1, 2].map((index) => Simulator.addressOf(index));
   const ips = addresses.map((address) => address.split(":")[0] ?? "");
   const start = (seeds: string[], listed = ips) => {
@@ -235,23 +259,23 @@ describe("beside addresses without a peer", () => {
     return sim.peer(0).peer.health().stage;
   };
 
-  test("a peer that its seed name lists is the first member after 10 s of refusals", () => {
+  test("starts alone after 10 s of refused connections if its seed name also resolves to its own address", () => {
     const sim = start([NAME]);
     expect([stageAfter(sim, 9_900), stageAfter(sim, 5_500)]).toEqual(["seeking", "alone"]);
   });
 
-  test("it waits if the list is static, or if the name does not list it", () => {
+  test("keeps waiting if its seeds are static addresses, or if the seed name does not resolve to its own address", () => {
     expect(stageAfter(start(addresses), 60_000)).toBe("seeking");
     expect(stageAfter(start([NAME], ips.slice(1)), 60_000)).toBe("seeking");
   });
 
-  test("it waits if an address is silent", () => {
+  test("keeps waiting if a seed address is silent instead of refusing connections", () => {
     const sim = start([NAME]);
     sim.partition([sim.peer(0)], [sim.peer(1)]);
     expect(stageAfter(sim, 60_000)).toBe("seeking");
   });
 
-  test("it waits if it has saved members", () => {
+  test("keeps waiting if its data directory lists earlier members", () => {
     const sim = start([NAME]);
     sim.peer(1).start();
     sim.runFor(5_000);

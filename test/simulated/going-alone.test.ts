@@ -1,4 +1,4 @@
-// With `aloneAfterMs`, the survivor of two hosts starts without the other.
+// Tests `aloneAfterMs`, which lets one of two hosts start while the other host is down.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -17,7 +17,7 @@ function twoHosts(more: { minMembers?: number; allow?: () => boolean } = {}) {
   return { sim, logger, start };
 }
 
-test("it goes on alone in time, names the risk, and joins the other later", async () => {
+test("a peer starts alone after aloneAfterMs, warns that work may run twice, and joins the other host later", async () => {
   const { sim, logger, start } = twoHosts();
   const peer = start(0);
   await sim.runForAsync(4_900);
@@ -33,7 +33,7 @@ test("it goes on alone in time, names the risk, and joins the other later", asyn
   expect(peer.health().warnings).toBeUndefined();
 });
 
-test("minMembers prevents it", async () => {
+test("minMembers keeps a peer from starting alone after aloneAfterMs", async () => {
   const { sim, start } = twoHosts({ minMembers: 2 });
   const peer = start(0);
   await sim.runForAsync(30_000);
@@ -41,7 +41,7 @@ test("minMembers prevents it", async () => {
   expect(peer.health().reason).toContain("because minMembers is 2");
 });
 
-test("a member that refuses the link prevents it, until that has been gone for as long", async () => {
+test("a peer does not start alone while a member refuses its link, or until that member has been gone for aloneAfterMs", async () => {
   const { sim, start } = twoHosts({ allow: () => false });
   start(1);
   const peer = start(0);
@@ -55,20 +55,23 @@ test("a member that refuses the link prevents it, until that has been gone for a
 test.each([
   ["the last holder", [1, 0]],
   ["a holder that left first", [0, 1]],
-])("the store of %s still waits for its recoveryMs", async (_, order) => {
-  const { sim, start } = twoHosts();
-  const open = (index: number) =>
-    start(index).store("sessions", { recoveryMs: 30_000, timeoutMs: 5_000, onError() {} });
-  open(1);
-  await settle(sim, open(0).set("ada", 1));
-  for (const index of order) {
-    await sim.runForAsync(20_000);
-    await settle(sim, sim.peer(index).peer.leave());
-  }
-  const store = open(0);
-  await sim.runForAsync(22_000);
-  expect(sim.peer(0).peer.health().stage).toBe("alone");
-  await expect(settle(sim, store.get("ada"))).rejects.toThrow();
-  await sim.runForAsync(5_000);
-  expect(await settle(sim, store.get("ada"))).toBe(1);
-});
+])(
+  "after starting alone, the store of %s still waits for its recoveryMs before it serves reads",
+  async (_, order) => {
+    const { sim, start } = twoHosts();
+    const open = (index: number) =>
+      start(index).store("sessions", { recoveryMs: 30_000, timeoutMs: 5_000, onError() {} });
+    open(1);
+    await settle(sim, open(0).set("ada", 1));
+    for (const index of order) {
+      await sim.runForAsync(20_000);
+      await settle(sim, sim.peer(index).peer.leave());
+    }
+    const store = open(0);
+    await sim.runForAsync(22_000);
+    expect(sim.peer(0).peer.health().stage).toBe("alone");
+    await expect(settle(sim, store.get("ada"))).rejects.toThrow();
+    await sim.runForAsync(5_000);
+    expect(await settle(sim, store.get("ada"))).toBe(1);
+  },
+);

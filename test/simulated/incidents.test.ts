@@ -1,4 +1,5 @@
-// What members tell the engineer on call about a removal, a blocked event loop and a crash loop.
+// Tests the events, logs and metrics that help an on-call engineer to diagnose a member's removal, a blocked event loop
+// and a crash loop.
 
 import { expect, test } from "vitest";
 import { peerMetrics } from "../../src/metrics/index.js";
@@ -8,28 +9,31 @@ import { cluster } from "./support/cluster.js";
 test.each([
   ["crash", "its port is closed"],
   ["pause", "it does not answer"],
-])("after a %s, every member names the cause and the member that decided", (fault, cause) => {
-  const sim = cluster(1, 24);
-  const sick = sim.peer(5);
-  const reasons = new Map();
-  sim.observe({
-    onMemberEvent: ({ peer }, { type, reason }) => {
-      if (type === "member-failed") reasons.set(peer, reason);
-    },
-  });
-  sim[fault](sick);
-  sim.runUntil(() => reasons.size === 23, { withinMs: 20_000 });
-  expect(reasons.size).toBe(23);
-  const deciders = [...reasons.keys()].filter((peer) => peer.stats().failuresDeclared > 0);
-  const expected = deciders.map(({ address }) => `${address} says so: ${cause}`);
-  for (const [peer, reason] of reasons) {
-    if (deciders.includes(peer)) expect(reason).toContain(cause);
-    else expect(expected).toContain(reason);
-    expect(peer.explain(sick.address).map((step) => step.reason)).toContain(reason);
-  }
-});
+])(
+  "after a member's %s, every member-failed event states the cause and the member that declared the failure",
+  (fault, cause) => {
+    const sim = cluster(1, 24);
+    const sick = sim.peer(5);
+    const reasons = new Map();
+    sim.observe({
+      onMemberEvent: ({ peer }, { type, reason }) => {
+        if (type === "member-failed") reasons.set(peer, reason);
+      },
+    });
+    sim[fault](sick);
+    sim.runUntil(() => reasons.size === 23, { withinMs: 20_000 });
+    expect(reasons.size).toBe(23);
+    const deciders = [...reasons.keys()].filter((peer) => peer.stats().failuresDeclared > 0);
+    const expected = deciders.map(({ address }) => `${address} says so: ${cause}`);
+    for (const [peer, reason] of reasons) {
+      if (deciders.includes(peer)) expect(reason).toContain(cause);
+      else expect(expected).toContain(reason);
+      expect(peer.explain(sick.address).map((step) => step.reason)).toContain(reason);
+    }
+  },
+);
 
-/** Three members, and the warnings of the first. */
+/** Starts three members, and collects the warnings that the first member logs. */
 function logged() {
   const lines = [];
   const logger = { debug() {}, info() {}, warn: (_, line) => lines.push(line), error() {} };
@@ -53,7 +57,7 @@ async function sample(registry, name) {
   return Math.max(...values.map(({ value }) => value));
 }
 
-test("a member logs a long block once, even if nobody reads its metrics", () => {
+test("a member logs one warning after its event loop was blocked for 6 s, even if nobody reads its metrics", () => {
   const { sim, lines } = logged();
   block(sim, 6_000);
   sim.runFor(5_000);
@@ -62,7 +66,7 @@ test("a member logs a long block once, even if nobody reads its metrics", () => 
   ]);
 });
 
-test("many short blocks add up in the metrics and the log", async () => {
+test("many short event-loop blocks are summed in the metrics and in one log warning", async () => {
   const { sim, lines } = logged();
   const registry = peerMetrics(sim.peer(0).peer);
   expect(await sample(registry, "gossip_event_loop_delay_seconds")).toBe(0);
@@ -78,7 +82,7 @@ test("many short blocks add up in the metrics and the log", async () => {
 });
 
 test.each([0, 10_000])(
-  "three crashes are a loop, with %i ms between crash and restart",
+  "three crashes of a member are reported as a crash loop, with %i ms between crash and restart",
   async (downMs) => {
     const { sim, lines } = logged();
     const registry = peerMetrics(sim.peer(0).peer);

@@ -41,7 +41,7 @@ test("a newcomer lists 24 members with maximum-size metadata", () => {
   expect(listed?.info.metadata).toEqual(metadataOf(3));
 });
 
-test("a newcomer with a far smaller maxMessageBytes is listed, and lists the others", () => {
+test("a new member with a far smaller maxMessageBytes than the others is listed by them, and lists them", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 6,
@@ -59,7 +59,7 @@ test("a newcomer with a far smaller maxMessageBytes is listed, and lists the oth
   expect(sim.running.map(({ peer }) => peer.members().size)).toEqual([6, 6, 6, 6, 6, 6]);
 });
 
-test("a newcomer lists all members, however low maxRecordsPerFrame is", () => {
+test("a new member receives a list of 100 members although maxRecordsPerFrame is 8", () => {
   const limits = { maxRecordsPerFrame: 8 };
   const sim = new Simulator({ seed: 1, peers: 100, options: { limits }, start: "converged" });
   sim.runFor(2_000);
@@ -86,7 +86,7 @@ test("a newcomer eventually lists all members despite a low maxInflatedBytesPerS
 });
 
 scenario(
-  "a cluster with data directories forms again without seeds",
+  "a cluster with data directories forms again without seeds after all its peers crash",
   { peers: 6, options: { dataDir: "disk" } },
   (stage) => {
     const { sim } = stage;
@@ -103,7 +103,7 @@ scenario(
 );
 
 scenario(
-  "two clusters merge through a seed, and not through a reused address",
+  "two clusters merge when a seed connects them, but not when one reuses an address of the other",
   {
     peers: 12,
     start: "seeded",
@@ -123,7 +123,7 @@ scenario(
     stage.check("the first cluster is unchanged", sim.peer(0).listSize === 5);
     stage.check("the second cluster gains a member", sim.peer(6).listSize === 7);
     const [one, other] = [sim.peer(0), sim.peer(6)].map(({ native }) => native?.clusterIds[0] ?? 0);
-    // A peer that knows only the larger id is down during the merge.
+    // Take down a peer of the cluster with the larger ID, so that it misses the merge.
     const late = sim.peer((one ?? 0) < (other ?? 0) ? 9 : 4);
     sim.crash(late);
     stage.pass(3_000);
@@ -156,7 +156,7 @@ scenario(
 );
 
 alone(
-  "warns of a caller without a cluster only if it stays without one",
+  "a peer warns about a caller that has no cluster ID only if the caller still has none after 11 s",
   ({ stage, subject, forger }) => {
     forger.links(subject, nowhere(1), { process: 7, isMerging: true, clusterIds: [500] });
     stage.pass(HEARD_MS);
@@ -172,7 +172,7 @@ alone(
 );
 
 scenario(
-  "32 peers join through one seed with few bytes",
+  "32 peers that join through one seed send at most 14 kB each, on average, in the first minute",
   { peers: 32, start: "seeded" },
   (stage) => {
     stage.pass(60_000);

@@ -16,16 +16,16 @@ test.each([3, 10, 50])(
   },
 );
 
-test("a seed through which many peers join does not hear of each one from all the others", () => {
+test("the messages that a seed receives grow only linearly when 400 peers join through it", () => {
   const peers = 400;
   const sim = new Simulator({ seed: 1, peers });
   const isOne = (): boolean => sim.peers.every(({ listSize }) => listSize === peers) && sim.agrees;
   expect(sim.runUntil(isOne, { withinMs: 5_000 })).toBeDefined();
-  // Per newcomer: its hello, its request for the list, its own record, and one or two probes.
+  // Each new member sends its hello, its request for the list, its own record, and one or two probes.
   expect(sim.peer(0).host.counters.messagesReceived).toBeLessThan(6 * peers);
 });
 
-test("two clusters whose seeds point at each other never mix", async () => {
+test("two differently named clusters never merge, even if each has a seed in the other", async () => {
   const sim = new Simulator({
     seed: 1,
     peers: 6,
@@ -51,7 +51,7 @@ test("two clusters whose seeds point at each other never mix", async () => {
   expect(reasons.join()).toContain("check the option cluster of both peers");
 });
 
-test("both sides warn when a peer restarts without seeds or saved state and is no other peer's seed", () => {
+test("a peer that restarts without seeds or saved state stays alone, and both it and its former cluster warn", () => {
   const sim = new Simulator({ seed: 1, peers: 4, start: "converged", seedsOf: () => [] });
   sim.runFor(5_000);
   const lone = sim.peer(0);
@@ -68,7 +68,7 @@ test("both sides warn when a peer restarts without seeds or saved state and is n
   expect(sim.running.map(({ listSize }) => listSize)).toEqual([4, 4, 4, 4]);
 });
 
-test("a former seed address that another cluster has taken over does not merge the clusters", () => {
+test("two clusters do not merge when one takes over a former seed address of the other", () => {
   const [ours, theirs] = ["ours.test", "theirs.test"];
   const sim = new Simulator({
     seed: 1,
@@ -88,7 +88,7 @@ test("a former seed address that another cluster has taken over does not merge t
   expect(namesListedBy(sim.peer(3))).toEqual(["peer-3", "peer-4", "taker"]);
 });
 
-test("a sole replica whose seed name resolves to itself joins within 10 s, and keeps looking", () => {
+test("a single replica whose seed name resolves only to itself counts as joined within 10 s, and finds a replica that is added to the name later", () => {
   const sim = new Simulator({ seed: 1, peers: 2, seedsOf: () => [] });
   const [sole, later] = [sim.peer(0), sim.peer(1)];
   sim.setDns("app", [sole.address.split(":")[0] ?? ""]);

@@ -1,4 +1,4 @@
-// Every member hears of a leave, and none mistakes it for a crash.
+// Tests that every member learns of a leave, and that no member mistakes it for a crash.
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -7,7 +7,7 @@ import { eventsOf } from "./support/sim-events.js";
 
 describe("leaving a small cluster", () => {
   test.each([1, 2, 3, 4, 5])(
-    "a member without a link hears of the leave from others (seed %i)",
+    "a member with no link to the leaving peer learns of the leave through other members (seed %i)",
     async (seed) => {
       const sim = new Simulator({ seed, peers: 5, start: "converged" });
       sim.runFor(3_000);
@@ -35,11 +35,11 @@ describe("leaving together", () => {
     [12, 6],
     [12, 11],
     [60, 30],
-    // Most of a leaver's linked members leave too.
+    // In these cases, most members that a leaving peer has links to are leaving too.
     [20, 17],
     [30, 28],
   ])(
-    "of %i peers, %i leave quickly and are reported as left by all that stay",
+    "in a cluster of %i, %i peers leave within a second, and all remaining peers report them as left",
     async (peers, leaving) => {
       for (const seed of [1, 2, 3, 4, 5]) {
         const sim = new Simulator({ seed, peers, start: "converged" });
@@ -47,7 +47,8 @@ describe("leaving together", () => {
         const staying = sim.peers.slice(leaving);
         const leavers = sim.peers.slice(0, leaving);
         const logs = staying.map(eventsOf);
-        // Either at the same moment, or within the time that one leave takes.
+        // Depending on the seed, the peers leave at the same moment or spread over 10 ms, about the duration of one
+        // leave.
         for (const [index, peer] of leavers.entries()) {
           sim.after(seed > 2 ? (index * 7) % 10 : 0, () => sim.leave(peer));
         }
@@ -63,7 +64,7 @@ describe("leaving together", () => {
     },
   );
 
-  test("no peer waits when the whole cluster leaves", () => {
+  test("all peers finish leaving within a second when the whole cluster leaves at once", () => {
     const sim = new Simulator({ seed: 4, peers: 12, start: "converged" });
     sim.runFor(5_000);
     for (const peer of sim.peers) sim.leave(peer);
@@ -73,7 +74,8 @@ describe("leaving together", () => {
 });
 
 test("a peer that is joining through a leaving seed never reports that seed as failed", async () => {
-  // Sweeps the duration of a join: a peer that lists the seed must hear of its leave, or it would report a failure.
+  // Try leave times across the whole duration of a join. A peer that already lists the seed must learn of its leave, or
+  // it would report a failure.
   for (let leavesAtMs = 100; leavesAtMs <= 240; leavesAtMs += 10) {
     const network = { latency: { oneWayMs: 18, jitterMs: 1 }, tls: true };
     const sim = new Simulator({ seed: leavesAtMs, peers: 12, network });
@@ -87,7 +89,7 @@ test("a peer that is joining through a leaving seed never reports that seed as f
   }
 });
 
-test("a leave is reported even if the leaver's clock is behind by more than the tombstone retention", async () => {
+test("a leave is reported as a leave even if the leaving peer's clock is behind by more than the tombstone retention", async () => {
   const minuteMs = 60_000;
   const options = { deadRetentionMs: 30 * minuteMs };
   const sim = new Simulator({ seed: 1, peers: 4, start: "converged", options });
@@ -103,7 +105,7 @@ test("a leave is reported even if the leaver's clock is behind by more than the 
   for (const log of logs) expect(await log()).toEqual([`member-left ${leaver.name}`]);
 });
 
-test("a leaving peer whose links are dead announces its leave over a new one", async () => {
+test("a leaving peer whose links are all dead announces its leave over a new link", async () => {
   // The two sides detect the dead links at different times, and the leave falls in between.
   const run = { seed: 6_001_499, peers: 2, faults: [1, 8, 9], faultsForMs: 19_000 };
   expect((await runRandom(run)).violations).toEqual([]);

@@ -1,4 +1,5 @@
-// Clusters on the legacy protocol, with and without peers of the original program.
+// Tests clusters that use the legacy protocol: our peers in legacy mode (`failureDetection: "immediate"`), and mixed
+// clusters with peers of the original program.
 
 import type { PeerRecord } from "../../src/base/core/record.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
@@ -18,7 +19,7 @@ function ipsFrom(first: number, count: number): string[] {
 }
 
 scenario(
-  "a legacy peer does not dial its own address among its seeds",
+  "a peer in legacy mode does not dial a seed that resolves to its own address",
   {
     peers: 1,
     seedNamesOf: () => ["seeds.test:7946"],
@@ -34,7 +35,7 @@ scenario(
 );
 
 scenario(
-  "a data directory keeps a legacy version rising when the clock is set back",
+  "a peer in legacy mode with a data directory restarts with a higher version, even if its clock was set back",
   { peers: 4, options: { ...IMMEDIATE, dataDir: "disk" } },
   (stage) => {
     const { sim } = stage;
@@ -51,7 +52,7 @@ scenario(
   },
 );
 
-/** Sends these records to the peer in an exchange from a stranger. */
+/** Sends these records to the peer in an exchange from a caller that is not a member. */
 function tell(peer: SimPeer, ...records: readonly Partial<PeerRecord>[]): void {
   call(peer, ...records.map((record) => ({ ...NOBODY, ...record })));
 }
@@ -67,7 +68,7 @@ function isNamed(stage: Stage, subject: SimPeer, name: string): boolean {
 }
 
 scenario(
-  "legacy peers agree through updates, crashes, restarts and leaves",
+  "peers in legacy mode agree after updates, crashes, restarts and leaves",
   { peers: 8, start: "seeded", options: IMMEDIATE },
   (stage) => {
     const { sim } = stage;
@@ -95,23 +96,27 @@ scenario(
   },
 );
 
-scenario("a split legacy cluster heals", { peers: 8, options: IMMEDIATE }, (stage) => {
-  const { sim } = stage;
-  stage.pass(5_000);
-  sim.partition(sim.peers.slice(0, 4), sim.peers.slice(4));
-  stage.until(
-    "the cluster is split in two",
-    () => sim.peers.every(({ listSize }) => listSize === 4),
-    30_000,
-  );
-  sim.peer(1).peer.updateInfo({ name: "apart" });
-  stage.pass(10_000);
-  sim.heal();
-  stage.until("the split heals", () => sim.agrees && sim.peer(0).listSize === 8, 12_000);
-});
+scenario(
+  "a cluster in legacy mode merges again after a split heals",
+  { peers: 8, options: IMMEDIATE },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(5_000);
+    sim.partition(sim.peers.slice(0, 4), sim.peers.slice(4));
+    stage.until(
+      "the cluster is split in two",
+      () => sim.peers.every(({ listSize }) => listSize === 4),
+      30_000,
+    );
+    sim.peer(1).peer.updateInfo({ name: "apart" });
+    stage.pass(10_000);
+    sim.heal();
+    stage.until("the split heals", () => sim.agrees && sim.peer(0).listSize === 8, 12_000);
+  },
+);
 
 scenario(
-  "lists a legacy peer that restarts with its clock set back",
+  "a peer in legacy mode that restarts with its clock set back is listed under its new name",
   { peers: 6, options: IMMEDIATE },
   (stage) => {
     const { sim } = stage;
@@ -127,7 +132,7 @@ scenario(
 );
 
 scenario(
-  "a peer outbids a stranger's record of itself, within a bound",
+  "a peer in legacy mode raises its version above a forged record of itself, unless the forged version is out of range",
   { peers: 4, options: IMMEDIATE, isChecked: false },
   (stage) => {
     const { sim } = stage;
@@ -150,7 +155,7 @@ scenario(
 );
 
 scenario(
-  "a legacy peer lists at most maxMembers",
+  "a peer in legacy mode lists at most maxMembers members",
   {
     peers: 6,
     start: "seeded",
@@ -166,7 +171,7 @@ scenario(
 );
 
 scenario(
-  "a legacy peer remembers a bounded number of dead members",
+  "a peer in legacy mode remembers at most maxDeadMembers dead members",
   {
     peers: 8,
     options: { ...IMMEDIATE, limits: { maxDeadMembers: 1 } },
@@ -181,7 +186,7 @@ scenario(
 );
 
 scenario(
-  "a legacy peer forgets a dead member in time",
+  "a peer in legacy mode forgets a dead member after deadRetentionMs",
   {
     peers: 4,
     options: { ...IMMEDIATE, deadRetentionMs: 60_000 },
@@ -200,21 +205,25 @@ scenario(
   },
 );
 
-scenario("a slow legacy peer stays listed", { peers: 5, options: IMMEDIATE }, (stage) => {
-  const { sim } = stage;
-  stage.pass(5_000);
-  const watch = new ListWatch(sim);
-  for (let round = 0; round < 6; round += 1) {
-    sim.pause(sim.peer(3));
-    stage.pass(2_300);
-    sim.resume(sim.peer(3));
-    stage.pass(3_000);
-  }
-  stage.atMost("removals of the slow peer", watch.removals.length, 0);
-});
+scenario(
+  "a peer in legacy mode stays listed through repeated stalls of 2.3 s",
+  { peers: 5, options: IMMEDIATE },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(5_000);
+    const watch = new ListWatch(sim);
+    for (let round = 0; round < 6; round += 1) {
+      sim.pause(sim.peer(3));
+      stage.pass(2_300);
+      sim.resume(sim.peer(3));
+      stage.pass(3_000);
+    }
+    stage.atMost("removals of the slow peer", watch.removals.length, 0);
+  },
+);
 
 scenario(
-  "a leave reaches 40 legacy peers with bounded calls and bytes",
+  "in legacy mode, a leave reaches a cluster of 40 with a bounded number of concurrent calls and bytes",
   { peers: 40, options: IMMEDIATE },
   (stage) => {
     const { sim } = stage;
@@ -242,7 +251,7 @@ scenario(
 );
 
 scenario(
-  "our peers and legacy peers agree through updates, restarts and leaves",
+  "our peers and legacy peers agree after updates, restarts and leaves",
   { peers: 5, originals: 2, start: "seeded" },
   (stage) => {
     const { sim } = stage;

@@ -1,4 +1,5 @@
-// How a legacy peer treats answers and relayed records. Most other members are scripted.
+// Tests how a peer that speaks the legacy protocol handles answers and relayed records. In most tests, the other
+// members are scripted.
 
 import type { Limits } from "../../src/base/core/limits.js";
 import { DEFAULT_TIMING } from "../../src/base/core/shared-timing.js";
@@ -17,13 +18,16 @@ const SOON_MS = 50;
 interface Play {
   readonly stage: Stage;
   readonly subject: SimPeer;
-  /** The listed members. Each answers with its own record. */
+  /** The scripted members that the peer under test lists. Each answers with its own record. */
   readonly members: readonly StandIn[];
-  /** The peers that the subject does not know yet. */
+  /** The scripted peers that the peer under test does not know yet. */
   readonly others: readonly StandIn[];
 }
 
-/** A scenario with one peer that lists `known` members, and `unknown` other peers. */
+/**
+ * Declares a test with one real peer in legacy mode, `known` scripted members that it lists, and `unknown` scripted
+ * peers that it does not list.
+ */
 function between(
   name: string,
   [known, unknown]: readonly [number, number],
@@ -58,7 +62,7 @@ function nameOf({ peer }: SimPeer, { address }: StandIn): string | undefined {
   return peer.members().get(address)?.info.name;
 }
 
-/** Runs until the member has received an exchange that it has not answered yet. */
+/** Makes the member stop answering, and runs until it has received one more exchange. */
 function asked(stage: Stage, member: StandIn): void {
   member.answer = undefined;
   const before = member.received.length;
@@ -69,14 +73,14 @@ function asked(stage: Stage, member: StandIn): void {
   );
 }
 
-between("exchanges with every member in turn", [4, 0], ({ stage, members }) => {
+between("a peer exchanges with its members in round-robin order", [4, 0], ({ stage, members }) => {
   const before = members.map(({ received }) => received.length);
   stage.pass(12 * SECOND_MS);
   const turns = members.map(({ received }, index) => received.length - nth(before, index));
   stage.check("each member had at least two exchanges", Math.min(...turns) >= 2);
 });
 
-between("prefers a member's own record to a relayed one", [2, 0], (scene) => {
+between("a peer prefers a member's own record to a relayed record", [2, 0], (scene) => {
   const { stage, subject, members } = scene;
   const member = nth(members, 0);
   const { address } = member;
@@ -106,16 +110,20 @@ between("prefers a member's own record to a relayed one", [2, 0], (scene) => {
   );
 });
 
-between("a late answer does not undo a newer update", [1, 0], ({ stage, subject, members }) => {
-  const member = nth(members, 0);
-  asked(stage, member);
-  call(subject, said(member.address, OUR_VERSION + 1, { name: "newer" }));
-  member.release(said(member.address, OUR_VERSION));
-  stage.pass(SOON_MS);
-  stage.check("the update stays", nameOf(subject, member) === "newer");
-});
+between(
+  "a delayed answer does not overwrite a newer update",
+  [1, 0],
+  ({ stage, subject, members }) => {
+    const member = nth(members, 0);
+    asked(stage, member);
+    call(subject, said(member.address, OUR_VERSION + 1, { name: "newer" }));
+    member.release(said(member.address, OUR_VERSION));
+    stage.pass(SOON_MS);
+    stage.check("the update stays", nameOf(subject, member) === "newer");
+  },
+);
 
-between("a late answer does not revive a member that left", [1, 0], (scene) => {
+between("a delayed answer does not revive a member that has left", [1, 0], (scene) => {
   const { stage, subject, members } = scene;
   const member = nth(members, 0);
   asked(stage, member);
@@ -129,23 +137,27 @@ between("a late answer does not revive a member that left", [1, 0], (scene) => {
   );
 });
 
-between("a failed ping does not remove a member that has answered since", [1, 0], (scene) => {
-  const { stage, subject, members } = scene;
-  const member = nth(members, 0);
-  member.pongs = false;
-  asked(stage, member);
-  stage.until("the member is pinged", () => member.pings > 0, 5 * SECOND_MS);
-  member.answer = () => [said(member.address, OUR_VERSION)];
-  stage.pass(SOON_MS);
-  call(subject, said(member.address, OUR_VERSION + 2 ** 20 + 5));
-  for (let step = 0; step < 20; step += 1) {
-    stage.pass(100);
-    stage.check("the member stays listed", lists(subject, member.address));
-  }
-});
+between(
+  "a failed ping does not remove a member that has answered an exchange since the ping was sent",
+  [1, 0],
+  (scene) => {
+    const { stage, subject, members } = scene;
+    const member = nth(members, 0);
+    member.pongs = false;
+    asked(stage, member);
+    stage.until("the member is pinged", () => member.pings > 0, 5 * SECOND_MS);
+    member.answer = () => [said(member.address, OUR_VERSION)];
+    stage.pass(SOON_MS);
+    call(subject, said(member.address, OUR_VERSION + 2 ** 20 + 5));
+    for (let step = 0; step < 20; step += 1) {
+      stage.pass(100);
+      stage.check("the member stays listed", lists(subject, member.address));
+    }
+  },
+);
 
 between(
-  "dials a dead member at once when it is reported alive",
+  "a peer immediately dials a dead member that is reported alive",
   [1, 0],
   ({ stage, subject, members }) => {
     const member = nth(members, 0);
@@ -159,7 +171,7 @@ between(
 );
 
 between(
-  "does not list an alias that answers under another address",
+  "a peer does not list an address whose answer identifies it by another address",
   [1, 1],
   ({ stage, subject, members, others }) => {
     const [member, alias] = [nth(members, 0), nth(others, 0)];
@@ -175,7 +187,7 @@ between(
   },
 );
 
-between("asks the seeds after it loses a member", [1, 1], (scene) => {
+between("a peer contacts its seeds again after it loses a member", [1, 1], (scene) => {
   const { stage, subject, members, others } = scene;
   const [member, seed] = [nth(members, 0), nth(others, 0)];
   seed.answer = () => [said(nowhere(1), OUR_VERSION)];
@@ -187,25 +199,29 @@ between("asks the seeds after it loses a member", [1, 1], (scene) => {
   stage.until("the seed is asked", () => seed.received.length > before, 5_100);
 });
 
-between("raises its version until a legacy peer lists it", [0, 1], ({ stage, subject, others }) => {
-  const original = nth(others, 0);
-  const version = subject.core?.own.version ?? 0;
-  original.answer = () => [said(original.address, 3)];
-  call(subject, said(original.address, 3));
-  stage.pass(SOON_MS);
-  const versions = original.heardOf(subject.address).map((record) => record.version - version);
-  stage.check(
-    "the version rises at once by two, and each further rise doubles",
-    versions.slice(0, 4).join() === "0,2,6,14",
-  );
-  stage.check(
-    "the legacy peer never receives its own record",
-    original.heardOf(original.address).length === 0,
-  );
-});
+between(
+  "a peer keeps raising its version, in doubling steps, while a legacy peer's answers omit it",
+  [0, 1],
+  ({ stage, subject, others }) => {
+    const original = nth(others, 0);
+    const version = subject.core?.own.version ?? 0;
+    original.answer = () => [said(original.address, 3)];
+    call(subject, said(original.address, 3));
+    stage.pass(SOON_MS);
+    const versions = original.heardOf(subject.address).map((record) => record.version - version);
+    stage.check(
+      "the version rises at once by two, and each further rise doubles",
+      versions.slice(0, 4).join() === "0,2,6,14",
+    );
+    stage.check(
+      "the legacy peer never receives its own record",
+      original.heardOf(original.address).length === 0,
+    );
+  },
+);
 
 between(
-  "withholds the former record from a legacy peer that restarted",
+  "a peer does not send a restarted legacy peer the record from before that restart",
   [2, 1],
   ({ stage, subject, members, others }) => {
     const original = nth(others, 0);
@@ -227,7 +243,7 @@ between(
 );
 
 between(
-  "tells a legacy peer of a leave, and of a failure only after a second one",
+  "a peer reports a member's leave to a legacy peer at once, but a member's failure only after a second failed attempt",
   [2, 1],
   (scene) => {
     const { stage, subject, members, others } = scene;
@@ -261,7 +277,7 @@ between(
 );
 
 between(
-  "does not report a legacy peer dead that took over one of our addresses",
+  "a peer does not report a legacy peer as deleted when that legacy peer has taken over the address of one of our peers",
   [1, 1],
   (scene) => {
     const { stage, subject, members, others } = scene;
@@ -277,24 +293,28 @@ between(
   },
 );
 
-between("rejects a version beyond the end of the range", [1, 0], ({ stage, subject, members }) => {
-  const member = nth(members, 0);
-  member.answer = () => [said(member.address, 2 ** 30 - 10)];
-  stage.pass(3 * SECOND_MS);
-  call(subject, said(member.address, 2 ** 30 + 5, { name: "beyond" }));
-  stage.check("the out-of-range version is rejected", nameOf(subject, member) === "said");
-});
+between(
+  "a peer rejects a relayed record whose version is above 2^30",
+  [1, 0],
+  ({ stage, subject, members }) => {
+    const member = nth(members, 0);
+    member.answer = () => [said(member.address, 2 ** 30 - 10)];
+    stage.pass(3 * SECOND_MS);
+    call(subject, said(member.address, 2 ** 30 + 5, { name: "beyond" }));
+    stage.check("the out-of-range version is rejected", nameOf(subject, member) === "said");
+  },
+);
 
-between("passes on the fields of a later version", [1, 0], ({ subject, members, stage }) => {
+between("a peer forwards the unknown fields of a record", [1, 0], ({ subject, members, stage }) => {
   const { address } = nth(members, 0);
-  // Field 9, a number.
+  // Protobuf field 9, as a varint with the value 7.
   const unknownFields = new Uint8Array([0x48, 7]);
   call(subject, said(address, OUR_VERSION + 1, { unknownFields }));
   const record = call(subject).find((each) => each.address === address);
   stage.check("the unknown fields are passed on", record?.unknownFields?.length === 2);
 });
 
-between("lists a reported address that answers only pings", [0, 2], (scene) => {
+between("a peer lists a reported address that answers pings but not exchanges", [0, 2], (scene) => {
   const { stage, subject, others } = scene;
   const [busy, deleted] = [nth(others, 0), nth(others, 1)];
   busy.answer = undefined;
@@ -305,74 +325,98 @@ between("lists a reported address that answers only pings", [0, 2], (scene) => {
   stage.equal("dials of an address that is reported as deleted", deleted.received.length, 0);
 });
 
-between("records a member as left when it confirms its deletion", [1, 0], (scene) => {
-  const { stage, subject, members } = scene;
-  const member = nth(members, 0);
-  member.answer = () => [said(member.address, OUR_VERSION + 1, { deleted: true })];
-  stage.pass(2 * SECOND_MS);
-  stage.equal("status", subject.peer.detail(member.address)?.status, "left");
-});
+between(
+  "a peer records a member as left when the member's own answer marks it as deleted",
+  [1, 0],
+  (scene) => {
+    const { stage, subject, members } = scene;
+    const member = nth(members, 0);
+    member.answer = () => [said(member.address, OUR_VERSION + 1, { deleted: true })];
+    stage.pass(2 * SECOND_MS);
+    stage.equal("status", subject.peer.detail(member.address)?.status, "left");
+  },
+);
 
-between("a pong refutes a reported deletion, and a stale deletion is ignored", [1, 0], (scene) => {
-  const { stage, subject, members } = scene;
-  const member = nth(members, 0);
-  member.answer = undefined;
-  call(subject, said(member.address, OUR_VERSION + 1, { deleted: true }));
-  stage.pass(10 * SECOND_MS);
-  member.fallSilent();
-  call(subject, said(member.address, OUR_VERSION, { deleted: true }));
-  stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
-  stage.equal("status", subject.peer.detail(member.address)?.status, "failed");
-});
-
-between("backs off from a member whose deletion is reported endlessly", [1, 0], (scene) => {
-  const { stage, subject, members } = scene;
-  const member = nth(members, 0);
-  for (let step = 0; step < 100; step += 1) {
+between(
+  "an answered ping refutes a member's reported deletion, and a deletion with a stale version is ignored",
+  [1, 0],
+  (scene) => {
+    const { stage, subject, members } = scene;
+    const member = nth(members, 0);
+    member.answer = undefined;
     call(subject, said(member.address, OUR_VERSION + 1, { deleted: true }));
+    stage.pass(10 * SECOND_MS);
+    member.fallSilent();
+    call(subject, said(member.address, OUR_VERSION, { deleted: true }));
+    stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
+    stage.equal("status", subject.peer.detail(member.address)?.status, "failed");
+  },
+);
+
+between(
+  "a peer backs off its checks of a live member that is repeatedly reported as deleted",
+  [1, 0],
+  (scene) => {
+    const { stage, subject, members } = scene;
+    const member = nth(members, 0);
+    for (let step = 0; step < 100; step += 1) {
+      call(subject, said(member.address, OUR_VERSION + 1, { deleted: true }));
+      stage.pass(SOON_MS);
+    }
+    stage.atMost("exchanges in 5 s", member.received.length, 25);
+  },
+);
+
+between(
+  "after a member restarts with a lower version, a peer ignores relayed records up to the old version and accepts higher ones",
+  [1, 0],
+  (scene) => {
+    const { stage, subject, members } = scene;
+    const member = nth(members, 0);
+    const { address } = member;
+    member.fallSilent();
+    stage.until("the member is dead", () => !lists(subject, address), 10 * SECOND_MS);
+    member.answer = () => [said(address, OUR_VERSION - 7)];
+    stage.until("the member is back", () => lists(subject, address), 10 * SECOND_MS);
+    call(subject, said(address, OUR_VERSION, { name: "former" }));
+    stage.equal("name after a former record", nameOf(subject, member), "said");
+    call(subject, said(address, OUR_VERSION + 1, { name: "newer" }));
+    stage.equal("name after a newer record", nameOf(subject, member), "newer");
+  },
+);
+
+between(
+  "a peer does not raise its version because of an answer that is malformed or empty",
+  [0, 1],
+  (scene) => {
+    const { stage, subject, others } = scene;
+    const original = nth(others, 0);
+    const version = subject.core?.own.version;
+    original.answer = () => [said(original.address, 3), said("no address", 3)];
+    call(subject, said(original.address, 3));
+    stage.pass(3 * SECOND_MS);
+    original.answer = () => [];
+    stage.pass(3 * SECOND_MS);
+    stage.equal("version", subject.core?.own.version, version);
+    stage.check("a member that omits itself stays listed", lists(subject, original.address));
+  },
+);
+
+between(
+  "a peer does not make up for the exchanges that it missed during a stall",
+  [4, 0],
+  (scene) => {
+    const { stage, subject } = scene;
+    stage.sim.pause(subject);
+    stage.pass(10 * SECOND_MS);
+    const before = subject.peer.stats().exchangesStarted;
+    stage.sim.resume(subject);
     stage.pass(SOON_MS);
-  }
-  stage.atMost("exchanges in 5 s", member.received.length, 25);
-});
+    stage.atMost("exchanges", subject.peer.stats().exchangesStarted - before, 2);
+  },
+);
 
-between("distrusts a former version until the member itself exceeds it", [1, 0], (scene) => {
-  const { stage, subject, members } = scene;
-  const member = nth(members, 0);
-  const { address } = member;
-  member.fallSilent();
-  stage.until("the member is dead", () => !lists(subject, address), 10 * SECOND_MS);
-  member.answer = () => [said(address, OUR_VERSION - 7)];
-  stage.until("the member is back", () => lists(subject, address), 10 * SECOND_MS);
-  call(subject, said(address, OUR_VERSION, { name: "former" }));
-  stage.equal("name after a former record", nameOf(subject, member), "said");
-  call(subject, said(address, OUR_VERSION + 1, { name: "newer" }));
-  stage.equal("name after a newer record", nameOf(subject, member), "newer");
-});
-
-between("keeps its version if an answer is incomplete or has no sender", [0, 1], (scene) => {
-  const { stage, subject, others } = scene;
-  const original = nth(others, 0);
-  const version = subject.core?.own.version;
-  original.answer = () => [said(original.address, 3), said("no address", 3)];
-  call(subject, said(original.address, 3));
-  stage.pass(3 * SECOND_MS);
-  original.answer = () => [];
-  stage.pass(3 * SECOND_MS);
-  stage.equal("version", subject.core?.own.version, version);
-  stage.check("a member that omits itself stays listed", lists(subject, original.address));
-});
-
-between("does not catch up on the exchanges that it missed in a stall", [4, 0], (scene) => {
-  const { stage, subject } = scene;
-  stage.sim.pause(subject);
-  stage.pass(10 * SECOND_MS);
-  const before = subject.peer.stats().exchangesStarted;
-  stage.sim.resume(subject);
-  stage.pass(SOON_MS);
-  stage.atMost("exchanges", subject.peer.stats().exchangesStarted - before, 2);
-});
-
-between("ends a leave at its timeout if a member stays silent", [1, 0], (scene) => {
+between("a leave ends at leaveTimeoutMs if a member does not answer", [1, 0], (scene) => {
   const { stage, subject, members } = scene;
   const member = nth(members, 0);
   member.fallSilent();
@@ -383,7 +427,7 @@ between("ends a leave at its timeout if a member stays silent", [1, 0], (scene) 
   stage.equal("pings", member.pings, 0);
 });
 
-between("never reports the failure of one legacy peer to another", [0, 2], (scene) => {
+between("a peer never reports the failure of one legacy peer to another", [0, 2], (scene) => {
   const { stage, subject, others } = scene;
   const [failed, original] = [nth(others, 0), nth(others, 1)];
   const records = [said(failed.address, 4), said(original.address, 9)];
@@ -399,67 +443,92 @@ between("never reports the failure of one legacy peer to another", [0, 2], (scen
   );
 });
 
-between("does not ping a reported address that refuses the connection", [0, 1], (scene) => {
-  const { stage, subject } = scene;
-  const closed = stage.sim.peer(1);
-  stage.sim.crash(closed);
-  call(subject, said(closed.address, 5));
-  stage.pass(SOON_MS);
-  const { exchangesFailed, pingsStarted } = subject.peer.stats();
-  stage.equal("failed exchanges and pings", [exchangesFailed, pingsStarted], [1, 0]);
-});
+between(
+  "a peer does not ping a reported address that has refused the connection",
+  [0, 1],
+  (scene) => {
+    const { stage, subject } = scene;
+    const closed = stage.sim.peer(1);
+    stage.sim.crash(closed);
+    call(subject, said(closed.address, 5));
+    stage.pass(SOON_MS);
+    const { exchangesFailed, pingsStarted } = subject.peer.stats();
+    stage.equal("failed exchanges and pings", [exchangesFailed, pingsStarted], [1, 0]);
+  },
+);
 
-between("counts down a dead member's retention, and revives it on a pong", [1, 0], (scene) => {
-  const { stage, subject, members } = scene;
-  const member = nth(members, 0);
-  member.fallSilent();
-  stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
-  stage.pass(5 * SECOND_MS);
-  const kept = [...(subject.core?.keptMembers(subject.host.monotonicMs()) ?? [])];
-  const mostMs = DEFAULT_TIMING.deadRetentionMs - 4 * SECOND_MS;
-  stage.atMost("saved retention", nth(kept, 0).remainingMs, mostMs);
-  member.pongs = true;
-  stage.until("the member is back", () => lists(subject, member.address), 30 * SECOND_MS);
-});
+between(
+  "a peer saves a dead member with its remaining retention, and lists it again when it answers a ping",
+  [1, 0],
+  (scene) => {
+    const { stage, subject, members } = scene;
+    const member = nth(members, 0);
+    member.fallSilent();
+    stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
+    stage.pass(5 * SECOND_MS);
+    const kept = [...(subject.core?.keptMembers(subject.host.monotonicMs()) ?? [])];
+    const mostMs = DEFAULT_TIMING.deadRetentionMs - 4 * SECOND_MS;
+    stage.atMost("saved retention", nth(kept, 0).remainingMs, mostMs);
+    member.pongs = true;
+    stage.until("the member is back", () => lists(subject, member.address), 30 * SECOND_MS);
+  },
+);
 
-between("counts an implausible version as out of range or as a jump", [1, 0], (scene) => {
-  const { stage, subject, members } = scene;
-  const { address } = nth(members, 0);
-  for (const version of [2 ** 30 + 1, OUR_VERSION + 2 ** 21]) call(subject, said(address, version));
-  const { rejected } = subject.peer.stats();
-  stage.equal("rejections", [rejected["version-out-of-range"], rejected["version-jump"]], [1, 1]);
-});
+between(
+  "a peer counts an implausible version as either version-out-of-range or version-jump",
+  [1, 0],
+  (scene) => {
+    const { stage, subject, members } = scene;
+    const { address } = nth(members, 0);
+    for (const version of [2 ** 30 + 1, OUR_VERSION + 2 ** 21])
+      call(subject, said(address, version));
+    const { rejected } = subject.peer.stats();
+    stage.equal("rejections", [rejected["version-out-of-range"], rejected["version-jump"]], [1, 1]);
+  },
+);
 
-between("a seed that answers with no record does not count as answered", [0, 1], async (scene) => {
-  const { stage, subject, others } = scene;
-  const seed = nth(others, 0);
-  seed.answer = () => [];
-  const code = errorCodeOf(subject.peer.addSeed(seed.address));
-  stage.pass(SECOND_MS);
-  stage.equal("error", await code, "SEED_UNREACHABLE");
-});
+between(
+  "`addSeed` fails with SEED_UNREACHABLE if the seed's answer has no record",
+  [0, 1],
+  async (scene) => {
+    const { stage, subject, others } = scene;
+    const seed = nth(others, 0);
+    seed.answer = () => [];
+    const code = errorCodeOf(subject.peer.addSeed(seed.address));
+    stage.pass(SECOND_MS);
+    stage.equal("error", await code, "SEED_UNREACHABLE");
+  },
+);
 
-between("a leaving peer calls each member once, and dials no other address", [1, 1], (scene) => {
-  const { stage, subject, members, others } = scene;
-  const [member, stranger] = [nth(members, 0), nth(others, 0)];
-  member.fallSilent();
-  stage.sim.leave(subject);
-  stage.pass(SOON_MS);
-  subject.core?.leave(subject.host.monotonicMs());
-  call(subject, said(stranger.address, 5));
-  stage.pass(SOON_MS);
-  const notices = member.heardOf(subject.address).filter(({ deleted }) => deleted);
-  stage.equal("notices and dials", [notices.length, stranger.received.length], [1, 0]);
-});
+between(
+  "a leaving peer notifies each member once, and dials no newly reported address",
+  [1, 1],
+  (scene) => {
+    const { stage, subject, members, others } = scene;
+    const [member, stranger] = [nth(members, 0), nth(others, 0)];
+    member.fallSilent();
+    stage.sim.leave(subject);
+    stage.pass(SOON_MS);
+    subject.core?.leave(subject.host.monotonicMs());
+    call(subject, said(stranger.address, 5));
+    stage.pass(SOON_MS);
+    const notices = member.heardOf(subject.address).filter(({ deleted }) => deleted);
+    stage.equal("notices and dials", [notices.length, stranger.received.length], [1, 0]);
+  },
+);
 
-between("reports an update for a new name, but not for a new version", [1, 0], async (scene) => {
-  const { stage, subject, members } = scene;
-  const { address } = nth(members, 0);
-  const events = eventsOf(subject);
-  call(subject, said(address, OUR_VERSION + 1));
-  call(subject, said(address, OUR_VERSION + 2, { name: "renamed" }));
-  stage.equal("events", await events(), ["member-updated renamed"]);
-});
+between(
+  "a peer emits member-updated for a changed name, but not if only the version changed",
+  [1, 0],
+  async (scene) => {
+    const { stage, subject, members } = scene;
+    const { address } = nth(members, 0);
+    const events = eventsOf(subject);
+    call(subject, said(address, OUR_VERSION + 1));
+    call(subject, said(address, OUR_VERSION + 2, { name: "renamed" }));
+    stage.equal("events", await events(), ["member-updated renamed"]);
+  },
+);
 
 scenario(
   "peers that start together begin their exchanges at different times",
@@ -474,7 +543,7 @@ scenario(
 const logger = new RecordingLogger();
 
 scenario(
-  "logs at most ten rejections a second, and counts all",
+  "a peer logs at most ten rejections per second, but counts all of them",
   { peers: 1, options: { failureDetection: "immediate", logger } },
   (stage) => {
     const subject = stage.sim.peer(0);
@@ -489,7 +558,7 @@ scenario(
 );
 
 scenario(
-  "looks up a seed's name at each attempt, and stops during a look-up",
+  "a peer resolves a seed's name again at each attempt, and `addSeed` fails with STOPPED if the peer stops during the lookup",
   { peers: 3, start: "seeded", seedsOf: () => [], options: { failureDetection: "immediate" } },
   async (stage) => {
     const { peer } = stage.sim.peer(0);
@@ -505,7 +574,7 @@ scenario(
 );
 
 scenario(
-  "a clock three years behind does not give a version in the legacy range",
+  "a peer whose clock is three years behind still starts with a version above the range of legacy peers",
   { peers: 1, isChecked: false },
   (stage) => {
     const peer = stage.sim.peer(0);
@@ -519,7 +588,7 @@ scenario(
 );
 
 scenario(
-  "a stranger's report of native members causes no dial",
+  "a legacy exchange from a non-member that reports a native member causes no dial",
   { peers: 3, isChecked: false },
   (stage) => {
     const { sim } = stage;
@@ -532,7 +601,7 @@ scenario(
 );
 
 scenario(
-  "tells all legacy peers soon when a native member dies",
+  "when a native member crashes, all legacy peers are notified within 300 ms of its removal",
   { peers: 12, start: "seeded", seedsOf: (index) => (index < 6 ? [0] : []), isChecked: false },
   (stage) => {
     const { sim } = stage;

@@ -1,4 +1,5 @@
-// A member that lies causes work, but removes others only briefly and a few times. See docs/operate/security.md.
+// Tests members that send false information. Such a member causes extra work, but can get others removed only briefly
+// and only a few times. See docs/operate/security.md.
 
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
@@ -18,9 +19,9 @@ import { expectUnharmedBy, PEERS } from "./support/honest-cluster.js";
 import { isListedByAll, isListedByNone, ListWatch } from "./support/removals.js";
 import { scenario } from "./support/stage.js";
 
-/** Generations and expiries count from here. */
+/** The epoch of generations and expiry times. */
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);
-/** More than a full mesh, so that updates are relayed. */
+/** A cluster too large for a full mesh, so that updates are relayed. */
 const RELAYING_PEERS = 16;
 const REPORT_EVERY_MS = 200;
 const LOOK_EVERY_MS = 100;
@@ -49,7 +50,7 @@ function minutesOf(sim: Simulator): number {
   return Math.floor((EPOCH_MS - YEAR_2024_MS + sim.nowMs) / 60_000);
 }
 
-/** Reports a live member as dead, as if most of its watchers had confirmed it. */
+/** Makes the liar report a live member as dead, as if most of that member's watchers had confirmed it. */
 function reportFailure({ sim, liar }: Scene, victim: SimPeer, status: RecordStatus): void {
   const expiresAt = minutesOf(sim) + DAY_MINUTES;
   liar.tells({ ...liar.record(victim), status, expiresAt });
@@ -69,9 +70,9 @@ function nameOf(at: SimPeer, of: SimPeer): string | undefined {
 }
 
 describe.each(["failed", "left", "forgotten"] as const)(
-  "a member that reports live members as %s",
+  "a member that falsely reports live members as %s",
   (status) => {
-    test("removes a victim only until it refutes, and soon not at all", () => {
+    test("gets a victim removed only until the victim refutes the report, and soon loses that ability", () => {
       const it = scene();
       const { sim, liar, victim, honest } = it;
       const watch = new ListWatch(sim);
@@ -82,7 +83,7 @@ describe.each(["failed", "left", "forgotten"] as const)(
       const reporters = 2 * FULL_MESH_MEMBERS;
       const most = honest.length * reporters * DEFAULT_LIMITS.maxRefutedReports;
       expect(watch.removals.length).toBeLessThanOrEqual(most);
-      // By then most reporters are distrusted.
+      // By now the peers distrust most reporters, so few further removals may happen.
       const struck = watch.removals.length;
       expect(absence(it, WATCHED_MS)).toBeLessThan(0.01);
       const rest = honest.length * DEFAULT_LIMITS.maxRefutedReports;
@@ -93,7 +94,7 @@ describe.each(["failed", "left", "forgotten"] as const)(
       expect(relisted).toEqual(watch.removals.map(({ of }) => of));
     });
 
-    test("gains nothing by reporting all members at once", () => {
+    test("keeps members unlisted less than 0.1% of the time, even by reporting all of them at once", () => {
       const it = scene();
       const { sim, liar, honest } = it;
       liar.every(1_000, () => {
@@ -102,7 +103,8 @@ describe.each(["failed", "left", "forgotten"] as const)(
       sim.runFor(WARM_UP_MS);
       const watch = new ListWatch(sim);
       expect(absence(it, WATCHED_MS, honest)).toBeLessThan(0.001);
-      // Each reporter is believed a limited number of times, and honest members pass on what they believe.
+      // The bound counts several reporters for each peer, because honest members forward the false reports that they
+      // believe.
       const most = honest.length * FULL_MESH_MEMBERS * DEFAULT_LIMITS.maxRefutedReports;
       expect(watch.removals.length).toBeLessThanOrEqual(most);
       for (const peer of honest) expect(isListedByAll(honest, peer)).toBe(true);
@@ -110,7 +112,7 @@ describe.each(["failed", "left", "forgotten"] as const)(
   },
 );
 
-test("repeated false reports do not keep out a member that really failed once before", () => {
+test("repeated false reports do not keep a member unlisted, even if that member has really failed before", () => {
   const it = scene();
   const { sim, liar, victim, honest } = it;
   sim.pause(victim);
@@ -122,7 +124,7 @@ test("repeated false reports do not keep out a member that really failed once be
   expect(absence(it, WATCHED_MS)).toBeLessThan(0.01);
 });
 
-/** The share of the time for which an honest peer did not list the victims. */
+/** Runs for `durationMs`, and returns the fraction of samples in which an honest peer did not list a victim. */
 function absence(
   { sim, victim, honest }: Scene,
   durationMs: number,
@@ -142,7 +144,7 @@ describe("a forged record of another member", () => {
     ["version", { version: 1 }],
     ["incarnation", { incarnation: 1, version: 1 }],
     ["generation", { generation: 60_000, version: 1 }],
-  ] as const)("with a higher %s lasts only until its owner hears of it", (_, more) => {
+  ] as const)("with a higher %s is corrected as soon as that member receives it", (_, more) => {
     const { sim, liar, victim, honest } = scene();
     const say = (): void => {
       const record = liar.record(victim);
@@ -175,7 +177,7 @@ describe("a forged record of another member", () => {
     sim.expectAgreement({ withinMs: 10_000 });
   });
 
-  test("with the highest acceptable generation does not push its owner beyond what others accept", () => {
+  test("with the highest generation that any peer accepts does not make that member adopt a generation that others reject", () => {
     const { sim, liar, victim } = scene();
     const fast = sim.peer(7);
     const AHEAD_MS = 3_600_000;
@@ -192,7 +194,7 @@ describe("a forged record of another member", () => {
     expect(isListedByAll(sim.peers, victim)).toBe(true);
   });
 
-  test("from the future does not accumulate over restarts with a data directory", () => {
+  test("with a future generation does not push that member's time further ahead with each restart from its data directory", () => {
     const options = { dataDir: "disk" };
     const sim = new Simulator({ seed: 1, peers: RELAYING_PEERS, start: "converged", options });
     const liar = new HostileMember(sim, sim.peer(2));
@@ -217,9 +219,9 @@ describe("a forged record of another member", () => {
   });
 });
 
-describe("a watcher that lies", () => {
+describe("a watcher that lies about indirect probes", () => {
   test.each(["reachable", "silent", "refused"] as const)(
-    "by always answering %s neither keeps dead members listed nor removes live ones",
+    "by always answering %s can neither keep a dead member listed nor get a live member removed",
     (result) => {
       const { sim, liar, victim, honest } = scene();
       liar.rewrite = (frame) =>
@@ -227,7 +229,7 @@ describe("a watcher that lies", () => {
           ? { ...frame, result, late: result === "reachable" ? 0 : 10 }
           : frame;
       const watch = new ListWatch(sim);
-      // One peer cannot reach this member, but the other watchers that it asks can.
+      // One peer cannot reach this member, but the other watchers that it asks to probe can.
       const deaf = sim.peer(9);
       sim.cut([sim.peer(11)], [deaf]);
       sim.runFor(20_000);
@@ -244,16 +246,19 @@ describe("a watcher that lies", () => {
   );
 });
 
-test.each(DECEIT_NAMES)("the lie %s costs honest members almost nothing", (deceit) => {
-  expectUnharmedBy((liar) => deceive(liar, [deceit], LIES_EVERY_MS, seededRandom(1)));
-});
+test.each(DECEIT_NAMES)(
+  "a member that lies with the strategy %s does almost no harm to honest members",
+  (deceit) => {
+    expectUnharmedBy((liar) => deceive(liar, [deceit], LIES_EVERY_MS, seededRandom(1)));
+  },
+);
 
-describe("a member that tells everyone but the victim that the victim failed", () => {
+describe("a member that reports a victim as failed to everyone except the victim", () => {
   /** Few enough for a full mesh. */
   const FEW_PEERS = 8;
   const victim = Simulator.addressOf(FEW_PEERS - 1);
 
-  /** The liar's record of the victim. Also links the liar to all members. */
+  /** Opens links from the liar to all members, and returns the liar's record of the victim. */
   function heldOf(liar: HostileMember): MemberRecord {
     const { linked, records, hello, peer } = liar;
     for (const { address } of records) {
@@ -264,7 +269,7 @@ describe("a member that tells everyone but the victim that the victim failed", (
     return held;
   }
 
-  test("does not stop the victim from hearing the claim and refuting it", () => {
+  test("cannot keep the victim from receiving the report and refuting it", () => {
     expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         liar.says(rumor(failed(heldOf(liar))), (address) => address !== victim);
@@ -272,7 +277,7 @@ describe("a member that tells everyone but the victim that the victim failed", (
     }, FEW_PEERS);
   });
 
-  test("does not prolong the victim's absence by sending it a later generation of itself", () => {
+  test("cannot keep the victim unlisted by also sending the victim a forged later generation of its own record", () => {
     expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         const held = heldOf(liar);
@@ -284,14 +289,17 @@ describe("a member that tells everyone but the victim that the victim failed", (
   });
 });
 
-describe("a member that invents members", () => {
+describe("a member that reports members that do not exist", () => {
   const AT_ONCE = 50;
-  /** Four per honest member, plus a reporter's minimum share. */
+  /**
+   * The most invented members that a peer may list: four for each honest member, plus the minimum allowance of one
+   * reporter.
+   */
   const MOST_LISTED = 4 * PEERS + FEW_NEWCOMERS;
   const GIVEN_UP_MS = 60_000;
   let invented = 0;
 
-  /** Records with addresses that were never used before. */
+  /** Returns records with addresses that have never been used. */
   function fresh({ own }: HostileMember): MemberRecord[] {
     return Array.from({ length: AT_ONCE }, () => {
       invented += 1;
@@ -317,7 +325,7 @@ describe("a member that invents members", () => {
     for (const peer of honest) expect(falseMembersOf(peer)).toBeLessThanOrEqual(MOST_LISTED);
   });
 
-  test("gets none listed for long, even by opening a link for each from one port", () => {
+  test("gets none of them listed for long, even by opening links in each one's name", () => {
     let isLying = true;
     const { sim, honest } = expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
@@ -337,7 +345,7 @@ describe("a member that invents members", () => {
 });
 
 scenario(
-  "bounds the refutations of repeated false reports",
+  "a peer rate-limits its refutations when forged records about it arrive every 20 ms",
   { peers: 12, isChecked: false },
   (stage) => {
     const { sim } = stage;

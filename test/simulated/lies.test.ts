@@ -1,4 +1,4 @@
-// One member lies about a single victim, which stays listed and keeps its links.
+// Tests a member that lies about a single victim. The victim must stay listed and keep its links.
 
 import { expect, test } from "vitest";
 import { deadRecord, type MemberRecord } from "../../src/membership/core/table/member-record.js";
@@ -34,7 +34,7 @@ function failed(record: MemberRecord): MemberRecord {
   return deadRecord(record, "failed", expiresAt);
 }
 
-/** The share of samples of honest peers, taken over `forMs`, for which `isSo` holds. */
+/** Samples the honest peers for `forMs`, and returns the fraction of samples for which `isSo` is true. */
 function shareOf({ sim, honest }: Scene, forMs: number, isSo: (peer: SimPeer) => boolean): number {
   let count = 0;
   let looks = 0;
@@ -47,7 +47,7 @@ function shareOf({ sim, honest }: Scene, forMs: number, isSo: (peer: SimPeer) =>
 }
 
 test(
-  "a member that sends many requests and answers none does not count as a majority of the victim's neighbours",
+  "a member that sends a victim many indirect-probe requests and ignores its probes cannot get the victim removed",
   TIMEOUT,
   () => {
     const it = scene(12);
@@ -73,7 +73,7 @@ test(
 );
 
 test(
-  "a member that answers with the dialler's own address does not make the dialler yield",
+  "a member whose hello claims the dialling peer's own address does not make that peer give up its address",
   TIMEOUT,
   () => {
     const it = scene(8);
@@ -114,7 +114,7 @@ test(
 );
 
 test.each([true, false])(
-  "a peer that does not list a member forwards its failure as it came (unconfirmed: %s)",
+  "a peer forwards a failure report about a member that it does not list without changing the unconfirmed flag (unconfirmed: %s)",
   (unconfirmed) => {
     const { sim, liar, victim, honest } = scene(24);
     sim.crash(victim);

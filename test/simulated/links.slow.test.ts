@@ -1,4 +1,4 @@
-// The links of the overlay: when a peer dials, and how many links it keeps.
+// Tests the links of the overlay: when a peer dials, and how many links it keeps.
 
 import type { SimPeer } from "../../src/simulator/index.js";
 import { HEARD_MS, LINKED_MS, MINUTE_MS, SECOND_MS } from "./support/durations.js";
@@ -6,18 +6,18 @@ import { Forger, forged, GENERATION, nowhere } from "./support/forger.js";
 import { alone, nth } from "./support/scene.js";
 import { CALM_MS, type Stage, scenario } from "./support/stage.js";
 
-/** The number of links that a peer has opened, most of them to addresses without a peer. */
+/** Returns the number of links that a peer has opened, including attempts at addresses where no peer runs. */
 function linksOpened({ native }: SimPeer): number {
   return native?.counters.linksOpened ?? 0;
 }
 
 scenario(
-  "of two members without a link, the larger address waits before it dials",
+  "when two members need a link, the member with the larger address waits before it dials",
   {
     peers: 2,
     start: "seeded",
     seedsOf: () => [],
-    // An exchange would open the link as well.
+    // A very long ping period, because an exchange would also open the link.
     options: { pingPeriodMs: 3_600_000 },
     isChecked: false,
   },
@@ -41,7 +41,7 @@ alone("a watcher backs off its dials to a failed member", ({ stage, subject, for
   const before = linksOpened(subject);
   for (let round = 0; round < 10; round += 1) {
     stage.pass(30 * SECOND_MS);
-    // A link that stays silent for long would be closed.
+    // Keep the links active, because a link that stays silent for long would be closed.
     for (const link of links) link.tells([]);
   }
   stage.atMost("dials after the failure", linksOpened(subject) - before, 60);
@@ -55,7 +55,7 @@ function mean(peers: readonly SimPeer[], figure: (peer: SimPeer) => number): num
   return peers.reduce((sum, peer) => sum + figure(peer), 0) / peers.length;
 }
 
-/** The mean growth of a figure over all peers in `durationMs`. */
+/** Runs for `durationMs`, and returns the increase of `figure`, averaged over all peers. */
 function growth(stage: Stage, durationMs: number, figure: (peer: SimPeer) => number): number {
   const { peers } = stage.sim;
   const before = mean(peers, figure);
@@ -63,7 +63,7 @@ function growth(stage: Stage, durationMs: number, figure: (peer: SimPeer) => num
   return mean(peers, figure) - before;
 }
 
-/** The share of a period's probes that begin in its busiest twentieth. */
+/** Runs for one ping period, and returns the fraction of its probes that were sent in the busiest 50 ms. */
 function busiest(stage: Stage): number {
   const probes = (): number =>
     mean(stage.sim.peers, ({ native }) => native?.counters.probesSent ?? 0);
@@ -110,7 +110,7 @@ scenario(
 );
 
 scenario(
-  "24 newcomers get their links with few dials",
+  "24 peers that join a cluster together establish their links with at most ten dials per peer",
   { peers: 36, start: "stopped" },
   (stage) => {
     const { sim } = stage;
@@ -129,7 +129,7 @@ scenario(
 );
 
 scenario(
-  "a newcomer gets its list and its links at once",
+  "a new member has the full list within 300 ms, and all its links within 2 s",
   { peers: 13, start: "stopped" },
   (stage) => {
     const { sim } = stage;
@@ -145,7 +145,7 @@ scenario(
 );
 
 scenario(
-  "gets its links although firewalls refuse half of all dials",
+  "every peer gets all its links even if each pair can connect in only one direction",
   { peers: 12, start: "stopped" },
   (stage) => {
     const { sim } = stage;
@@ -156,20 +156,27 @@ scenario(
   },
 );
 
-scenario("replaces its links after half of the cluster vanishes", { peers: 24 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(CALM_MS);
-  for (const peer of sim.peers.slice(12)) sim.killHost(peer);
-  stage.until("the survivors agree", () => sim.agrees, 20_000);
-  stage.pass(5_000);
-  stage.atMost("missing links per survivor", Math.max(...sim.running.map(lacking)), 0);
-});
+scenario(
+  "the survivors rebuild their links after half of the cluster vanishes",
+  { peers: 24 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(CALM_MS);
+    for (const peer of sim.peers.slice(12)) sim.killHost(peer);
+    stage.until("the survivors agree", () => sim.agrees, 20_000);
+    stage.pass(5_000);
+    stage.atMost("missing links per survivor", Math.max(...sim.running.map(lacking)), 0);
+  },
+);
 
-alone("closes the link to a member's earlier boot", ({ stage, subject, forger }) => {
-  const former = nth(forger.members(subject, 2), 0);
-  stage.pass(LINKED_MS);
-  const later = forger.links(subject, former.address, { generation: GENERATION + 1_000 });
-  stage.pass(HEARD_MS);
-  stage.check("the link to the earlier boot is closed", !former.isOpen);
-  stage.check("the link to the current boot stays open", later.isOpen);
-});
+alone(
+  "a peer closes its link to a member's previous process instance when the new instance connects",
+  ({ stage, subject, forger }) => {
+    const former = nth(forger.members(subject, 2), 0);
+    stage.pass(LINKED_MS);
+    const later = forger.links(subject, former.address, { generation: GENERATION + 1_000 });
+    stage.pass(HEARD_MS);
+    stage.check("the link to the earlier boot is closed", !former.isOpen);
+    stage.check("the link to the current boot stays open", later.isOpen);
+  },
+);

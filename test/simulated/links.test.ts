@@ -11,31 +11,34 @@ const linksOf = (sim: Simulator): number =>
   sim.peers.reduce((links, peer) => links + peer.connectionCount, 0);
 
 describe("links dialled by both sides at the same moment", () => {
-  test.each([2, 5, 9])("%i peers end with one link per pair", (peers) => {
-    const sim = new Simulator({
-      seed: 1,
-      peers,
-      seedsOf: (index) =>
-        Array.from({ length: peers }, (_, other) => other).filter((o) => o !== index),
-    });
-    const lists = new ListWatch(sim);
-    const pairs = (peers * (peers - 1)) / 2;
-    sim.runFor(10);
-    expect(linksOf(sim)).toBe(2 * pairs);
-    sim.runFor(5_000);
-    expect(linksOf(sim)).toBe(pairs);
-    expect(sim.agrees).toBe(true);
+  test.each([2, 5, 9])(
+    "are deduplicated, so that %i peers end up with one link per pair",
+    (peers) => {
+      const sim = new Simulator({
+        seed: 1,
+        peers,
+        seedsOf: (index) =>
+          Array.from({ length: peers }, (_, other) => other).filter((o) => o !== index),
+      });
+      const lists = new ListWatch(sim);
+      const pairs = (peers * (peers - 1)) / 2;
+      sim.runFor(10);
+      expect(linksOf(sim)).toBe(2 * pairs);
+      sim.runFor(5_000);
+      expect(linksOf(sim)).toBe(pairs);
+      expect(sim.agrees).toBe(true);
 
-    // Both ends use the same link: nothing breaks, and nothing is dialled again.
-    const dials = sim.peers.map(({ counters }) => counters.dials);
-    sim.runFor(120_000);
-    expect(sim.peers.map(({ counters }) => counters.dials)).toEqual(dials);
-    expect(lists.removed).toEqual([]);
-  });
+      // Both ends must have kept the same link, so no link breaks and no peer dials again.
+      const dials = sim.peers.map(({ counters }) => counters.dials);
+      sim.runFor(120_000);
+      expect(sim.peers.map(({ counters }) => counters.dials)).toEqual(dials);
+      expect(lists.removed).toEqual([]);
+    },
+  );
 });
 
 describe("resetting every link of a live peer at once", () => {
-  test.each([2, 5, 20, 100])("removes no member of %i", (peers) => {
+  test.each([2, 5, 20, 100])("removes no member in a cluster of %i", (peers) => {
     const sim = new Simulator({ seed: 1, peers, start: "converged" });
     sim.runFor(5_000);
     const lists = new ListWatch(sim);
@@ -45,15 +48,15 @@ describe("resetting every link of a live peer at once", () => {
       sim.runFor(2_000);
     }
     sim.runFor(10_000);
-    // The links were reopened.
+    // Check that the links were really reopened.
     expect(sim.peers.reduce((sum, { counters }) => sum + counters.dials, 0)).toBeGreaterThan(dials);
     expect(lists.removed).toEqual([]);
     expect(sim.agrees).toBe(true);
   });
 });
 
-describe("a middlebox that forgets every link of a live peer", () => {
-  test.each([2, 5, 20, 100])("removes no member of %i", (peers) => {
+describe("a middlebox that silently drops every existing link of a live peer", () => {
+  test.each([2, 5, 20, 100])("causes no removal in a cluster of %i", (peers) => {
     for (let seed = 1; seed <= 5; seed += 1) {
       const sim = new Simulator({ seed, peers, start: "converged" });
       sim.runFor(5_000);
@@ -67,13 +70,13 @@ describe("a middlebox that forgets every link of a live peer", () => {
 });
 
 test.each([1, 2, 3, 4])(
-  "a crash after a machine was replaced is seen at once (seed %i)",
+  "a member's crash is suspected within 500 ms even if its host was replaced earlier (seed %i)",
   (seed) => {
     const sim = new Simulator({ seed, peers: 3, start: "converged" });
     const [watcher, replaced] = [sim.peer(0), sim.peer(1)];
     sim.runFor(3_000);
     sim.killHost(replaced);
-    // Too soon for any peer to have given up its links to the host.
+    // Restart before any peer has timed out its links to the old host.
     sim.runFor(200);
     sim.restart(replaced);
     sim.runFor(20_000);
@@ -87,7 +90,10 @@ test.each([1, 2, 3, 4])(
   },
 );
 
-/** The time to detect the vanished host of a member that had restarted with its clock set back. */
+/**
+ * Returns the time that it takes to detect a member's vanished host, after that member has restarted with its clock set
+ * back by `setBackMs`.
+ */
 function vanishSeenMs(setBackMs: number): number {
   const options = { pingPeriodMs: 200 };
   const sim = new Simulator({ seed: 1, peers: 2, start: "converged", options });
@@ -101,7 +107,7 @@ function vanishSeenMs(setBackMs: number): number {
   return sim.runUntil(isDead, { withinMs: 20_000 }) ?? Number.POSITIVE_INFINITY;
 }
 
-test("no stale links remain to a member that had to refute its earlier boot", () => {
+test("a member that restarted with its clock set back leaves no stale links that delay the detection of its failure", () => {
   expect(vanishSeenMs(3_600_000)).toBeLessThan(1.2 * vanishSeenMs(0));
 });
 
@@ -132,7 +138,7 @@ function ask(sim: Simulator, subject: SimPeer, withinMs = 1_000) {
   return asked;
 }
 
-test("a member reports its links and the round-trip times that it measured", async () => {
+test("`askLinks` returns another member's links and the round-trip times that the member measured", async () => {
   const sim = newCluster(30);
   const subject = strangerOf(sim);
   const connections = sim.peer(0).connectionCount;
@@ -141,14 +147,14 @@ test("a member reports its links and the round-trip times that it measured", asy
   expect(new Set(neighbours)).toEqual(new Set(sim.peer(3).peer.watchersOf(subject.address)));
   const probed = links.filter(({ isLatestProbeTimely }) => isLatestProbeTimely === true);
   expect(probed.length).toBeGreaterThan(4);
-  // A probe that waited for its link measures no round-trip time.
+  // Not every link has a round-trip time, because a probe that had to wait for its link to open measures none.
   const measured = links.filter(({ roundTripMs = 0 }) => roundTripMs > 0);
   expect(measured.length).toBeGreaterThan(2);
-  // The link that was opened for the inquiry is closed again.
+  // The link that `askLinks` opened has been closed again.
   expect(sim.peer(0).connectionCount).toBe(connections);
 });
 
-test("a one-way link is seen from the side whose probes are not answered", async () => {
+test("a link that works in only one direction shows as late probes at the member that gets no answers", async () => {
   const sim = newCluster(12);
   const subject = strangerOf(newCluster(12));
   const peer = sim.peers.find(({ address }) => address === subject.address) ?? sim.peer(1);
@@ -165,7 +171,7 @@ test("a one-way link is seen from the side whose probes are not answered", async
   expect(toOther.map(({ isLatestProbeTimely }) => isLatestProbeTimely)).toContain(false);
 });
 
-test("an inquiry fails with distinct errors for dead, unknown and silent members", async () => {
+test("`askLinks` fails with different errors for dead, unknown and silent members", async () => {
   const sim = newCluster(12);
   const [first, dead, silent] = [sim.peer(0), sim.peer(5), sim.peer(7)];
   expect(await errorCodeOf(first.peer.askLinks("10.99.99.99:1"))).toBe("UNKNOWN_MEMBER");
@@ -184,7 +190,7 @@ test("an inquiry fails with distinct errors for dead, unknown and silent members
   expect(await errorCodeOf(first.peer.askLinks(silent.address))).toBe("STOPPED");
 });
 
-test("health names a pair that cannot reach each other, until they can", () => {
+test("health warns about two members that cannot reach each other, until the path recovers", () => {
   const sim = cluster(1, 4);
   const [one, other] = [sim.peer(0), sim.peer(1)];
   sim.partition([one], [other]);
@@ -198,7 +204,7 @@ test("health names a pair that cannot reach each other, until they can", () => {
   expect(sim.runUntil(isClear, { withinMs: 15_000 })).toBeDefined();
 });
 
-test("health points to packet size when links keep stalling, and not after one stall", () => {
+test("health warns about packet size when links stall repeatedly, but not after a single stall", () => {
   const sim = cluster(1, 4);
   const warnings = () => sim.peers.flatMap(({ peer }) => peer.health().warnings ?? []).join();
   sim.forgetConnections(sim.peer(3));
@@ -211,7 +217,7 @@ test("health points to packet size when links keep stalling, and not after one s
   expect(warnings()).toContain("packet size");
 });
 
-test("health points to packet size when a path drops large packets, and the lists recover", () => {
+test("health warns about packet size when a path drops large packets, and the member lists recover after the path heals", () => {
   const sim = cluster(1, 4);
   const [others, victim] = [sim.peers.slice(0, 3), sim.peer(3)];
   sim.dropLargePackets(others, [victim], 1_400);

@@ -1,4 +1,4 @@
-// Maps with a lifetime, on machines whose clocks are wrong or stand still.
+// Tests maps with expiring keys on machines whose clocks jump or stop.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -21,7 +21,7 @@ test.each([
   ["one clock of three, back", 3, 1, -HOUR_MS],
   ["all clocks", 3, 3, HOUR_MS],
   ["the clock of a lone peer", 1, 1, HOUR_MS],
-])("keys keep their lifetime when %s jumps", (_, peers, jumping, byMs) => {
+])("map keys expire on time after a clock jump (%s)", (_, peers, jumping, byMs) => {
   const sim = cluster(peers);
   for (const process of sim.peers.slice(0, jumping)) sim.jumpClock(process, byMs);
   sim.runFor(20_000);
@@ -33,7 +33,7 @@ test.each([
   expect(keysIn(sim)).toEqual(Array(peers).fill("new"));
 });
 
-test("a member that took a jump for a sleep while it was cut off gets the keys back", () => {
+test("an isolated member that mistook a clock jump for a sleep and expired its keys gets them back after the split heals", () => {
   const sim = cluster(3);
   sim.partition([sim.peer(0)], sim.peers.slice(1));
   sim.jumpClock(sim.peer(0), HOUR_MS);
@@ -47,18 +47,21 @@ test("a member that took a jump for a sleep while it was cut off gets the keys b
 test.each([
   ["goes on", 0],
   ["stands still too", -400_000],
-])("a machine that slept revives no key and loses no write, if its time of day %s", (_, byMs) => {
-  const sim = cluster(3);
-  sim.sleep(sim.peer(0));
-  sim.runFor(400_000);
-  sim.jumpClock(sim.peer(0), byMs);
-  sim.wake(sim.peer(0));
-  set(sim.peer(0), "new");
-  sim.runFor(30_000);
-  expect(keysIn(sim)).toEqual(["new", "new", "new"]);
-});
+])(
+  "a machine that slept revives no expired key and loses no new write, if its wall clock %s",
+  (_, byMs) => {
+    const sim = cluster(3);
+    sim.sleep(sim.peer(0));
+    sim.runFor(400_000);
+    sim.jumpClock(sim.peer(0), byMs);
+    sim.wake(sim.peer(0));
+    set(sim.peer(0), "new");
+    sim.runFor(30_000);
+    expect(keysIn(sim)).toEqual(["new", "new", "new"]);
+  },
+);
 
-test("a write that waited for a paused member expires there on time", () => {
+test("a write that reaches a paused member late still expires there at the original time", () => {
   const sim = cluster(2);
   sim.pause(sim.peer(1));
   set(sim.peer(0), "new");
@@ -68,7 +71,7 @@ test("a write that waited for a paused member expires there on time", () => {
   expect(keysIn(sim)).toEqual(["", ""]);
 });
 
-test("a write replaces a stamp from the future that has expired only at its writer", () => {
+test("a new write replaces a future-dated entry that has expired at its writer but not yet at another member", () => {
   const sim = cluster(2);
   sim.jumpClock(sim.peer(0), HOUR_MS);
   set(sim.peer(0), "k");
@@ -80,7 +83,7 @@ test("a write replaces a stamp from the future that has expired only at its writ
   expect(sessions(sim.peer(1)).get("k")).toEqual(Uint8Array.of(2));
 });
 
-test("a newcomer gets the keys of a lone peer whose clock was just set ahead", () => {
+test("a joining member receives the unexpired keys of a lone peer whose clock has just jumped ahead", () => {
   const sim = new Simulator({ seed: 1, peers: 2, start: "converged" });
   sim.crash(sim.peer(1));
   sim.runFor(1_000);

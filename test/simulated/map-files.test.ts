@@ -1,4 +1,4 @@
-// The files of maps under the faults of disks, clocks and operators.
+// Tests the files that persist maps under disk faults, wrong clocks and operator mistakes.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -6,7 +6,10 @@ import { Simulator } from "../../src/simulator/index.js";
 const HOUR_MS = 3_600_000;
 const EXPIRING = { expireAfterMs: HOUR_MS };
 
-/** Each peer has the key "folded" in its map file, and "journaled" in its journal. */
+/**
+ * Starts peers that each have the key "folded" in their map file and the key "journaled" in their journal. Returns
+ * helpers for the first peer.
+ */
 async function saved(peers = 1, mapOptions = {}) {
   const sim = new Simulator({ seed: 1, peers, options: { dataDir: "disk" } });
   const peer = sim.peer(0);
@@ -15,7 +18,7 @@ async function saved(peers = 1, mapOptions = {}) {
     map().set(key, Uint8Array.of(1));
     await sim.runForAsync(waitMs);
   };
-  /** Returns the keys after the start. */
+  /** Restarts a peer, and returns the keys of its map shortly after the start. */
   const restart = async (at = peer) => {
     sim.restart(at);
     await sim.runForAsync(100);
@@ -35,7 +38,7 @@ async function saved(peers = 1, mapOptions = {}) {
   return { sim, peer, map, set, restart, stop, read, write, asides, faults };
 }
 
-test("what was saved survives power cuts", async () => {
+test("saved map keys survive repeated power cuts", async () => {
   const { sim, peer, set, restart } = await saved();
   for (let round = 1; round <= 8; round += 1) {
     sim.cutPower(peer);
@@ -45,7 +48,7 @@ test("what was saved survives power cuts", async () => {
   }
 });
 
-test("a stop waits for a slow disk, and leaves only the map file", async () => {
+test("`stop` waits for a slow disk, and leaves all keys in the map file and no journal", async () => {
   const { sim, peer, set, stop, restart } = await saved();
   sim.slowDisk(peer, 1_000);
   await set("under way");
@@ -55,7 +58,7 @@ test("a stop waits for a slow disk, and leaves only the map file", async () => {
   expect(await restart()).toHaveLength(4);
 });
 
-test("a full disk is reported, and gets the changes once it has room", async () => {
+test("a full disk is counted as a fault, and pending map changes are saved when space is freed", async () => {
   const { sim, peer, set, restart, faults } = await saved();
   sim.fillDisk(peer);
   await set("late");
@@ -65,15 +68,18 @@ test("a full disk is reported, and gets the changes once it has room", async () 
   expect(await restart()).toEqual(["folded", "journaled", "late"]);
 });
 
-test.each(["maps.bin", "maps.journal"])("an idle peer makes up for a removed %s", async (name) => {
-  const { sim, peer, restart, faults } = await saved();
-  peer.files.files.delete(name);
-  await sim.runForAsync(6_000);
-  expect(faults()).toBe(1);
-  expect(await restart()).toEqual(["folded", "journaled"]);
-});
+test.each(["maps.bin", "maps.journal"])(
+  "an idle peer saves its maps again after %s is deleted",
+  async (name) => {
+    const { sim, peer, restart, faults } = await saved();
+    peer.files.files.delete(name);
+    await sim.runForAsync(6_000);
+    expect(faults()).toBe(1);
+    expect(await restart()).toEqual(["folded", "journaled"]);
+  },
+);
 
-test("a journal that is copied over a running peer's is kept aside, and costs no key", async () => {
+test("an old journal that is copied over a running peer's journal is moved aside, and no key is lost", async () => {
   const { set, restart, read, write, asides } = await saved();
   const backup = read("maps.journal");
   await set("later");
@@ -83,7 +89,7 @@ test("a journal that is copied over a running peer's is kept aside, and costs no
   expect(asides()).toEqual([backup]);
 });
 
-test("a journal without its map file is read and reported, and a member supplies the rest even after a restart", async () => {
+test("a journal whose map file is missing is loaded and counted as a fault, and another member supplies the remaining keys even after a second restart", async () => {
   const { sim, peer, map, restart, stop, faults } = await saved(2);
   for (const each of sim.peers) sim.crash(each);
   peer.files.files.delete("maps.bin");
@@ -94,7 +100,7 @@ test("a journal without its map file is read and reported, and a member supplies
   expect(map().keys()).toEqual(["folded", "journaled"]);
 });
 
-test("a journal that a kill has left behind its fold is no fault", async () => {
+test("a leftover journal that was already folded into the map file does not count as a fault", async () => {
   const { stop, restart, read, write, faults } = await saved();
   const journal = read("maps.journal");
   await stop();
@@ -102,7 +108,7 @@ test("a journal that a kill has left behind its fold is no fault", async () => {
   expect([await restart(), faults()]).toEqual([["folded", "journaled"], 0]);
 });
 
-test("a journal with a damaged length is kept aside, even on a full disk", async () => {
+test("a journal with a corrupt length field is moved aside, even on a full disk", async () => {
   const { sim, peer, set, restart, read, write, asides } = await saved();
   const journal = read("maps.journal");
   journal[journal.indexOf("GOSSIPMAPS") - 1] = 1;
@@ -114,7 +120,7 @@ test("a journal with a damaged length is kept aside, even on a full disk", async
   expect([await restart(), asides()]).toEqual([["folded", "late"], [journal]]);
 });
 
-test("a file that is kept aside overwrites no other, even if each boot has the same time", async () => {
+test("moving a corrupt file aside does not overwrite an earlier one, even if both starts have the same wall-clock time", async () => {
   const { sim, peer, stop, restart, write, asides } = await saved();
   for (const text of ["first", "second"]) {
     await stop();
@@ -126,7 +132,7 @@ test("a file that is kept aside overwrites no other, even if each boot has the s
 });
 
 test.each([500, 150_000])(
-  "a member whose clock is ahead for %i ms of a joint start gets its keys back, and saves them",
+  "a member whose clock is two hours ahead for the first %i ms after a cluster restart gets its keys back and saves them",
   async (wrongMs) => {
     const { sim, peer, map, set, restart } = await saved(2, EXPIRING);
     sim.fillDisk(peer);
@@ -144,7 +150,7 @@ test.each([500, 150_000])(
   },
 );
 
-test("a lone peer whose clock is set back after a boot gets its keys back, and saves them", async () => {
+test("a lone peer that starts with its clock ahead gets its keys back and saves them when the clock is corrected", async () => {
   const { sim, peer, stop, restart } = await saved(1, EXPIRING);
   sim.jumpClock(peer, 2 * HOUR_MS);
   await restart();
@@ -154,7 +160,7 @@ test("a lone peer whose clock is set back after a boot gets its keys back, and s
   expect(await restart()).toEqual(["folded", "journaled"]);
 });
 
-test("a member that boots with its clock behind revives no expired key", async () => {
+test("a member that starts with its clock behind revives no expired key", async () => {
   const { sim, peer, map, restart } = await saved(2, { expireAfterMs: 60_000 });
   sim.crash(peer);
   await sim.runForAsync(500_000);
@@ -167,7 +173,7 @@ test("a member that boots with its clock behind revives no expired key", async (
   expect(sim.peers.map((each) => map(each).keys())).toEqual([["new"], ["new"]]);
 });
 
-test("maps that a simulation loads after the join still spread", async () => {
+test("maps that finish loading from disk only after the peer has joined still replicate to other members", async () => {
   const { sim, peer, map } = await saved(2);
   sim.restart(peer);
   sim.restart(sim.peer(1), { disk: "lost" });

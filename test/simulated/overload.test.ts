@@ -1,4 +1,4 @@
-// What rest, mass changes and overload cost, in virtual time.
+// Measures the cost of idling, mass changes and overload, in virtual time.
 
 import { expect, test } from "vitest";
 import { findingsOf } from "../../src/agent/admin/findings.js";
@@ -14,24 +14,30 @@ function settled(peers: number, options = {}): Simulator {
   return sim;
 }
 
-test.each(["its opener", "the other end"])("an idle link stays while %s keeps it", (who) => {
-  const sim = settled(16);
-  const [opener, ...others] = sim.peers;
-  const [meshOf, linked] = [({ peer }) => peer.runtime.mesh, opener.peer.links()];
-  const other = others.find((each) => linked.every(({ address }) => address !== each.address));
-  const [keeper, kept] = who === "its opener" ? [opener, other] : [other, opener];
-  const { links } = meshOf(keeper).context;
-  opener.native.findDialect(other.address, false, opener.host.monotonicMs());
-  sim.runFor(2_000);
-  const link = links.to(kept.address);
-  meshOf(keeper).run((now) => links.want(kept.address, now, "keeping"));
-  sim.runFor(400_000);
-  expect(links.to(kept.address).linkId).toBe(link.linkId);
-  links.release(kept.address, "keeping");
-  expect(sim.runUntil(() => !links.to(kept.address), { withinMs: 900_000 })).toBeDefined();
-});
+test.each(["its opener", "the other end"])(
+  "an idle link stays open as long as %s wants to keep it",
+  (who) => {
+    const sim = settled(16);
+    const [opener, ...others] = sim.peers;
+    const [meshOf, linked] = [({ peer }) => peer.runtime.mesh, opener.peer.links()];
+    const other = others.find((each) => linked.every(({ address }) => address !== each.address));
+    const [keeper, kept] = who === "its opener" ? [opener, other] : [other, opener];
+    const { links } = meshOf(keeper).context;
+    opener.native.findDialect(other.address, false, opener.host.monotonicMs());
+    sim.runFor(2_000);
+    const link = links.to(kept.address);
+    meshOf(keeper).run((now) => links.want(kept.address, now, "keeping"));
+    sim.runFor(400_000);
+    expect(links.to(kept.address).linkId).toBe(link.linkId);
+    links.release(kept.address, "keeping");
+    expect(sim.runUntil(() => !links.to(kept.address), { withinMs: 900_000 })).toBeDefined();
+  },
+);
 
-/** The first members each write an entry and confirm it. */
+/**
+ * Makes the first `count` members each write a registry entry and wait for its confirmation. Returns the frames sent
+ * and the time taken.
+ */
 function confirmAt(sim: Simulator, count: number): { frames: number; tookMs: number } {
   const before = sum(sim, "messagesSent");
   let confirmed = 0;
@@ -46,8 +52,8 @@ function confirmAt(sim: Simulator, count: number): { frames: number; tookMs: num
   return { frames: sum(sim, "messagesSent") - before, tookMs };
 }
 
-test("the confirmations of many members share frames, and a single one waits for no batch", () => {
-  // In a smaller cluster, each owner would ask all members itself.
+test("concurrent registry confirmations of many members are batched into shared frames, and a single confirmation is not delayed", () => {
+  // In a smaller cluster, the owner of each entry would ask all members directly.
   const sim = settled(34);
   const [many, single] = [confirmAt(sim, 24), confirmAt(sim, 1)];
   expect(many.frames).toBeLessThan(8 * single.frames);
@@ -56,7 +62,7 @@ test("the confirmations of many members share frames, and a single one waits for
 
 const seesCongestion = ({ peer }): boolean => /congestion/.test(`${peer.health().warnings}`);
 
-test("an overloaded machine is idle a minute after a stall, and health reports the congestion", () => {
+test("an overloaded cluster stops dialling within a minute of a stall, and health reports congestion only until then", () => {
   const sim = settled(60, { cpuOf: machineOf });
   const fullest = sim.peers.filter(({ index }) => machineOf(index) === 0);
   for (const peer of sim.peers) sim.slow(peer, 25);
@@ -74,16 +80,16 @@ test("an overloaded machine is idle a minute after a stall, and health reports t
   expect([sim.agrees, wasSeen, sim.peers.some(seesCongestion)]).toEqual([true, true, false]);
 });
 
-test("only its watchers dial a paused member, about once each", () => {
+test("a paused member causes fewer than 40 dials in 50 s in a cluster of 30", () => {
   const sim = settled(30);
   sim.pause(sim.peer(29));
   const before = sum(sim, "dials");
   sim.runFor(50_000);
-  // Some dials ask watchers, or mend the overlay.
+  // Besides the watchers' dials of the paused member, some dials request indirect probes or repair the overlay.
   expect(sum(sim, "dials") - before).toBeLessThan(40);
 });
 
-test("a few members on a very slow machine return within a minute of a pause, and stay", () => {
+test("members on a very slow machine rejoin within a minute of a pause, and stay listed", () => {
   const sim = settled(30, { cpuOf: (index: number) => Math.min(index, 26) });
   const crowded = sim.peers.slice(26);
   for (const peer of crowded) sim.slow(peer, 200);
@@ -107,7 +113,7 @@ function congested(): Simulator {
 
 test("the doctor reports a peer's congestion with a remedy", () => {
   const { peer, address } = congested().peers.find(seesCongestion);
-  // A whole self-report needs real ports.
+  // Build the report by hand, because a complete self-report needs real ports.
   const { warnings } = peer.runtime.engine;
   const report = { warnings, askedAt: 0, answeredAt: 0, unreachable: [], queues: {} };
   const examined = new Map([[address, { type: "reported", report, sentAt: 0, receivedAt: 0 }]]);
@@ -125,15 +131,18 @@ test("the doctor reports a peer's congestion with a remedy", () => {
 test.each([
   ["crash", 1_000],
   ["killHost", 4_000],
-])("an earlier pause does not hold up the detection of a %s beyond %i ms", (fault, withinMs) => {
-  const sim = congested();
-  sim.expectAgreement({ withinMs: 2_000 });
-  sim.runFor(1_000);
-  sim[fault](sim.peer(1));
-  sim.expectAgreement({ withinMs });
-});
+])(
+  "congestion from an earlier pause does not delay the detection of a %s beyond %i ms",
+  (fault, withinMs) => {
+    const sim = congested();
+    sim.expectAgreement({ withinMs: 2_000 });
+    sim.runFor(1_000);
+    sim[fault](sim.peer(1));
+    sim.expectAgreement({ withinMs });
+  },
+);
 
-test("distant members do not prolong the congestion after a pause, and a later split heals", () => {
+test("members with high latency do not prolong the congestion after a pause, and a later split still heals", () => {
   const zoneOf = (index: number): string => (index % 4 < 2 ? "near" : "far");
   const network = { zoneLatency: { "far near": { oneWayMs: 280, jitterMs: 1 } } };
   const sim = settled(8, { zoneOf, network });
@@ -149,13 +158,13 @@ test("distant members do not prolong the congestion after a pause, and a later s
   sim.expectAgreement({ withinMs: 60_000 });
 });
 
-test("a vanished zone is removed without the long wait for members that still answer", () => {
+test("seven of 21 hosts that vanish together are removed within 5.5 s", () => {
   const sim = settled(21);
   for (const peer of sim.peers.slice(-7)) sim.killHost(peer);
   sim.expectAgreement({ withinMs: 5_500 });
 });
 
-/** Collects the members that any of the observers removes from now on. */
+/** Returns a set that collects the address of each member that one of `observers` declares failed from now on. */
 function removedBy(sim: Simulator, observers): Set<string> {
   const removed = new Set<string>();
   sim.observe({
@@ -166,7 +175,7 @@ function removedBy(sim: Simulator, observers): Set<string> {
   return removed;
 }
 
-test("a minority that hears only itself removes nobody from the majority's lists", () => {
+test("a minority that receives no packets from the majority gets no majority member removed from the majority's lists", () => {
   const sim = settled(24);
   const deaf = sim.peers.slice(5, 13);
   const healthy = sim.peers.filter((peer) => !deaf.includes(peer));
@@ -176,7 +185,7 @@ test("a minority that hears only itself removes nobody from the majority's lists
   expect(removed).toEqual(new Set(deaf.map(({ address }) => address)));
 });
 
-test("a minority that is deaf on and off does not blame its late acks on the majority", () => {
+test("a minority that intermittently receives no packets from the majority gets no majority member removed from the majority's lists", () => {
   const sim = new Simulator({ seed: 3, peers: 24, start: "converged" });
   sim.runFor(5_411);
   const deaf = sim.peers.slice(1, 9);
@@ -193,12 +202,12 @@ test("a minority that is deaf on and off does not blame its late acks on the maj
 
 const withDelay = (oneWayMs: number) => ({ latency: { oneWayMs, jitterMs: oneWayMs / 5 } });
 
-test("slow members do not hold up the removal of another host", () => {
+test("slow members do not delay the removal of another, vanished host", () => {
   const sim = settled(16, { network: withDelay(30) });
   const [slow, healthy, lost] = [sim.peers.slice(1, 4), sim.peers.slice(4, 15), sim.peer(15)];
   for (const peer of slow) sim.pause(peer);
   sim.runFor(5_000);
-  // They answer late, and never get to answer promptly.
+  // Resume them only briefly, so that they send late answers but never a timely one.
   for (const peer of slow) sim.resume(peer);
   sim.runFor(40);
   for (const peer of slow) sim.pause(peer);
@@ -208,7 +217,7 @@ test("slow members do not hold up the removal of another host", () => {
   expect(sim.runUntil(isRemoved, { withinMs: 5_000 })).toBeDefined();
 });
 
-test("distant members have time to refute the other side of a split, even beside a crash", () => {
+test("after a split heals, members with high latency have time to refute the other side's failure reports, even during another member's crash", () => {
   const sim = settled(34, { network: withDelay(150) });
   const healthy = sim.peers.slice(4);
   sim.partition(sim.peers.slice(0, 3), sim.peers.slice(3));

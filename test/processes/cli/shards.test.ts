@@ -1,4 +1,4 @@
-// `gossip shards` and ListShards, at an agent that holds nothing itself.
+// Tests `gossip shards` and the ListShards call against an agent that holds no shards itself.
 
 import type { Peer } from "gossip";
 import { expect, test } from "vitest";
@@ -7,7 +7,7 @@ import { gossip } from "../../support/command.js";
 import { eventually } from "../../support/eventually.js";
 import { startCluster } from "../../support/peers.js";
 
-test("gossip shards shows the holders, a failed open and the moves", async () => {
+test("`gossip shards` shows each shard's holder, a shard that failed to open, and recent moves", async () => {
   const [agent, a, b] = (await startCluster(3)) as [Peer, Peer, Peer];
   const admin = await serve(agent);
   const run = (...argv: string[]) => gossip(["shards", ...argv, "--admin", admin.url]);

@@ -1,5 +1,5 @@
-// Run as a process of its own, to be killed: writes snapshots one after the other, each of a later
-// generation, and says when it has written the first.
+// A test program that writes snapshots with increasing generations until it is killed. It prints a line after the first
+// write.
 
 import { DataDir } from "../../../src/peer/storage/data-dir.ts";
 import { writeSnapshot } from "../../../src/peer/storage/snapshot-format.ts";

@@ -1,4 +1,4 @@
-// An agent whose log nobody reads: it does what it has to do all the same, and ends when it is told to.
+// Tests an agent whose log output is blocked. It must keep working, and must exit when it is asked to.
 
 import { spawnSync } from "node:child_process";
 import { closeSync, constants, openSync, readSync, writeSync } from "node:fs";
@@ -12,7 +12,7 @@ import { testFolder } from "../../support/folder.js";
 import { freePorts } from "../../support/hosts.js";
 
 const MAIN = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
-/** Ctrl-S, which holds a terminal's output, and Ctrl-Q, which lets it go on. */
+/** Ctrl-S pauses a terminal's output, and Ctrl-Q resumes it. */
 const [HOLD, GO_ON] = ["\u0013", "\u0011"];
 
 interface Ports {
@@ -26,13 +26,13 @@ async function onFreePorts(): Promise<Ports> {
   return { flags, admin: `127.0.0.1:${admin}` };
 }
 
-/** The agent does what it is asked, and logs it. */
+/** Renames the agent. This proves that the agent responds, and makes it write a log line. */
 async function rename(admin: string, name: string): Promise<void> {
   const { code, stderr } = await gossip(["info", "set", "--name", name, "--admin", admin]);
   expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
 }
 
-/** A pipe that holds as much as it can, open at both ends. */
+/** Creates a FIFO, opens it for reading and writing, and fills it. Returns its file descriptor. */
 function fullPipe(): number {
   const path = join(testFolder(), "pipe");
   expect(spawnSync("mkfifo", [path]).status).toBe(0);
@@ -44,7 +44,7 @@ function fullPipe(): number {
   return pipe;
 }
 
-/** What is in it. */
+/** Reads and returns everything that is currently in the pipe. */
 function drained(pipe: number): string {
   const chunk = Buffer.alloc(65_536);
   let text = "";
@@ -55,24 +55,27 @@ function drained(pipe: number): string {
   }
 }
 
-test.each(["json", "pretty"])("goes on while a pipe is full, in the format %s", async (format) => {
-  const { flags, admin } = await onFreePorts();
-  const pipe = fullPipe();
-  const argv = [MAIN, "agent", ...flags, "--log-format", format];
-  await using agent = startNode(argv, { stdio: ["ignore", pipe, "inherit"] });
-  await eventually(() => rename(admin, "a"));
-  await rename(admin, "b");
-  let text = drained(pipe);
-  await eventually(() => {
-    text += drained(pipe);
-    expect(text).toContain("update info");
-  });
-  agent.kill("SIGTERM");
-  expect((await agent.ended).code).toBe(0);
-  closeSync(pipe);
-});
+test.each(["json", "pretty"])(
+  "an agent keeps working while its log pipe is full, with the log format %s",
+  async (format) => {
+    const { flags, admin } = await onFreePorts();
+    const pipe = fullPipe();
+    const argv = [MAIN, "agent", ...flags, "--log-format", format];
+    await using agent = startNode(argv, { stdio: ["ignore", pipe, "inherit"] });
+    await eventually(() => rename(admin, "a"));
+    await rename(admin, "b");
+    let text = drained(pipe);
+    await eventually(() => {
+      text += drained(pipe);
+      expect(text).toContain("update info");
+    });
+    agent.kill("SIGTERM");
+    expect((await agent.ended).code).toBe(0);
+    closeSync(pipe);
+  },
+);
 
-test("ends though a pipe is full", async () => {
+test("an agent exits on SIGTERM even though its log pipe is full", async () => {
   const { flags, admin } = await onFreePorts();
   const pipe = fullPipe();
   await using agent = startNode([MAIN, "agent", ...flags], {
@@ -84,7 +87,7 @@ test("ends though a pipe is full", async () => {
   closeSync(pipe);
 });
 
-test("goes on when nobody is left to read a pipe", async () => {
+test("an agent keeps working after the reader of its log closes the pipe", async () => {
   const { flags, admin } = await onFreePorts();
   await using agent = startNode([MAIN, "agent", ...flags], {
     stdio: ["ignore", "pipe", "inherit"],
@@ -97,7 +100,7 @@ test("goes on when nobody is left to read a pipe", async () => {
   expect((await agent.ended).code).toBe(0);
 });
 
-test("goes on when its disk is full", async () => {
+test("an agent keeps working when its log goes to a full disk", async () => {
   const { flags, admin } = await onFreePorts();
   const full = openSync("/dev/full", "w");
   await using agent = startNode([MAIN, "agent", ...flags], {
@@ -109,7 +112,7 @@ test("goes on when its disk is full", async () => {
   closeSync(full);
 });
 
-test("goes on while somebody holds its terminal", async () => {
+test("an agent keeps working while its terminal's output is paused with Ctrl-S", async () => {
   const { flags, admin } = await onFreePorts();
   const command = [process.execPath, MAIN, "agent", ...flags].join(" ");
   await using terminal = start("script", ["-qfec", command, "/dev/null"], {

@@ -7,7 +7,9 @@ import { clientOf, serve, startAgent } from "../../sockets/admin/clients.js";
 import { gossip } from "../../support/command.js";
 import { startCluster } from "../../support/peers.js";
 
-test("the commands read and write what an application does", { timeout: 120_000 }, async () => {
+test("`gossip map` and `gossip presence` share entries with an application", {
+  timeout: 120_000,
+}, async () => {
   const [agent, application] = await startCluster(2);
   const { url } = await serve(agent);
   const run = (...words) => gossip([...words, "--admin", new URL(url).host]);
@@ -35,7 +37,7 @@ test("the commands read and write what an application does", { timeout: 120_000 
   expect(presence.stdout).not.toContain("\u001b");
 });
 
-test("a large map comes in pages", async () => {
+test("the admin service returns a large map in pages", async () => {
   const { peer, admin } = await startAgent();
   for (let key = 10; key < 22; key += 1) peer.map("m").set(`${key}`, new Uint8Array(60_000));
   const first = await clientOf(admin).listMapEntries({ map: "m" });
@@ -43,7 +45,7 @@ test("a large map comes in pages", async () => {
   expect([first.entries.length, rest.entries.length, rest.next]).toEqual([9, 3, ""]);
 });
 
-test("reading binds no lifetime, and a read-only agent refuses writes", async () => {
+test("listing a map does not prevent the application from opening it with an expiry, and a read-only agent rejects map writes", async () => {
   const { peer, admin } = await startAgent({}, { isReadOnly: true });
   const client = clientOf(admin);
   expect(await client.listMapEntries({ map: "m" })).toMatchObject({ entries: [] });

@@ -1,5 +1,5 @@
-// `gossip top` on a terminal, which is played by a pipe: what it draws, how it ends, and that the
-// terminal is as it was.
+// Tests `gossip top` on a terminal that is simulated with pipes: what it draws, how it exits, and that it restores the
+// terminal.
 
 import { fileURLToPath } from "node:url";
 import { stripVTControlCharacters } from "node:util";
@@ -14,7 +14,7 @@ const MAIN = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url)
 const SHOWN_CURSOR = "\u001b[?25h";
 const HIDDEN_CURSOR = "\u001b[?25l";
 
-/** Makes the pipes look like a terminal, and says on standard error when keys are read one by one. */
+/** A preloaded module that makes the pipes look like a terminal, and reports changes of raw mode on standard error. */
 const TERMINAL = `data:text/javascript,${encodeURIComponent(`
   const { stdin, stdout, stderr } = process;
   Object.assign(stdout, { isTTY: true, columns: 100, rows: 20 });
@@ -36,7 +36,7 @@ describe("gossip top on a terminal", () => {
     ["q", (child) => child.write("q")],
     ["Ctrl-C", (child) => child.write("\u0003")],
     ["SIGTERM", (child) => child.kill("SIGTERM")],
-  ])("draws what changes until %s, and restores the terminal", async (key, end) => {
+  ])("redraws changes until it receives %s, and then restores the terminal", async (key, end) => {
     if (key === "SIGTERM") needsPosix("signals");
     let status = MemberStatus.LIVE;
     const member = { address: "127.0.0.1:7947", info: { name: "b" } };
@@ -64,7 +64,7 @@ describe("gossip top on a terminal", () => {
     expect(stderr.lastIndexOf(SHOWN_CURSOR)).toBeGreaterThan(stderr.lastIndexOf(HIDDEN_CURSOR));
   });
 
-  test("says that the agent does not answer any more, and goes on", async () => {
+  test("reports that the agent has stopped answering, and recovers when the agent returns", async () => {
     let admin = await serveAdmin({ listMembers: () => ({ counts: {} }), getStats: () => ({}) });
     await using child = startTop(admin);
     await eventually(() => expect(child.stdout).toContain("0 live"));

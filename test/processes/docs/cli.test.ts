@@ -28,17 +28,17 @@ describe("docs/reference/command.md", () => {
 });
 
 describe("--help", () => {
-  test("describes the product in the words of package.json and the README", () => {
+  test("describes the product with the same sentence as package.json and the README", () => {
     const { description } = JSON.parse(read("package.json"));
     expect(program().description()).toBe(description);
     expect(read("README.md")).toContain(description);
   });
 
-  test("leaves no command outside a group", () => {
+  test("lists every command under a group heading", () => {
     expect(program().helpInformation()).not.toContain("\nCommands:");
   });
 
-  test.each(COMMANDS)("of %s teaches by examples, and lists exit codes", (name, command) => {
+  test.each(COMMANDS)("of `%s` shows examples and lists the exit codes", (name, command) => {
     let help = "";
     command.configureOutput({
       writeOut: (text) => {

@@ -16,7 +16,10 @@ const BLOCKS = new Map(
   }),
 );
 
-/** What the compiler says of each block, as if it stood beside the tests; an import of `Peer` goes without saying. */
+/**
+ * Type-checks each block as if it were a file in this folder, and returns its errors. A block without imports gets an
+ * implicit import of `Peer`.
+ */
 function problemsOf(blocks: ReadonlyMap<string, string>): Map<string, string[]> {
   const { config } = ts.readConfigFile(`${ROOT}tsconfig.json`, ts.sys.readFile) as {
     readonly config: unknown;
@@ -52,13 +55,13 @@ function problemsOf(blocks: ReadonlyMap<string, string>): Map<string, string[]> 
   );
 }
 
-test("each block of TypeScript compiles", { timeout: 120_000 }, () => {
+test("every TypeScript block in the documents compiles", { timeout: 120_000 }, () => {
   expect(BLOCKS.size).toBeGreaterThan(5);
   const problems = problemsOf(BLOCKS);
   expect([...problems].filter(([, said]) => said.length > 0)).toEqual([]);
 });
 
-/** The commands of `gossip` that a block of a shell holds, each as its words. */
+/** Returns the arguments of each `gossip` command in a document's shell blocks. */
 function commandsOf(document: string): string[][] {
   const lines = blocksOf(document, "sh").flatMap((block) => {
     return block.replaceAll("\\\n", " ").split("\n");
@@ -72,13 +75,13 @@ function commandsOf(document: string): string[][] {
     .map((rest) => wordsOf(rest.split(/\s(?:\||>|&&?|;)(?:\s|$)/)[0] ?? ""));
 }
 
-/** As a shell cuts them, with what stands in quotes kept together. */
+/** Splits a line into words as a shell would, keeping quoted text together. */
 function wordsOf(line: string): string[] {
   const words = line.match(/(?:[^\s"']+|"[^"]*"|'[^']*')+/g) ?? [];
   return words.map((word) => word.replace(/["']/g, ""));
 }
 
-/** The program, of which no command does anything. */
+/** Returns the CLI program with every command's action replaced by a no-op. */
 function idleProgram(): Command {
   const root = program();
   const idle = (command: Command): void => {
@@ -101,7 +104,7 @@ describe.each(DOCUMENTS.filter((name) => commandsOf(name).length > 0))("%s", (do
   );
 });
 
-test("the documents show commands", () => {
+test("more than 20 `gossip` commands are extracted from the documents", () => {
   expect(DOCUMENTS.flatMap(commandsOf).length).toBeGreaterThan(20);
 });
 
@@ -121,7 +124,7 @@ test.each(["npm ci && npm run demo", "npm ci && npm test"])("CI runs the README'
   for (const path of ["README.md", ".ci/run"]) expect(read(path).split("\n")).toContain(line);
 });
 
-test("the README's move off Redis gives the lines of the Express guide's program", () => {
+test("the README's diff for migrating from Redis matches the Express guide's program", () => {
   const lines = blocksOf("README.md", "diff")[0].match(/(?<=^[+ ]).+/gm);
   const guide = blocksOf("docs/guides/express.md", "js")[0].split("\n");
   expect(guide.filter((line) => lines.includes(line))).toEqual(lines);

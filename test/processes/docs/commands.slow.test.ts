@@ -1,4 +1,4 @@
-// Runs the documents' programs and commands, with free loopback ports for their addresses.
+// Runs the programs and commands in the documents, with their addresses replaced by free loopback ports.
 
 import { execFile, spawn, spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
@@ -19,7 +19,7 @@ import { startPeer } from "../../support/peers.js";
 const BOUND_MS = 60_000;
 const run = promisify(execFile);
 
-/** The lines of the blocks that begin so, without comments. */
+/** Returns the lines, without comments, of the shell blocks that match `beginning`. */
 function linesOf(document: string, beginning: RegExp): string[] {
   const blocks = blocksOf(document, "sh").filter((block) => beginning.test(block));
   expect(blocks).not.toEqual([]);
@@ -57,7 +57,7 @@ async function runGossip(line: string, env: Record<string, string> = {}): Promis
   }
 }
 
-test("the agents of docs/reference/command.md start and answer", {
+test("the agent commands in docs/reference/command.md run successfully", {
   timeout: 3 * BOUND_MS,
 }, async () => {
   const ports = await freePorts(2);
@@ -81,7 +81,7 @@ test("the replay command of docs/internals/simulation.md runs", {
 
 describe.each(DOCUMENTS.filter((document) => programsOf(document).length > 0))("%s", (document) => {
   test.each(programsOf(document))(
-    "runs its program %#",
+    "program %# runs to completion without error output",
     { timeout: 3 * BOUND_MS },
     async (block) => {
       const { code } = transformSync(block, { loader: "ts" });
@@ -92,7 +92,10 @@ describe.each(DOCUMENTS.filter((document) => programsOf(document).length > 0))("
   );
 });
 
-/** The blocks that end by themselves and need no fixed port. The others are only compiled. */
+/**
+ * Returns the blocks that exit by themselves and need no fixed port or external service. The remaining blocks are only
+ * type-checked.
+ */
 function programsOf(document: string): string[] {
   return blocksOf(document, "ts").filter(
     (block) =>
@@ -100,7 +103,7 @@ function programsOf(document: string): string[] {
   );
 }
 
-test("the admin service accepts each curl of docs/reference/admin-api.md", {
+test("the admin service accepts every curl example in docs/reference/admin-api.md", {
   timeout: BOUND_MS,
 }, async () => {
   const peer = await startPeer();
@@ -138,7 +141,7 @@ test("the admin service accepts each curl of docs/reference/admin-api.md", {
       });
     }
     await eventually(() => {
-      // curl shows the head of a stream only with its first event.
+      // Trigger an event, because curl prints a stream's response headers only when the first event arrives.
       void live.update({ name: randomUUID() });
       expect(output(), line).toMatch(/^HTTP\/1.1 200 /);
     });
@@ -146,7 +149,7 @@ test("the admin service accepts each curl of docs/reference/admin-api.md", {
   await admin.left;
 });
 
-// Node is all that the other tests need. `.ci/run` installs Python.
+// Skipped without Python, so that the test suite needs only Node. `.ci/run` installs Python.
 test.skipIf(spawnSync("python3", ["--version"]).error !== undefined)(
   "the Python example publishes, subscribes, asks and answers",
   async () => {

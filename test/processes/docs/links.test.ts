@@ -1,4 +1,4 @@
-// No link or path in the documents is dead.
+// Checks that every link and path in the documents exists.
 
 import { describe, expect, test } from "vitest";
 import {
@@ -13,19 +13,19 @@ import {
 describe.each(DOCUMENTS)("%s", (document) => {
   const links = linksOf(document);
 
-  test("links to files that exist", () => {
+  test("links only to files that exist", () => {
     const dead = links.filter(({ file }) => !exists(file));
     expect(dead.map(({ to }) => to)).toEqual([]);
   });
 
-  test("names paths that exist", () => {
+  test("mentions only repository paths that exist", () => {
     const paths = read(document).match(
       /(?<=[`\s])(?:docs|src|test|scripts|deploy|proto|examples)\/[\w./-]*[\w/]/g,
     );
     expect((paths ?? []).filter((path) => !exists(path))).toEqual([]);
   });
 
-  test("links to headings that exist", () => {
+  test("links only to headings that exist", () => {
     const lost = links.filter(({ file, heading }) => {
       return heading !== undefined && file.endsWith(".md") && !headingsOf(file).has(heading);
     });
@@ -39,7 +39,7 @@ test("the index lists every page of the manual", () => {
   expect(pages.filter((page) => !listed.includes(page))).toEqual([]);
 });
 
-test("messages, alerts and comments name pages and headings that exist", () => {
+test("every manual page and heading that the code mentions exists", () => {
   const files = ["src", "proto", "deploy", "examples", "scripts", "bench"].flatMap(filesBelow);
   const named = files.flatMap((file) => read(file).match(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g) ?? []);
   expect(named).not.toEqual([]);

@@ -1,4 +1,5 @@
-// The programs of the documents run on the built package. test/engines runs the one with a lease.
+// Runs the programs in the documents against the built package. The program that needs a lease store runs in
+// test/engines.
 
 import { expect, test } from "vitest";
 import { startNode } from "../../support/child.js";
@@ -16,12 +17,15 @@ test.each([
   ["docs/guides/maps.md", '.map("flags"', /^10\n$/],
   ["docs/guides/presence.md", '.presence("online"', /^set ann 1\ndelete ann 0\n$/],
   ["docs/guides/testing.md", "node:test", /\bpass 1\b/],
-])("the program of %s with %s prints its result and ends", async (document, mark, printed) => {
-  const program = blocksOf(document, "ts").find((text) => text.includes(mark)) ?? "";
-  await using child = startNode(runnable(program));
-  expect(await child.ended).toMatchObject({
-    code: 0,
-    stderr: "",
-    stdout: expect.stringMatching(printed),
-  });
-});
+])(
+  "the program in %s that contains %s prints the expected output and exits",
+  async (document, mark, printed) => {
+    const program = blocksOf(document, "ts").find((text) => text.includes(mark)) ?? "";
+    await using child = startNode(runnable(program));
+    expect(await child.ended).toMatchObject({
+      code: 0,
+      stderr: "",
+      stdout: expect.stringMatching(printed),
+    });
+  },
+);

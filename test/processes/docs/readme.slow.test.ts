@@ -1,4 +1,4 @@
-// The README's first example does what it says, with free ports in place of those shown.
+// Checks that the README's first example behaves as described, with its ports replaced by free ones.
 
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -21,7 +21,7 @@ async function newProject() {
   writeFileSync(join(cwd, "app.mjs"), blocksOf("README.md", "js")[0]);
   const ports = await freePorts(PORTS.length);
   const here = (text: string) => text.replace(/\d{4}/g, (port) => `${ports[PORTS.indexOf(port)]}`);
-  /** The arguments of each line in the block that begins so. */
+  /** Returns the arguments of each line in the README's shell block that starts with `beginning`. */
   const argumentsOf = (beginning: string) =>
     here(blocksOf("README.md", "sh").find((block) => block.startsWith(beginning)))
       .replace(/ +#.*/g, "")
@@ -38,7 +38,7 @@ async function countAt(child, members: number): Promise<number> {
 }
 
 test.each([0, 1])(
-  "two processes count together, and survive a kill -9 of process %i",
+  "two processes of the README's example share a counter that survives kill -9 of process %i",
   async (killed) => {
     const { start } = await newProject();
     await using first = start(0);
@@ -56,7 +56,7 @@ test.each([0, 1])(
   },
 );
 
-test("an agent joins the program, and shows its count", async () => {
+test("an agent joins the README's example program, and the CLI prints the program's counter", async () => {
   const { start, argumentsOf, env } = await newProject();
   const [agent, members, get] = argumentsOf("gossip agent");
   await using program = start(0);

@@ -1,4 +1,4 @@
-// The application of docs/start/tutorial.md does what that page says, with free ports in place of those shown.
+// Checks that the application in docs/start/tutorial.md behaves as described, with its ports replaced by free ones.
 
 import { expect, test } from "vitest";
 import { startNode } from "../../support/child.js";
@@ -9,7 +9,7 @@ import { runnable } from "../../support/runnable.js";
 
 const BOUND_MS = 60_000;
 
-test("two processes count together, and the count survives a kill -9", async () => {
+test("two processes of the tutorial's application share a counter that survives kill -9", async () => {
   const [program] = blocksOf("docs/start/tutorial.md", "js");
   const commands = blocksOf("docs/start/tutorial.md", "sh").find((block) =>
     block.includes("node app.mjs"),

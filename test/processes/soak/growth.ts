@@ -1,31 +1,34 @@
-// Whether something grew: what it was once all was warm, against what it is at the end.
+// Detects growth in a metric of the soak test, by comparing its value after the warm-up with its value at the end.
 
 import { median } from "../../../src/verification/experiments/statistics.js";
 
-/** What is watched for growth, at each moment that it was looked at. */
+/** The samples of one metric, in time order. */
 export interface Series {
   readonly name: string;
-  /** Growth of so much is none: what is near zero doubles by one. */
+  /**
+   * An absolute increase that is tolerated on top of `MAX_GROWTH`. Without it, a value near zero would exceed the
+   * relative limit by rising by one.
+   */
   readonly slack: number;
   readonly values: readonly number[];
 }
 
-/** What became of one series. */
+/** The comparison of the start and the end of one series. */
 export interface Growth {
   readonly name: string;
   readonly first: number;
   readonly last: number;
-  /** By how much the last is more than the first; 0.05 is 5 %. */
+  /** The relative increase from `first` to `last`. 0.05 means 5%. */
   readonly share: number;
   readonly hasGrown: boolean;
 }
 
-/** More than this share is growth. */
+/** The largest relative increase that does not count as growth. */
 export const MAX_GROWTH = 0.05;
 
 /**
- * Compares the medians of the first and of the last `window` values, so that one look at a bad moment
- * says nothing.
+ * Compares the median of the first `window` values with the median of the last `window` values, so that a single
+ * outlier has no effect.
  */
 export function growthOf({ name, slack, values }: Series, window: number): Growth {
   if (values.length < 2 * window) throw new Error(`${name} was looked at too rarely`);

@@ -1,10 +1,11 @@
-// What the soak asks of its worker processes, and what these answer. Times are of the system's clock,
-// in milliseconds.
+// The IPC messages between the soak test and its worker processes. Times are wall-clock milliseconds.
 
-/** What happens to a peer in the churn: a goodbye, a crash, or a crash and a restart at once. */
+/**
+ * How a peer departs during churn: it leaves gracefully, crashes, or crashes and restarts at once at the same address.
+ */
 export type Departure = "leave" | "stop" | "restart";
 
-/** What a worker is asked to do. */
+/** A request from the soak test to a worker process. */
 export type WorkerRequest =
   | { readonly type: "start"; readonly id: number; readonly seeds: readonly string[] }
   | {
@@ -14,34 +15,37 @@ export type WorkerRequest =
       readonly seeds: readonly string[];
     }
   | { readonly type: "update"; readonly id: number }
-  /** Those at these addresses are about to go: whoever finds that they are dead is right. */
+  /**
+   * Announces that the peer at `address` is about to depart, so that reports of its death until `untilMs` are not
+   * counted as false.
+   */
   | { readonly type: "excuse"; readonly address: string; readonly untilMs: number }
   | { readonly type: "sample" }
-  /** What each peer lists, and what it last heard of each. */
+  /** Requests each peer's member list, with the latest update that the peer has received from each member. */
   | { readonly type: "list" }
   | { readonly type: "stop" };
 
-/** What a worker process holds at one moment. */
+/** A worker process's resource use at one moment. */
 export interface Sample {
-  /** Of the heap after a collection, and of what it holds outside, in bytes. */
+  /** Heap use after garbage collection plus external memory, in bytes. */
   readonly memoryBytes: number;
   readonly residentBytes: number;
-  /** Open files and sockets. */
+  /** The number of open files and sockets. */
   readonly handles: number;
-  /** What is in the bounded queues, by name, of all its peers together. */
+  /** The length of each bounded queue by name, summed over the process's peers. */
   readonly queues: Readonly<Record<string, number>>;
-  /** Members that are dead and remembered, of all its peers together. */
+  /** The number of dead members that are still remembered, summed over the process's peers. */
   readonly deadMembers: number;
   readonly suspicions: number;
 }
 
-/** What one peer lists: the number of the latest update that it has of each address. */
+/** One peer's member list. `updates` has the number of the latest update received from each listed address. */
 export interface PeerList {
   readonly address: string;
   readonly updates: Readonly<Record<string, number>>;
 }
 
-/** A member that was said to be dead, and was not. */
+/** A report by the peer `by` that the live member `of` was dead. */
 export interface FalseFailure {
   readonly by: string;
   readonly of: string;
@@ -49,7 +53,7 @@ export interface FalseFailure {
   readonly atMs: number;
 }
 
-/** What a worker tells. */
+/** A message from a worker process to the soak test. */
 export type WorkerReport =
   | { readonly type: "ready" }
   | { readonly type: "started"; readonly id: number; readonly address: string }
@@ -58,9 +62,9 @@ export type WorkerReport =
   | {
       readonly type: "list";
       readonly lists: readonly PeerList[];
-      /** How many updates came in time spans of so many milliseconds: by the exponent of 2. */
+      /** A histogram of update propagation delays. Index i counts delays of up to 2^i milliseconds. */
       readonly delays: readonly number[];
-      /** Updates that were overtaken by a later one of the same peer. */
+      /** The number of updates that were skipped because a later update from the same peer arrived first. */
       readonly overtaken: number;
       readonly eventsDropped: number;
     }

@@ -1,4 +1,4 @@
-// What a soak found, as a table, and whether all of it held.
+// Prints the results of a soak test as a table, and checks them against their bounds.
 
 import Table from "cli-table3";
 import { growthOf, MAX_GROWTH, type Series } from "./growth.js";
@@ -15,7 +15,7 @@ interface Row {
 
 const BYTES_IN_MIB = 2 ** 20;
 
-/** Prints the table; returns whether all held. */
+/** Prints the table. Returns true if every result is within its bound. */
 export function printReport(plan: SoakPlan, result: SoakResult): boolean {
   const { minutes, peers, processes, churnPercent, updatesPerSecond } = plan;
   console.log(
@@ -64,7 +64,9 @@ function countRows(result: SoakResult): Row[] {
   ];
 }
 
-/** Bounds below which that share of the updates came. */
+/**
+ * Returns upper bounds, in milliseconds, for the median, the 99th percentile and the maximum of the delay histogram.
+ */
 function percentiles(delays: readonly number[]): number[] {
   const total = delays.reduce((sum, count) => sum + count, 0);
   return [0.5, 0.99, 1].map((share) => {
@@ -91,7 +93,7 @@ function growthRows({ peers }: SoakPlan, { samples, window }: SoakResult): Row[]
   });
   const first = samples[0]?.[0];
   const queues = Object.keys(first?.queues ?? {}).map((name) =>
-    // An update that is just on its way is no growth: some bytes, or one thing, for each peer.
+    // The slack allows for updates in flight: 1 KiB of unsent bytes, or one queue item, for each peer.
     summed(`queue: ${name}`, name === "unsentBytes" ? 1_024 * peers : peers, (sample) => {
       return sample.queues[name] ?? 0;
     }),
@@ -107,7 +109,8 @@ function growthRows({ peers }: SoakPlan, { samples, window }: SoakResult): Row[]
       window,
     ),
     ...queues.map((series) => bounded(series, window)),
-    // One for each that went, until its time is over; their number has a limit.
+    // This row has no bound, because each departed peer is remembered until its retention expires. A configured limit
+    // caps the number.
     { ...bounded(dead, window), bound: "", isHeld: true },
   ];
 }

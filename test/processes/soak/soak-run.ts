@@ -1,50 +1,52 @@
-// One soak, from the first peer to the last look.
+// Runs one soak test, from starting the first peer to the final comparison of the member lists.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Departure, FalseFailure, PeerList, Sample } from "./messages.js";
 import { SoakWorker } from "./workers.js";
 
-/** What is done to the cluster. */
+/** The size, duration and load of a soak test. */
 export interface SoakPlan {
   readonly minutes: number;
   readonly peers: number;
   readonly processes: number;
-  /** How many of the peers are replaced in a minute. */
+  /** The percentage of the peers that is replaced each minute. */
   readonly churnPercent: number;
   readonly updatesPerSecond: number;
 }
 
-/** What was seen. */
+/** The measurements of a soak test. */
 export interface SoakResult {
-  /** For each process, what it held at each look after the first minute. */
+  /** The resource samples of each process, taken after the first minute. */
   readonly samples: readonly (readonly Sample[])[];
-  /** Looks that make up the begin, and the end. */
+  /** The number of samples at the start and at the end that are compared to detect growth. */
   readonly window: number;
   readonly falseFailures: readonly FalseFailure[];
   readonly replaced: number;
   readonly updates: number;
-  /** Updates that came at another peer, by the time that they took: by the exponent of 2. */
+  /**
+   * A histogram of the time that updates took to reach other peers. Index i counts delays of up to 2^i milliseconds.
+   */
   readonly delays: readonly number[];
   readonly overtaken: number;
   readonly eventsDropped: number;
-  /** What some peer lacks or has beyond the others at the end. */
+  /** Describes each member or update that a peer's list wrongly has or lacks at the end. */
   readonly differences: readonly string[];
 }
 
 const SAMPLE_EVERY_MS = 5_000;
 const WARM_UP_MS = 60_000;
-/** A quarter of what is left after the warm-up, and no more than a minute. */
+/** The largest comparison window: one minute of samples. */
 const MAX_WINDOW = 60_000 / SAMPLE_EVERY_MS;
-/** After a peer went, so long nobody is wrong to say so. */
+/** For this long after a peer departs, reports of its death are not counted as false. */
 const EXCUSED_MS = 30_000;
-/** How long all have to come to agree, at the begin and at the end. */
+/** The time limit for all peers to agree, at the start and at the end. */
 const PATIENCE_MS = 60_000;
-/** So many of those that were taken for dead in error are told at once; all are counted. */
+/** The maximum number of false failures or list differences that are printed. All of them are counted. */
 const MAX_TOLD = 20;
 const UPDATE_STEP_MS = 20;
 const DEPARTURES: readonly Departure[] = ["leave", "stop", "restart"];
 
-/** A cluster under load. */
+/** Drives a cluster of worker processes through churn and updates, and collects the measurements. */
 export class Soak {
   readonly #plan: SoakPlan;
   readonly #workers: SoakWorker[] = [];
@@ -60,7 +62,7 @@ export class Soak {
     this.#plan = plan;
   }
 
-  /** Starts the processes. */
+  /** Starts the worker processes, which have no peers yet. */
   static async start(plan: SoakPlan): Promise<Soak> {
     const soak = new Soak(plan);
     for (let index = 0; index < plan.processes; index += 1) {
@@ -110,7 +112,7 @@ export class Soak {
     };
   }
 
-  /** The first peer of each process is a seed, and stays. */
+  /** The first peer of each process is a seed, and is never replaced. */
   get #seeds(): string[] {
     return this.#workers.flatMap((_, index) => this.#addresses.get(index) ?? []);
   }
@@ -134,7 +136,7 @@ export class Soak {
     }
   }
 
-  /** As many updates as planned, however late a timer is; by all peers in turn. */
+  /** Sends updates to the peers in round-robin order at the planned rate, and catches up if a timer fires late. */
   async #update(endAtMs: number): Promise<void> {
     const { peers, updatesPerSecond } = this.#plan;
     const startedAtMs = performance.now();
@@ -148,7 +150,7 @@ export class Soak {
     }
   }
 
-  /** Peers go, in each way in turn, and others come. */
+  /** Replaces peers at the planned rate, cycling through the kinds of departure. */
   async #churn(endAtMs: number): Promise<void> {
     const { peers, churnPercent } = this.#plan;
     const everyMs = 60_000 / ((peers * churnPercent) / 100);
@@ -157,7 +159,7 @@ export class Soak {
       const leftMs = endAtMs - performance.now();
       await sleep(Math.max(0, Math.min(everyMs, leftMs)));
       if (leftMs <= everyMs) return;
-      // Each process in turn, and in it each peer.
+      // Consecutive IDs belong to different processes, so this rotates through the processes.
       const id = churned[turn % churned.length];
       const departure = DEPARTURES[turn % DEPARTURES.length];
       if (id !== undefined && departure !== undefined) await this.#replace(id, departure);
@@ -167,7 +169,7 @@ export class Soak {
   async #replace(id: number, departure: Departure): Promise<void> {
     const address = this.#addresses.get(id) ?? "";
     const untilMs = performance.timeOrigin + performance.now() + EXCUSED_MS;
-    // All have to know before it happens: the rumor of it is faster than another message to them.
+    // Notify all workers before the peer departs, because the rumor of its departure would outrun a later IPC message.
     const excuse = { type: "excuse", address, untilMs } as const;
     await Promise.all(this.#workers.map((worker) => worker.ask(excuse, "excused")));
     const request = { type: "replace", id, departure, seeds: this.#seeds } as const;
@@ -185,7 +187,7 @@ export class Soak {
     }
   }
 
-  /** One process after another: a collection stops it for a moment. */
+  /** Samples the processes one at a time, because each sample's garbage collection pauses its process briefly. */
   async #sampleAll(): Promise<void> {
     for (const [index, worker] of this.#workers.entries()) {
       const { sample } = await worker.ask({ type: "sample" }, "sample");
@@ -193,7 +195,10 @@ export class Soak {
     }
   }
 
-  /** Waits until all list the same, with the same updates. What differs when time is up is given. */
+  /**
+   * Waits until all peers list the same members with the same updates. Returns the differences that remain at the
+   * timeout.
+   */
   async #settle(): Promise<string[]> {
     const giveUpAtMs = performance.now() + PATIENCE_MS;
     for (;;) {
@@ -216,7 +221,10 @@ export class Soak {
   }
 }
 
-/** What peers list beyond, or short of, what those that live say of themselves. */
+/**
+ * Compares each peer's list with the live peers' own latest updates, and describes every dead member that is listed and
+ * every update that is missing.
+ */
 function differencesOf(lists: readonly PeerList[], peers: number): string[] {
   const truth = new Map(lists.map(({ address, updates }) => [address, updates[address] ?? 0]));
   const differences = lists.flatMap(({ address, updates }) => [

@@ -1,6 +1,8 @@
-// `npm run soak`: a cluster of several processes under churn and updates, for long: nobody who lives is
-// taken for dead, nothing grows, and every update comes everywhere. Options: --minutes, --peers,
-// --processes, --churn (percent of the peers replaced in a minute), --updates (in a second).
+// `npm run soak` runs a cluster of several processes under churn and updates for a long time. It checks that no live
+// member is declared dead, that resource use does not grow, and that every peer ends up with every update.
+//
+// Options: --minutes, --peers, --processes, --churn (the percentage of peers replaced per minute) and --updates (per
+// second).
 
 import { parseArgs } from "node:util";
 import { printReport } from "./soak-report.js";

@@ -1,11 +1,11 @@
-// A process with some peers of the soak: it starts, replaces and updates them as it is told, watches
-// what they see of the others, and says what it holds.
+// A worker process of the soak test. It starts, replaces and updates its peers on request, watches their membership
+// events, and reports its resource use.
 
 import { readdirSync } from "node:fs";
 import { type Member, Peer, type PeerEvent } from "../../../src/index.js";
 import type { Departure, PeerList, Sample, WorkerReport, WorkerRequest } from "./messages.js";
 
-/** A peer, and what it last heard of each other. */
+/** A peer, with the number of its own latest update and of the latest update that it has received from each member. */
 interface Watched {
   readonly peer: Peer;
   updates: number;
@@ -20,7 +20,7 @@ const excused = new Map<string, number>();
 const delays: number[] = new Array<number>(MAX_EXPONENT + 1).fill(0);
 let overtaken = 0;
 let eventsDropped = 0;
-/** What peers that are no more had counted. */
+/** The number of suspicions counted by peers that have since been replaced. */
 let suspicionsBefore = 0;
 
 function nowMs(): number {
@@ -66,7 +66,7 @@ function onEvent(watched: Watched, event: PeerEvent): void {
   }
 }
 
-/** Whoever was not about to go has been taken for dead in error. */
+/** Reports a false failure, unless the departure of the member `of` was announced. */
 function judge(by: string, of: string, what: string): void {
   const atMs = nowMs();
   if ((excused.get(of) ?? 0) >= atMs) return;
@@ -79,7 +79,8 @@ function noteUpdate({ heard }: Watched, { address, info }: Member): void {
     .map(Number);
   const before = heard.get(address);
   heard.set(address, update);
-  // What came with the member itself, or of a boot before, is no update that was on its way.
+  // Measure only updates that propagated, and not the info that arrives with a join or that is left from before a
+  // restart.
   if (before === undefined || update <= before || atMs === undefined) return;
   if (update > before + 1) overtaken += update - before - 1;
   const exponent = Math.ceil(Math.log2(Math.max(1, nowMs() - atMs)));

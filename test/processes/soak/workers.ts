@@ -1,4 +1,4 @@
-// The worker processes of the soak, as the process that leads it sees them.
+// The soak test's handle on its worker processes.
 
 import { type Child, fork } from "../../support/child.js";
 import type { WorkerReport, WorkerRequest } from "./messages.js";
@@ -7,7 +7,7 @@ const WORKER_FILE = new URL("worker.ts", import.meta.url);
 
 type ReportOf<Type extends WorkerReport["type"]> = Extract<WorkerReport, { type: Type }>;
 
-/** One process with some of the peers. */
+/** A child process that runs some of the peers. */
 export class SoakWorker {
   readonly #child: Child<WorkerReport> = fork(WORKER_FILE, [], {
     execArgv: ["--expose-gc", "--no-enable-source-maps"],
@@ -30,7 +30,7 @@ export class SoakWorker {
     this.#child.messages.each(listener);
   }
 
-  /** Sends a request, and waits for a report of that type. */
+  /** Sends a request, and waits for a report of `type` that satisfies `matches`. */
   ask<Type extends WorkerReport["type"]>(
     request: WorkerRequest,
     type: Type,

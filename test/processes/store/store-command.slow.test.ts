@@ -1,4 +1,4 @@
-// `gossip store`, and an agent that holds a store.
+// Tests `gossip store`, and an agent that holds a store.
 
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
@@ -26,7 +26,7 @@ async function startHolder(options = {}) {
   return { store, run, address };
 }
 
-test("an export of version 1 is imported, exported as it was, and printed without control characters", async () => {
+test("a version 1 export can be imported and exported again unchanged, and its keys and values are printed with control characters escaped", async () => {
   const { store, run } = await startHolder();
   await store.set("null", "mine");
   expect((await run(["import"], SAMPLE)).stdout).toMatch(
@@ -51,7 +51,7 @@ test("an export of version 1 is imported, exported as it was, and printed withou
   expect(await store.get("bytes")).toBeUndefined();
 });
 
-test("usage prints prefixes and the largest entries as harmless text", async () => {
+test("`store usage` prints prefixes and the largest entries, with control characters and formulas escaped", async () => {
   const { store, run } = await startHolder();
   await store.set("=a\u001b[2J\n\u202e:1", "x".repeat(100));
   await store.set("4fT9", 1);
@@ -71,7 +71,7 @@ test("usage prints prefixes and the largest entries as harmless text", async () 
   expect(csv.stdout).toContain(`prefix,"'=a\\u001b[2J\n\\u202e:",1,213,false`);
 });
 
-test("export names what is missing, and prints nothing", async () => {
+test("`store export` without permission names the missing flag, and prints no data", async () => {
   const peer = await startPeer();
   for (const [missing, options] of [
     ["--admin-stores", {}],
@@ -87,7 +87,7 @@ test.each([
   [1, "cut off", '{"key":"b","va'],
   [4, "is full", JSON.stringify({ key: "b", value: "x".repeat(2 ** 20 - 2) })],
 ])(
-  "a failed import exits with %i, and gives the line and the count: %s",
+  "a failed import exits with code %i and reports the line number and the keys imported so far (error: %s)",
   async (code, fault, line) => {
     const { run } = await startHolder({ maxBytes: 100_000 });
     expect(await run(["import"], `{"key":"a","value":1}\n\n${line}`)).toMatchObject({
@@ -97,7 +97,7 @@ test.each([
   },
 );
 
-test("an agent keeps its store through a crash, and owns no keys for it", async () => {
+test("an agent's store survives a crash, and holding a store does not make the agent a key owner", async () => {
   needsPosix("signals");
   const flags = ["--store", "sessions", "--admin-stores", "--data-dir", testFolder()];
   {
@@ -125,7 +125,7 @@ test("an agent keeps its store through a crash, and owns no keys for it", async 
   expect(await agent.ended()).toBe(0);
 });
 
-test("a refused import ends although its input stays open", async () => {
+test("an import into a full store exits even though its standard input stays open", async () => {
   const { address } = await startHolder({ maxBytes: 10_000 });
   const argv = ["dist/cli/main.js", "store", "import", "sample", "--admin", address];
   const command = startNode(argv, { stdio: ["pipe", "pipe", "pipe"] });
@@ -133,17 +133,17 @@ test("a refused import ends although its input stays open", async () => {
   expect(await command.ended).toMatchObject({ code: 4, stderr: expect.stringContaining("full") });
 });
 
-test("an import warns if the store has evicted keys for it", async () => {
+test("an import warns if it made the store evict keys", async () => {
   const { run } = await startHolder({ maxBytes: 20_000, whenFull: "evict" });
   expect((await run(["import"], linesFor(500))).stderr).toMatch(/^warning: .* evicted \d+ /);
 });
 
-test("an export ends when its agent stops answering", async () => {
+test("an export exits with code 3 when its agent stops answering", async () => {
   needsPosix("signals");
   await using agent = await startAgent(["--admin-stores"]);
   const store = (await startPeer({ seeds: [agent.address] })).store("sample");
   await store.ready();
-  // More than the connection buffers.
+  // Store more data than the connection can buffer.
   for (let key = 0; key < 16; key += 1) await store.set(`${key}`, randomBytes(2 ** 20));
   const command = gossipChild([
     "store",

@@ -1,4 +1,4 @@
-// `gossip stores`, ListStores and the metrics of stores, at an agent that has opened none.
+// Tests `gossip stores`, the ListStores call and the store metrics, against an agent that has opened no store.
 
 import { peerMetrics } from "gossip/metrics";
 import { expect, test } from "vitest";
@@ -7,7 +7,7 @@ import { gossip } from "../../support/command.js";
 import { eventually } from "../../support/eventually.js";
 import { startCluster } from "../../support/peers.js";
 
-test("the figures of a store are summed over holders and callers, without keys or values", async () => {
+test("a store's statistics are summed over holders and callers, and contain no keys or values", async () => {
   const [agent, holder, caller, other] = await startCluster(4);
   const admin = await serve(agent);
   const run = (...argv: string[]) => gossip(["stores", ...argv, "--admin", admin.url]);
@@ -36,7 +36,7 @@ test("the figures of a store are summed over holders and callers, without keys o
   });
 });
 
-test("a nearly full store shows in the table, the metrics and the doctor; a full cache is no finding", async () => {
+test("a nearly full store appears in the table, the metrics and the doctor's findings, but a full evicting cache is not a finding", async () => {
   const [agent, holder] = await startCluster(2);
   const sessions = holder.store("sessions", { maxBytes: 1_000_000 });
   const cache = holder.store("cache", { maxBytes: 500_000, whenFull: "evict" });

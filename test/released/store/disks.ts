@@ -1,5 +1,5 @@
-// The files that incidents leave behind open in another build. Each build runs in its own simulator, where a disk can
-// fail, and the other gets the bytes.
+// Checks that one build can open the store files that another build left after an incident. Each build runs in its own
+// simulator, where a disk can fail, and the files are copied between the simulators.
 
 import { deepEqual, match } from "node:assert/strict";
 import type { BuiltRevision } from "../../../scripts/revision.js";
@@ -8,7 +8,10 @@ import { load } from "../build.js";
 
 const KEYS = Array.from({ length: 100 }, (_, index) => `key-${index}`);
 
-/** A leaver's copies open as old ones, and yield to those of the member that stopped last. */
+/**
+ * Checks that the files of a member that left early are opened as possibly stale, and are superseded by those of the
+ * member that stopped last.
+ */
 export async function openOldCopies(writer: BuiltRevision, reader: BuiltRevision) {
   const before = await worldOf(writer);
   for (const index of [0, 1]) await before.start(index);
@@ -30,7 +33,7 @@ export async function openOldCopies(writer: BuiltRevision, reader: BuiltRevision
   await back.expect("new", /lost their latest writes/);
 }
 
-/** A journal on a full disk keeps the keys that it had. */
+/** Checks that a journal whose disk filled up still restores the keys that were written before. */
 export async function openFailedJournal(writer: BuiltRevision, reader: BuiltRevision) {
   const before = await worldOf(writer);
   await before.start(0);
@@ -45,7 +48,10 @@ export async function openFailedJournal(writer: BuiltRevision, reader: BuiltRevi
   await after.expect("journaled", /was stale/);
 }
 
-/** Only the manifest tells a restored backup from the later files beside it. */
+/**
+ * Checks that a backup restored over newer files is recognized and used. Only the manifest distinguishes it from the
+ * newer files.
+ */
 export async function restoreBackup(writer: BuiltRevision, reader: BuiltRevision) {
   const before = await worldOf(writer);
   await before.start(0);
@@ -62,7 +68,10 @@ export async function restoreBackup(writer: BuiltRevision, reader: BuiltRevision
   await after.expect("backed up", /a backup has been copied/);
 }
 
-/** Two machines, whose clocks go on from those of the earlier world. Calls go through the latest member. */
+/**
+ * Creates a simulation of two machines, whose clock continues from that of `earlier`. Store calls go through the last
+ * running member.
+ */
 async function worldOf(build: BuiltRevision, earlier?) {
   const { Simulator } = await load(build, "gossip/simulator");
   const seed = (earlier?.sim.seed ?? 0) + 1;

@@ -1,10 +1,13 @@
-// Writes to a store through its members, and remembers what they acknowledged.
+// Writes to a store through its members, and records every acknowledged write.
 
 import { deepEqual, equal } from "node:assert/strict";
 import type { Child } from "../../support/child.js";
 
 const HOUR_MS = 3_600_000;
-/** Each transfer may shift an expiry by its own duration. */
+/**
+ * The allowed error of an expiry time, because each transfer of a key can shift its expiry by the duration of the
+ * transfer.
+ */
 const EXPIRY_TOLERANCE_MS = 120_000;
 const ROUNDS_PER_CLEAR = 10;
 
@@ -13,15 +16,15 @@ interface Entry {
   readonly expiresAt?: number | undefined;
 }
 
-/** What a store must contain. */
+/** A model of the contents that the store must have. */
 export class StoreLedger {
   rounds = 0;
-  /** Every key ever written; undefined if it must be absent. */
+  /** Every key ever written, with its expected entry, or undefined if the key must be absent. */
   readonly #entries = new Map<string, Entry | undefined>();
 
   /**
-   * Makes each kind of write once; rounds must not overlap. Later rounds change the keys of much earlier ones, so
-   * that one release deletes what the other wrote, and what old files still hold.
+   * Makes one write of each kind. Rounds must not overlap. Each round also changes the keys of a much earlier round, so
+   * that one build deletes keys that the other build wrote and that old files still contain.
    */
   async writeRound(member: Child): Promise<void> {
     const round = this.rounds;
@@ -45,7 +48,10 @@ export class StoreLedger {
     this.rounds += 1;
   }
 
-  /** Compares every value and expiry, and the list of keys. No round may be running. */
+  /**
+   * Compares every value, every expiry and the list of keys with the model. Must not be called while a round is
+   * running.
+   */
   async check(member: Child): Promise<void> {
     const keys = [...this.#entries.keys()];
     const entries = await member.call<(Entry | null)[]>("entries", keys);

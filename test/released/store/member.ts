@@ -1,4 +1,4 @@
-// A holder of a store that is being upgraded. It makes the calls that its parent asks for.
+// A child process that holds a store during an upgrade test, and makes store calls on its parent's request.
 
 import type * as Gossip from "gossip";
 import { serve } from "../../support/child.js";

@@ -1,4 +1,4 @@
-// A store loses no acknowledged write and revives no deleted key, through an upgrade and a rollback.
+// Checks that a store loses no acknowledged write and resurrects no deleted key during an upgrade and a rollback.
 
 import { deepEqual, ok } from "node:assert/strict";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
@@ -17,7 +17,7 @@ const SIZE = 3;
 /** Enough rounds to reach nearly every shard. */
 const ROUNDS = 25;
 
-/** Replaces each holder in place under writes, and then rolls each back. */
+/** Upgrades the holders one at a time, in place and under writes, and then rolls them back in the same way. */
 export async function rollStore(release: BuiltRevision, build: BuiltRevision, ending: Ending) {
   await using holders = new Holders();
   const ledger = new StoreLedger();
@@ -43,7 +43,7 @@ export async function rollStore(release: BuiltRevision, build: BuiltRevision, en
   }
 }
 
-/** Stops all holders, and starts the other build on their files, back and forth. */
+/** Alternates between the two builds, each time stopping all holders and starting the other build on their files. */
 export async function reopenStore(release: BuiltRevision, build: BuiltRevision, size: number) {
   await using holders = new Holders();
   const ledger = new StoreLedger();
@@ -63,7 +63,10 @@ export async function reopenStore(release: BuiltRevision, build: BuiltRevision, 
   }
 }
 
-/** The build starts on the release's journals alone, and continues them. A rollback needs a planned stop. */
+/**
+ * Checks that the build recovers from the release's journals after a crash, and keeps appending to them. The final
+ * rollback follows a graceful stop, which a rollback requires.
+ */
 export async function recoverJournals(release: BuiltRevision, build: BuiltRevision) {
   await using holders = new Holders();
   const ledger = new StoreLedger();
@@ -77,7 +80,7 @@ export async function recoverJournals(release: BuiltRevision, build: BuiltRevisi
   }
 }
 
-/** What the command of `writer` exports, that of `reader` imports into an empty store. */
+/** Exports a store with the CLI of `writer`, and imports it into an empty store with the CLI of `reader`. */
 export async function importExport(writer: BuiltRevision, reader: BuiltRevision) {
   await using source = new Holders();
   await using target = new Holders();
@@ -99,7 +102,7 @@ async function runStoreCommand(build: BuiltRevision, holder: Child, verb: string
   return await outputOf(command);
 }
 
-/** Writes through the members in turn until the change has ended, and for at least `ROUNDS`. */
+/** Writes through the members in round-robin order until `change` settles, and for at least `ROUNDS` rounds. */
 async function writeDuring(ledger: StoreLedger, members: Child[], change: Promise<void>) {
   let isChanging = true;
   const write = async (): Promise<void> => {
@@ -120,7 +123,7 @@ async function explained(step: string, run: () => Promise<void>): Promise<void> 
 
 type Ending = "leave" | "stop" | "crash";
 
-/** The processes that hold the store. Each index keeps its address and its data directory. */
+/** The processes that hold the store. Each index keeps its address and data directory across restarts. */
 class Holders implements AsyncDisposable {
   readonly all: Child[] = [];
   readonly #folder = mkdtempSync(join(tmpdir(), "gossip-"));
@@ -147,7 +150,8 @@ class Holders implements AsyncDisposable {
       address: this.#addresses[index],
       seeds: this.#addresses.filter((_, other) => other !== index),
       dataDir: join(this.#folder, String(index)),
-      // A busy machine can stall a process for seconds. A crash closes the port, and needs no timeout.
+      // A long timeout, because a busy machine can stall a process for seconds. A crash is still detected at once,
+      // because the port closes.
       probeTimeoutMs: 10_000,
     };
     const url = entriesOf(build).get("gossip")?.url ?? "";
@@ -166,7 +170,10 @@ class Holders implements AsyncDisposable {
     await Promise.all(this.all.map((_, index) => this.end(index, ending)));
   }
 
-  /** Waits until every running holder has shards, and each shard a backup, so that one may crash. */
+  /**
+   * Waits until every running holder has shards and every shard has a backup, so that one holder can crash without data
+   * loss.
+   */
   backedUp(): Promise<void> {
     const running = this.all.filter(({ hasEnded }) => !hasEnded);
     const isSettled = ({ holders, closedShards, shardsWithoutBackup, own }: StoreStats) =>

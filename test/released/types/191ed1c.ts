@@ -1,4 +1,4 @@
-// Generic wrappers and applications' own interfaces that compile against 0.2.0.
+// Generic wrappers and application-defined interfaces that compile against 0.2.0, and must keep compiling.
 
 import {
   defineRequest,

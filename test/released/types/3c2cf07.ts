@@ -1,4 +1,5 @@
-// Generic wrappers, applications' own interfaces and hand-made values that compile against 0.3.0.
+// Generic wrappers, application-defined interfaces and hand-written values that compile against 0.3.0, and must keep
+// compiling.
 
 import {
   defineRequest,

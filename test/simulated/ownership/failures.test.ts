@@ -7,16 +7,19 @@ import { startScene, textOf } from "./scene.js";
 test.each([
   [undefined, "member-failed"],
   [true, "b"],
-])("with idempotent %s, a request whose holder crashes gives %s", async (idempotent, outcome) => {
-  const scene = await startScene(3);
-  await scene.hold([0, 1]);
-  await scene.append(2, "a");
-  scene.after(100, () => scene.crash(scene.peer(0)));
-  expect(await scene.append(2, "b", { takesMs: 1_000, idempotent })).toBe(outcome);
-});
+])(
+  "with idempotent: %s, a request whose holder crashes has the outcome %s",
+  async (idempotent, outcome) => {
+    const scene = await startScene(3);
+    await scene.hold([0, 1]);
+    await scene.append(2, "a");
+    scene.after(100, () => scene.crash(scene.peer(0)));
+    expect(await scene.append(2, "b", { takesMs: 1_000, idempotent })).toBe(outcome);
+  },
+);
 
 describe("with minMembers", () => {
-  test("the smaller side keeps what it has, and takes nothing over", async () => {
+  test("the minority side of a split keeps its running singleton, but takes over no shard", async () => {
     const scene = await startScene(5, { minMembers: 3 });
     await scene.hold([0, 1]);
     const jobs = [await scene.runJob(1), await scene.runJob(0)];
@@ -26,7 +29,7 @@ describe("with minMembers", () => {
     expect(jobs.map(({ isRunning }) => isRunning)).toEqual([true, true]);
   });
 
-  test("a shard opens as soon as enough members are there", async () => {
+  test("a shard opens as soon as the cluster has minMembers members", async () => {
     const scene = await startScene(2, { minMembers: 2 });
     await settle(scene, scene.peer(1).peer.leave());
     await scene.hold([0]);
@@ -45,18 +48,18 @@ describe("a paused holder", () => {
     return scene;
   }
 
-  test("is waited for after it was declared failed", async () => {
+  test("keeps its shard for a grace period of about 6.5 s after it is declared failed", async () => {
     const scene = await pauseHolder();
     expect(await scene.timeUntil("1 opens")).toBeCloseTo(6_500, -3);
   });
 
-  test("is not waited for without a close", async () => {
+  test("loses its shard without a grace period if the shards have no `close` function", async () => {
     const scene = await pauseHolder({ close: undefined });
     await scene.runForAsync(500);
     expect(scene.happened).toContain("1 opens empty");
   });
 
-  test("is not waited for so long that a request would time out", async () => {
+  test("loses its shard before the grace period ends if a pending request would otherwise time out", async () => {
     const scene = await pauseHolder();
     await scene.runForAsync(200);
     void scene.send(2, "a", { timeoutMs: 30_000 });
@@ -66,19 +69,22 @@ describe("a paused holder", () => {
   test.each([
     ["pause", "resume"],
     ["sleep", "wake"],
-  ])("checks its claim after a %s before it runs a handler, and yields", async (stop, go) => {
-    const scene = await startScene(3);
-    await scene.hold([0, 1]);
-    await scene.append(0, "a");
-    scene[stop](scene.peer(0));
-    await scene.timeUntil("1 opens");
-    await scene.append(1, "b");
-    scene[go](scene.peer(0));
-    expect(await scene.append(0, "c", { timeoutMs: 30_000 })).toBe("bc");
-    expect(scene.happened).toContain("0 closes: conflict");
-  });
+  ])(
+    "rechecks its claim after a %s before it runs a handler, and yields to the new holder",
+    async (stop, go) => {
+      const scene = await startScene(3);
+      await scene.hold([0, 1]);
+      await scene.append(0, "a");
+      scene[stop](scene.peer(0));
+      await scene.timeUntil("1 opens");
+      await scene.append(1, "b");
+      scene[go](scene.peer(0));
+      expect(await scene.append(0, "c", { timeoutMs: 30_000 })).toBe("bc");
+      expect(scene.happened).toContain("0 closes: conflict");
+    },
+  );
 
-  test("yields also to a successor that had no majority", async () => {
+  test("yields to the new holder even if that holder took over without a majority", async () => {
     const scene = await startScene(2);
     await scene.hold([0, 1]);
     scene.pause(scene.peer(0));
@@ -90,8 +96,11 @@ describe("a paused holder", () => {
   });
 });
 
-describe("in a conflict", () => {
-  /** Peer 0 has the older copy, with "old", and peer 1 the newer one, with "new". */
+describe("when a shard was open on both sides of a split", () => {
+  /**
+   * Splits the cluster so that peer 0 holds the older copy, with the text "old", and peer 1 holds the newer copy, with
+   * "new".
+   */
   async function twoCopies(peers: number, olderSide: number[], options = {}) {
     const scene = await startScene(peers);
     await scene.hold([0, 1], options);
@@ -110,7 +119,7 @@ describe("in a conflict", () => {
     ["the older copy wins from the larger side", 5, [0, 2, 3], "old"],
     ["the older copy wins between equal sides", 4, [0, 2], "old"],
     ["the newer copy wins from the larger side", 5, [0, 2], "new"],
-  ])("%s, and the other is reported", async (_, peers, olderSide, text) => {
+  ])("%s, and the other copy is reported as STATE_LOST", async (_, peers, olderSide, text) => {
     const scene = await twoCopies(peers, olderSide);
     expect([await textAfterHeal(scene), scene.codes]).toEqual([text, ["STATE_LOST"]]);
     expect(scene.happened).toContain(`${text === "old" ? 1 : 0} closes: conflict`);
@@ -120,14 +129,17 @@ describe("in a conflict", () => {
     ["older", 4, 0, 2, "old"],
     ["newer", 4, 1, 3, "old"],
     ["majority's", 5, 1, 3, "new"],
-  ])("the %s copy has kept its rank in a move", async (_, peers, from, to, text) => {
-    const scene = await twoCopies(peers, [0, 2]);
-    await scene.hold([to]);
-    await settle(scene, scene.sets[from].stop());
-    expect(await textAfterHeal(scene)).toBe(text);
-  });
+  ])(
+    "moving the %s copy to another member during the split does not change which copy wins",
+    async (_, peers, from, to, text) => {
+      const scene = await twoCopies(peers, [0, 2]);
+      await scene.hold([to]);
+      await settle(scene, scene.sets[from].stop());
+      expect(await textAfterHeal(scene)).toBe(text);
+    },
+  );
 
-  test("requests wait for merge, which waits for running handlers", async () => {
+  test("`merge` waits for running handlers, and new requests wait for `merge`", async () => {
     const scene = await twoCopies(4, [0, 2], {
       async merge(note, lost) {
         scene.happened.push("merge");
@@ -145,18 +157,21 @@ describe("in a conflict", () => {
     ]);
   });
 
-  test.each(["returns nothing", "crashes"])("merge runs also if the loser %s", async (how) => {
-    const scene = await twoCopies(4, [0, 2], {
-      close() {
-        if (how === "crashes") scene.after(500, () => scene.crash(scene.peer(1)));
-        return scene.delay(1_000);
-      },
-      merge: (note, lost) => (note.text += `+${lost}`),
-    });
-    expect(await textAfterHeal(scene)).toBe("old+undefined");
-  });
+  test.each(["returns nothing", "crashes"])(
+    "`merge` runs without the lost state if the losing holder %s",
+    async (how) => {
+      const scene = await twoCopies(4, [0, 2], {
+        close() {
+          if (how === "crashes") scene.after(500, () => scene.crash(scene.peer(1)));
+          return scene.delay(1_000);
+        },
+        merge: (note, lost) => (note.text += `+${lost}`),
+      });
+      expect(await textAfterHeal(scene)).toBe("old+undefined");
+    },
+  );
 
-  test("the loser reopens with its bytes if the winner crashes", async () => {
+  test("the losing holder reopens the shard with its own state if the winning holder crashes", async () => {
     const scene = await twoCopies(4, [0, 2], { merge() {} });
     void scene.send(1, "er", { takesMs: 8_000, timeoutMs: 30_000 });
     scene.after(6_000, () => scene.crash(scene.peer(0)));

@@ -1,4 +1,5 @@
-// Planned moves of shards, their handlers, and the faults of the application's functions.
+// Tests planned moves of shards, their request handlers, and failures of the application's `open`, `close` and handler
+// functions.
 
 import { describe, expect, test } from "vitest";
 import { settle } from "../support/settle.js";
@@ -11,7 +12,7 @@ test.each([
   ["a leave", (scene) => void scene.peer(1).peer.leave(), 2],
   ["a stop of the set", (scene) => void scene.sets[1].stop(), 2],
 ])(
-  "%s finishes running requests, and holds new ones for the next holder",
+  "a move caused by %s lets running requests finish, and queues new requests for the next holder",
   async (_, move, next) => {
     const scene = await startScene(3);
     await scene.hold([1, 2]);
@@ -31,7 +32,7 @@ test.each([
   },
 );
 
-test("a shard that no other member can take stays until its holder leaves", async () => {
+test("a cordoned holder keeps a shard that no other member can take, until it leaves", async () => {
   const scene = await startScene(2);
   await scene.hold([0]);
   await settle(scene, scene.peer(0).peer.cordon());
@@ -41,7 +42,7 @@ test("a shard that no other member can take stays until its holder leaves", asyn
   expect(await scene.append(1, "b")).toBe("NOT_OWNER");
 });
 
-test("the signal of open aborts only once close has ended", async () => {
+test("the signal passed to `open` aborts only after `close` has finished", async () => {
   const scene = await startScene(1);
   const seen = {};
   await scene.hold([0], {
@@ -55,7 +56,7 @@ test("the signal of open aborts only once close has ended", async () => {
   expect([seen.wasAborted, seen.signal.aborted, scene.errors]).toEqual([false, true, []]);
 });
 
-test("shards open several at once, and one that a request waits for goes first", async () => {
+test("up to 64 shards open concurrently, and a shard with a waiting request opens ahead of the queue", async () => {
   const scene = await startScene(1);
   const opened = [];
   await scene.hold([0], { count: 200, open: (shard) => opened.push(shard) && never() });
@@ -66,7 +67,7 @@ test("shards open several at once, and one that a request waits for goes first",
   expect(opened.slice(64)).toEqual([scene.sets[0].shardOf(key)]);
 });
 
-test("a set has at most 65,536 shards, and a key 4,096 characters", async () => {
+test("a set can have at most 65,536 shards, and a key at most 4,096 characters", async () => {
   const scene = await startScene(1);
   const { peer } = scene.peer(0);
   expect(peer.shards("most", { count: 65_536 }).count).toBe(65_536);
@@ -81,17 +82,20 @@ describe("oneAtATime", () => {
     [undefined, "cba"],
     ["key", "cab"],
     ["shard", "abc"],
-  ])("%s ends handlers in the order %s", async (oneAtATime, order) => {
-    const scene = await startScene(1);
-    await scene.hold([0], { oneAtATime });
-    void scene.send(0, "a", { takesMs: 30 });
-    void scene.send(0, "b", { takesMs: 20 });
-    void scene.send(0, "c", { takesMs: 10, key: "other" });
-    await scene.runForAsync(100);
-    expect(await scene.append(0, "")).toBe(order);
-  });
+  ])(
+    "set to %s, makes three overlapping requests finish in the order %s",
+    async (oneAtATime, order) => {
+      const scene = await startScene(1);
+      await scene.hold([0], { oneAtATime });
+      void scene.send(0, "a", { takesMs: 30 });
+      void scene.send(0, "b", { takesMs: 20 });
+      void scene.send(0, "c", { takesMs: 10, key: "other" });
+      await scene.runForAsync(100);
+      expect(await scene.append(0, "")).toBe(order);
+    },
+  );
 
-  test("does not run a waiting request whose caller has given up", async () => {
+  test("does not run a queued request whose caller has timed out", async () => {
     const scene = await startScene(1);
     await scene.hold([0], { oneAtATime: "key" });
     void scene.send(0, "a", { takesMs: 1_000 });
@@ -99,7 +103,7 @@ describe("oneAtATime", () => {
     expect(await scene.append(0, "c")).toBe("ac");
   });
 
-  test("sends waiting requests on to the next holder, in order", async () => {
+  test("forwards queued requests to the next holder in order", async () => {
     const scene = await startScene(3);
     await scene.hold([1], { oneAtATime: "key" });
     void scene.send(2, "a", { takesMs: 1_000 });
@@ -110,8 +114,8 @@ describe("oneAtATime", () => {
   });
 });
 
-describe("faults", () => {
-  test("a failed open gets the same bytes again, after a growing pause", async () => {
+describe("failures during a shard's move", () => {
+  test("a failed `open` is retried with the same bytes, with increasing backoff", async () => {
     const scene = await startScene(2);
     await scene.hold([1]);
     await scene.append(1, "a");
@@ -127,7 +131,7 @@ describe("faults", () => {
     expect(timesMs[3] - timesMs[2]).toBeGreaterThan(2 * (timesMs[1] - timesMs[0]));
   });
 
-  test("a close that hangs is given up after 30 s, and the next holder gets nothing", async () => {
+  test("a hanging `close` is abandoned after 30 s, and the next holder opens the shard without state", async () => {
     const scene = await startScene(2);
     await scene.hold([1], { close: never });
     await scene.hold([0]);
@@ -136,7 +140,7 @@ describe("faults", () => {
     expect(scene.codes).toEqual(["SHARD_FAILED"]);
   });
 
-  test("a handler that hangs in a move fails its request, and the shard closes without it", async () => {
+  test("a handler that exceeds the timeout during a move fails its request, and the shard closes without waiting for it", async () => {
     const scene = await startScene(2);
     await scene.hold([1], { timeoutMs: 500 });
     await scene.append(1, "a");
@@ -146,7 +150,7 @@ describe("faults", () => {
     expect(await scene.append(1, "c")).toBe("ac");
   });
 
-  test("a crash of the holder during a move is reported by its successor", async () => {
+  test("if the holder crashes during a move, the next holder opens the shard empty and counts a state loss", async () => {
     const scene = await startScene(2);
     await scene.hold([1], { close: never });
     await scene.hold([0]);
@@ -156,7 +160,7 @@ describe("faults", () => {
     expect(scene.peer(0).peer.stats()).toMatchObject({ shardFaults: 1, stateLosses: 1 });
   });
 
-  test("a holder reopens with its bytes if its successor crashes before it has them", async () => {
+  test("a holder reopens the shard with its own bytes if the next holder crashes before receiving them", async () => {
     const scene = await startScene(2);
     await scene.hold([1]);
     void scene.send(1, "a", { takesMs: 1_000 });
@@ -165,7 +169,7 @@ describe("faults", () => {
     expect([await scene.append(1, "b"), scene.errors]).toEqual(["ab", []]);
   });
 
-  test("a later member with a lower count holds nothing, and gets no state", async () => {
+  test("a member that opens the set later with a lower shard count holds no shard and receives no state", async () => {
     const scene = await startScene(2);
     await scene.hold([1], { count: 2 });
     await scene.hold([0]);
@@ -176,8 +180,8 @@ describe("faults", () => {
   });
 });
 
-describe("a broken member", () => {
-  test("passes the bytes on after 3 s of failures, and tries again after 30 s", async () => {
+describe("a member whose `open` keeps failing", () => {
+  test("passes the shard's bytes to another member after 3 s, and gets another attempt after 30 s", async () => {
     const scene = await startScene(2);
     await scene.hold([1]);
     await scene.append(1, "a");
@@ -188,7 +192,7 @@ describe("a broken member", () => {
     expect(await scene.timeUntil("1 closes")).toBeCloseTo(30_000, -3);
   });
 
-  test("keeps the shards that it has opened", async () => {
+  test("keeps the shards that it opened successfully", async () => {
     const scene = await startScene(2);
     await scene.hold([0], { count: 4, open: (shard) => (shard === 0 ? fail() : { text: "" }) });
     await scene.hold([1], { count: 4 });
@@ -196,7 +200,7 @@ describe("a broken member", () => {
     expect(scene.openCounts).toEqual([3, 1]);
   });
 
-  test("keeps trying if all candidates are broken", async () => {
+  test("keeps retrying if `open` fails at every candidate", async () => {
     const scene = await startScene(2);
     let isBroken = true;
     await scene.hold([0, 1], { open: () => (isBroken ? fail() : { text: "" }) });
@@ -209,7 +213,7 @@ describe("a broken member", () => {
   });
 });
 
-test("a member that only looks sees the holders and the latest 64 moves, without stores", async () => {
+test("`shardStats` at a member without the set shows the holders and the latest 64 moves, and omits stores", async () => {
   const scene = await startScene(3);
   for (const index of [1, 0]) {
     scene.peer(index).peer.store("cache");

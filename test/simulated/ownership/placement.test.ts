@@ -1,4 +1,5 @@
-// Which member gets a key or a shard. test/sockets/owners.test.ts has the other rules of key owners.
+// Tests which member gets a key or a shard. The remaining rules for key owners are tested in
+// test/sockets/owners.test.ts.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../../src/simulator/index.js";
@@ -25,7 +26,7 @@ test("a member with the weight 0 holds no key and no shard", async () => {
   expect([peer.owners("key", { count: 2 }).length, scene.openCounts]).toEqual([1, [0, 1]]);
 });
 
-test("shards follow an ownerId to another address", async () => {
+test("shard placement depends on each member's ownerId, and not on its address", async () => {
   const holdersAmong = async (ids: string[]) => {
     const sim = new Simulator({
       seed: 1,
@@ -45,12 +46,15 @@ test("shards follow an ownerId to another address", async () => {
 test.each([
   [undefined, "member-failed"],
   [true, "again"],
-])("with idempotent %s, requestOwner gives %s after a crash", async (idempotent, outcome) => {
-  const scene = await startScene(2);
-  const { peer } = scene.peer(1);
-  scene.peer(0).peer.handle("work", {}, never);
-  peer.handle("work", {}, () => "again");
-  scene.after(100, () => scene.crash(scene.peer(0)));
-  const answer = peer.requestOwner("key", "work", 1, { idempotent });
-  expect(await settle(scene, answer).catch(({ reason }) => reason)).toBe(outcome);
-});
+])(
+  "with idempotent: %s, `requestOwner` has the outcome %s when the owner crashes",
+  async (idempotent, outcome) => {
+    const scene = await startScene(2);
+    const { peer } = scene.peer(1);
+    scene.peer(0).peer.handle("work", {}, never);
+    peer.handle("work", {}, () => "again");
+    scene.after(100, () => scene.crash(scene.peer(0)));
+    const answer = peer.requestOwner("key", "work", 1, { idempotent });
+    expect(await settle(scene, answer).catch(({ reason }) => reason)).toBe(outcome);
+  },
+);
