@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// The command line: `gossip COMMAND`. Runs a command; its failure is one line, and an exit code.
+// The entry point of the `gossip` command line. It runs one command, and reports a failure as one line and an exit
+// code.
 
 import { CommanderError } from "commander";
 import { GossipError } from "gossip/internal/peer.js";
@@ -8,11 +9,11 @@ import { CommandFailed } from "./common/command-failed.js";
 import { EXIT_FAILURE, EXIT_OK, EXIT_USAGE, type ExitCode } from "./common/exit-codes.js";
 import { rootCommand } from "./common/root-command.js";
 
-// Metadata and filter keys are user input and may be `__proto__`, and the message decoder puts them
-// in plain objects. Node's flag --disable-proto=delete does the same.
+// Remove `__proto__`, like Node's flag --disable-proto=delete. Metadata and filter keys are user input and may be
+// `__proto__`, and the message decoder puts them in plain objects.
 Reflect.deleteProperty(Object.prototype, "__proto__");
 
-/** Runs the command and gives the exit code; a failure is one line, without a stack trace. */
+/** Runs the command and returns the exit code. An expected failure is printed as one line, without a stack trace. */
 async function run(argv: readonly string[]): Promise<ExitCode> {
   try {
     // An agent is long-lived, and should not keep the code of the other commands in memory.

@@ -32,7 +32,7 @@ import { rootCommand } from "./common/root-command.js";
 import { demoCommand } from "./demo/demo.js";
 import { simulateCommand } from "./simulate/simulate.js";
 
-/** It also gets `completion` and `help`, which libraries add. */
+/** The last group in the help. It also contains `completion` and `help`, which libraries add. */
 const LAST_GROUP = "Other commands:";
 
 /** The program, ready to parse. */

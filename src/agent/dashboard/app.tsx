@@ -21,7 +21,7 @@ import { StoresView } from "./views/stores-view.js";
 import { TimelineView } from "./views/timeline-view.js";
 import { TopicsView } from "./views/topics-view.js";
 
-/** The whole page. */
+/** The root component of the dashboard. */
 export function App() {
   useLooking(lookAtDiagnosis);
   return (
@@ -41,7 +41,10 @@ export function App() {
   );
 }
 
-/** Called by a button, not an in-page link, because the URL hash selects the view. */
+/**
+ * Moves the focus to the main content. It is called by a button, because an in-page link would change the URL hash,
+ * which selects the view.
+ */
 function skip(): void {
   document.getElementById("main")?.focus();
 }

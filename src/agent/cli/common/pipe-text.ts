@@ -6,17 +6,20 @@ import { devNull } from "node:os";
 import { pause, savedText, thrownCode } from "gossip/internal/peer.js";
 
 const POLL_MS = 10;
-/** A named pipe's writer gets two seconds to open it. After that it may take as long as it needs. */
+/** A writer has two seconds to open a named pipe. After it has opened the pipe, there is no time limit. */
 const POLLS_FOR_WRITER = 200;
 
-/** The text of a pipe or of the null device, or its fault; undefined for any other path. */
+/**
+ * Reads a pipe or the null device, and returns its text or a description of the problem. Returns undefined for any
+ * other kind of path.
+ */
 export async function pipeText(
   path: string,
   maxBytes: number,
 ): Promise<{ type: "text"; text: string } | { type: "fault"; fault: string } | undefined> {
   if (path === devNull) return { type: "text", text: "" };
   if (!(await stat(path).catch(() => undefined))?.isFIFO()) return undefined;
-  // A blocking read would hold a thread that not even process.exit can end.
+  // Open it non-blocking, because a blocking read would hold a thread that not even `process.exit` can stop.
   const pipe = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     const buffer = Buffer.alloc(maxBytes + 1);

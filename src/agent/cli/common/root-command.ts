@@ -4,7 +4,7 @@ import { Command } from "commander";
 import { VERSION, withoutPrivateKey } from "gossip/internal/peer.js";
 import { withDeprecatedFlags } from "./deprecated.js";
 
-/** The root, with these commands. */
+/** Creates the root command with the given subcommands. */
 export function rootCommand(commands: readonly Command[]): Command {
   const root = new Command("gossip")
     .description(
@@ -26,7 +26,7 @@ function inheriting(command: Command, root: Command): Command {
 /** Formats Commander's errors like every other failure: one line that says what to do. */
 function oneLine(text: string): string {
   const words = withoutPrivateKey(text)
-    // The value of a mistyped flag may be a secret.
+    // Remove the value of an unknown flag, because it may be a secret.
     .replace(/(?<=unknown option '[^=']*)=[\s\S]*'/, "'")
     .replace(/^error: /, "")
     .trim()

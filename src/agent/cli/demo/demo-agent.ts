@@ -1,4 +1,4 @@
-// One process of the demo, as the story controls it.
+// The parent's handle for one child process of the demo.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
@@ -10,7 +10,7 @@ const MEMBER = fileURLToPath(new URL("../cli/demo/demo-member.js", import.meta.u
 
 export type Ending = "kill" | "leave";
 
-/** Controls one process. */
+/** Starts one demo process, and calls its actions over IPC. */
 export class DemoAgent {
   readonly name: string;
   /** Resolves once the peer and its dashboard listen. */
@@ -21,7 +21,7 @@ export class DemoAgent {
   address = "";
   /** The `host:port` of its admin service and dashboard. */
   admin = "";
-  /** The names of the members that it listed after the latest join. */
+  /** The names in this process's member list after the latest join. */
   listed: readonly string[] = [];
   readonly #child: ChildProcess;
   readonly #calls = new Map<number, (outcome: Outcome) => void>();
@@ -29,7 +29,7 @@ export class DemoAgent {
 
   constructor(setup: MemberSetup) {
     this.name = setup.name;
-    // Its standard error is the demo's, so that a failed start says why.
+    // The child inherits standard error, so that the cause of a failed start is visible.
     this.#child = fork(MEMBER, [JSON.stringify(setup)], { execArgv: [] });
     this.ended = new Promise((resolve) => {
       this.#child.once("exit", () => resolve()).on("error", () => resolve());
@@ -53,10 +53,10 @@ export class DemoAgent {
     return this.#valueOf(id) as Promise<Awaited<ReturnType<Actions[Name]>>>;
   }
 
-  /** Resolves once the process has ended. */
+  /** Kills the process or makes it leave, and resolves when it has exited. */
   end(how: Ending): Promise<void> {
     if (how === "kill") this.#child.kill("SIGKILL");
-    // Not by SIGTERM, which kills on Windows. The process may end before it answers.
+    // Use a message, because SIGTERM kills the process on Windows. The process may exit before it answers.
     else this.call("leave").catch(() => {});
     return this.ended;
   }

@@ -1,16 +1,19 @@
-// The processes of the demo, all of which end with it.
+// Manages the demo's processes, and ends all of them when the demo ends.
 
 import { DEFAULT_ADMIN_ADDRESS } from "../../admin/options.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { DemoAgent, type Ending } from "./demo-agent.js";
 
-/** The first shows the dashboard, and the others join through it. */
+/** The names of the processes. The first serves the dashboard and is the seed of the others. */
 export const NAMES = ["alice", "bob", "carol", "dave", "erin"] as const;
 
-/** The story kills the singleton's holder, and needs the first and the last name for other things. */
+/**
+ * The candidates for the singleton. The demo kills its holder, so the first and last process, which later steps need,
+ * are excluded.
+ */
 const CANDIDATES: readonly string[] = NAMES.slice(1, -1);
 
-/** The latest process of each name. */
+/** Tracks the most recently started process for each name. */
 export class DemoCast {
   readonly #latest = new Map<string, DemoAgent>();
   #isOver = false;

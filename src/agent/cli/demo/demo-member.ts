@@ -1,4 +1,4 @@
-// One process of the demo: a small application with a dashboard. The story calls its actions.
+// One process of the demo: a small application with a dashboard. The parent process calls its actions over IPC.
 
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,7 +9,7 @@ import { startAdmin } from "../../admin/start-admin.js";
 
 const ANY_FREE_PORT = "127.0.0.1:0";
 const MAX_LOOK_PERIOD_MS = 100;
-/** As long as the story waits for a step. */
+/** The timeout of calls, equal to the demo's timeout for one step. */
 const PATIENCE = { timeoutMs: 60_000 };
 
 /** The process's argument, as JSON. */
@@ -20,14 +20,14 @@ export interface MemberSetup {
   /** Whether it is a candidate for the singleton. */
   readonly isCandidate: boolean;
   readonly listen?: string | undefined;
-  /** The dashboard takes a free port if this one is in use. */
+  /** The preferred address of the dashboard. A free port is used if this address is taken. */
   readonly admin?: string | undefined;
 }
 
-/** What the story can ask of the process. */
+/** The actions that the parent process can call. */
 export type Actions = typeof actions;
 
-/** A message to the story. The first has the id 0, and the addresses as its value. */
+/** A reply to the parent process. The first message has the ID 0, and carries this process's addresses. */
 export interface Outcome {
   readonly id: number;
   readonly value?: unknown;
@@ -43,7 +43,8 @@ const peer = await Peer.start({
   seeds: setup.seeds,
   info: { name: setup.name, metadata: { release: setup.release } },
   pingPeriodMs: 200,
-  // A crash shows at once by its closed port, so a busy machine need not cause suspicions.
+  // A crash is detected immediately by the closed port, so a long timeout costs nothing and avoids false suspicions on
+  // a busy machine.
   probeTimeoutMs: 10_000,
 });
 const admin = await startAdmin(peer, { address: setup.admin ?? ANY_FREE_PORT }).catch(() =>
@@ -51,19 +52,19 @@ const admin = await startAdmin(peer, { address: setup.admin ?? ANY_FREE_PORT }).
 );
 
 const text = { schema: v.string() };
-// At the end all processes leave together, which loses the sessions.
+// Ignore store errors: at the end all processes leave together, which loses the sessions.
 const sessions = peer.store("sessions", { ...text, ...PATIENCE, onError: () => {} });
 const deploys = peer.topic("deploys", text);
 const flags = peer.map("flags", text);
 const billing = setup.isCandidate ? peer.singleton("billing", () => {}) : undefined;
 peer.handle("who", {}, () => setup.name);
 
-/** Looks less often as time passes, to spare a busy machine. */
+/** Polls until the condition holds. The interval grows, to limit the load on a busy machine. */
 async function until(isTrue: () => boolean): Promise<void> {
   for (let looks = 1; !isTrue(); looks++) await sleep(Math.min(2 * looks, MAX_LOOK_PERIOD_MS));
 }
 
-/** Each resolves once what it names is true at this process. */
+/** The actions of the demo. Those that check a condition resolve when it holds at this process. */
 const actions = {
   async lists(count: number): Promise<string[]> {
     await until(() => peer.members({ where: "ready" }).size === count);

@@ -1,4 +1,4 @@
-// The story of the demo. A step is complete only when every running process confirms it.
+// The script of the demo. A step is complete only when every running process confirms it.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailed } from "../common/command-failed.js";
@@ -12,11 +12,11 @@ const STEP_TIMEOUT_MS = 60_000;
 const LOOK_PERIOD_MS = 20;
 const SESSIONS = 200;
 
-/** The processes, output and pace of the story. */
+/** The processes, output and pacing that the demo script uses. */
 export interface Stage {
   readonly cast: DemoCast;
   readonly tell: Tell;
-  /** The pause before each scene, for viewers. */
+  /** The pause before each scene, so that viewers can follow. */
   readonly pauseMs: number;
   /** Aborts when the user ends the demo. */
   readonly quit: AbortSignal;
@@ -95,7 +95,7 @@ export async function playRound(stage: Stage, round: number): Promise<void> {
   });
 }
 
-/** A step reports the time since its scene began. */
+/** Returns functions that announce a scene and run a step. Each step reports the time since its scene began. */
 function narrator({ cast, tell, pauseMs, quit }: Stage, round: number) {
   let startMs = 0;
   return {

@@ -1,5 +1,5 @@
-// `gossip demo`: a cluster of five processes, with the dashboard of the first. It prints what they
-// report, and fails if that is not the expected outcome.
+// `gossip demo`: runs a cluster of five processes and serves the first one's dashboard. It prints what the processes
+// report, and fails on an unexpected outcome.
 
 import { Command } from "commander";
 import { CommandFailed } from "../common/command-failed.js";
@@ -17,7 +17,6 @@ interface DemoFlags {
   readonly json?: true;
 }
 
-/** The command, to be added to the program. */
 export function demoCommand(): Command {
   const command = new Command("demo")
     .description("run five processes, and show them on the dashboard")

@@ -9,7 +9,7 @@ import { isPlainValue, plainJson } from "./plain-json.js";
 
 const FORMATS = ["table", "json", "jsonl", "csv"] as const;
 
-/** The flags that say how to print. */
+/** The flags that select the output format. */
 export interface OutputFlags {
   readonly format: (typeof FORMATS)[number];
   /** Whether tables have a header and a summary. */
@@ -18,7 +18,7 @@ export interface OutputFlags {
 
 type Answer<Name extends AnsweredCommand> = MessageShape<(typeof ANSWER_SHAPES)[Name]["schema"]>;
 
-/** Adds the flags that say how to print. */
+/** Adds the flags that select the output format. */
 export function withOutputFlags(command: Command): Command {
   return command
     .addOption(
@@ -37,7 +37,8 @@ export function printAnswer<Name extends AnsweredCommand>(
 ): void {
   const shape: AnswerShape = ANSWER_SHAPES[name];
   const json = plainJson(shape.schema, answer);
-  // Programs get the text unchanged, except a store's, which the application's visitors may have written.
+  // Sanitize control characters on a terminal. Piped output is left unchanged, except for store contents, which the
+  // application's users may have written.
   const harmless = process.stdout.isTTY || name.startsWith("store ") ? printableLines : String;
   switch (format) {
     case "table":
@@ -72,7 +73,7 @@ function printableLines(text: string): string {
   return text.split("\n").map(printable).join("\n");
 }
 
-/** The entries of the answer's list; an answer without one is a row by itself. */
+/** Returns the rows of an answer: the entries of its list field, or the answer itself if it has none. */
 function rowsOf({ rows }: AnswerShape, json: JsonObject): readonly JsonValue[] {
   if (rows === undefined) return [json];
   const list = json[rows] ?? [];
@@ -85,17 +86,20 @@ function csvOf(shape: AnswerShape, json: JsonObject, header: boolean): string {
     header,
     columns: columnsOf(shape),
     cast: { boolean: String, string: inert, object: (value) => inert(JSON.stringify(value)) },
-    // Other peers wrote these texts, and a spreadsheet would run them.
+    // Escape formulas, because other peers supplied this text and a spreadsheet would evaluate it.
     escape_formulas: true,
   });
 }
 
-/** Where the list separator is a semicolon or a tab, a spreadsheet starts a cell inside our quotes. */
+/**
+ * Escapes formulas inside a cell. In locales whose list separator is a semicolon or a tab, a spreadsheet starts a new
+ * cell there even inside quotes.
+ */
 function inert(text: string): string {
   return text.replace(/(?:^(?=\s)|[;\t\r\n])(?=[\s"]{0,64}[-=+@＝＋－＠])/g, "$&'");
 }
 
-/** The columns of a row, which are the same whatever the rows hold. */
+/** Derives the CSV columns from the schema, so that they do not depend on the data. */
 function columnsOf({ schema, rows }: AnswerShape): string[] {
   const list = schema.fields.find(({ jsonName }) => jsonName === rows);
   if (list === undefined) return fieldsOf(schema);

@@ -1,4 +1,4 @@
-// What each command prints of an agent's answer: the message, and the part of it that is a list.
+// For each command, the message type that it prints and the field that holds its rows.
 
 import type { DescMessage } from "@bufbuild/protobuf";
 import {

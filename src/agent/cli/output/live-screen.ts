@@ -7,7 +7,7 @@ import type { Size } from "./top-frame.js";
 /** q and Ctrl-C, which arrives as a key in raw mode. */
 const QUIT_KEYS: ReadonlySet<string> = new Set(["q", "Q", "\u0003"]);
 
-/** A live part of the terminal. */
+/** A terminal area that is redrawn in place. */
 export interface LiveScreen {
   readonly size: Size;
   draw(text: string): void;
@@ -17,7 +17,7 @@ export interface LiveScreen {
   close(): void;
 }
 
-/** Takes over the terminal. Standard output must be one. */
+/** Takes over the terminal. Standard output must be a TTY. */
 export function openScreen(): LiveScreen {
   const { stdin, stdout } = process;
   const quitter = new AbortController();

@@ -44,13 +44,13 @@ const EVENT_WORDS: Readonly<Record<EventType, string>> = {
 /** The statuses that `--status` takes. */
 export const STATUS_NAMES = ["live", "suspected", "failed", "left"] as const;
 
-/** The status of that name. */
+/** Converts a status name to its enum value. */
 export function statusNamed(name: (typeof STATUS_NAMES)[number]): MemberStatus {
   const found = Object.entries(STATUS_WORDS).find(([, word]) => word === name);
   return Number(found?.[0] ?? MemberStatus.UNSPECIFIED) as MemberStatus;
 }
 
-/** `live`, `failed`, … */
+/** Returns a status as a word, such as `live` or `failed`. */
 export function statusText(status: MemberStatus): string {
   return STATUS_WORDS[status] ?? "unknown";
 }
@@ -82,7 +82,7 @@ function memberRow(member: Member, nowMs: number): string[] {
   ];
 }
 
-/** A long name loses its middle, because pods differ at the end and hosts at the beginning. */
+/** Shortens a long name in the middle, because pod names differ at the end and host names at the beginning. */
 function nameText(name: string): string {
   const characters = Array.from(name);
   if (characters.length <= NAME_WIDTH) return name;
@@ -95,7 +95,7 @@ function unavailable({ status, phase, health }: Member): string[] {
   return [phase, health].filter((word) => !["", "ready", "serving"].includes(word));
 }
 
-/** `3 live, 1 failed`. Zero counts are left out, except that of live members. */
+/** Formats counts such as `3 live, 1 failed`. Zero counts are omitted, except for live members. */
 export function countsText(counts: MemberCounts | undefined): string {
   if (counts === undefined) return "";
   const { live, suspected, failed, left } = counts;
@@ -111,7 +111,7 @@ export function metadataText(info: Info | undefined): string {
   return entries.map(([key, value]) => `${printable(key)}=${valueText(value)}`).join(" ");
 }
 
-/** A metadata value: printable text, or the length of bytes. */
+/** Formats a metadata value: text is made printable, and bytes are shown as their length. */
 export function valueText({ kind }: MetadataValue): string {
   switch (kind.case) {
     case "text":

@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { formatDuration, shortened, spanMs } from "./output.js";
 import { plainTable } from "./table.js";
 
-describe("text of others", () => {
-  test("is shortened by characters, and says so", () => {
+describe("shortened", () => {
+  test("truncates by code points, and marks the cut with an ellipsis", () => {
     expect(shortened("🐢🐢🐢", 3)).toBe("🐢🐢🐢");
     expect(shortened("🐢🐢🐢🐢", 3)).toBe("🐢🐢…");
   });
@@ -18,17 +18,17 @@ describe("durations", () => {
     [240_000, "4 min"],
     [7_200_000, "2 h"],
     [604_800_000, "7 d"],
-  ])("%d ms are %s", (durationMs, text) => {
+  ])("formats %d ms as %s", (durationMs, text) => {
     expect(formatDuration(durationMs)).toBe(text);
   });
 
-  test("of the admin service keep their fraction", () => {
+  test("converts a protobuf duration to milliseconds without losing the fraction", () => {
     const span = { $typeName: "google.protobuf.Duration", seconds: 2n, nanos: 500_000 } as const;
     expect(spanMs(span)).toBe(2_000.5);
   });
 });
 
-test("a table has its columns under one another, and nothing at the end of a line", () => {
+test("aligns table columns, also with wide characters, and leaves no trailing spaces", () => {
   const table = plainTable(
     ["A", "LONG"],
     [

@@ -25,7 +25,7 @@ export function formatDuration(durationMs: number): string {
   return `${significant(durationMs / unitMs)} ${unit}`;
 }
 
-/** A time span of the admin service in milliseconds, with its fraction. */
+/** Converts a protobuf duration to fractional milliseconds. */
 export function spanMs({ seconds, nanos }: Duration): number {
   return Number(seconds) * 1_000 + nanos / 1_000_000;
 }

@@ -1,4 +1,4 @@
-// What people read in JSON, in the place of what protocol buffers write.
+// Tests the conversion of protobuf JSON to plain, human-readable JSON.
 
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
@@ -9,7 +9,7 @@ import {
 } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { plainJson } from "./plain-json.js";
 
-test("a status is a word, and a number of 64 bits is a number", () => {
+test("writes a status as a lower-case word, and includes fields with default values", () => {
   const members = [{ address: "a", status: MemberStatus.LIVE, version: 7 }];
   expect(
     plainJson(ListMembersResponseSchema, create(ListMembersResponseSchema, { members })),
@@ -18,7 +18,7 @@ test("a status is a word, and a number of 64 bits is a number", () => {
   });
 });
 
-test("metadata is text as it is, also for keys that objects have, and bytes as base64", () => {
+test("writes text metadata as a string and binary metadata as base64, even under a key such as constructor", () => {
   const metadata = {
     cpus: { kind: { case: "text" as const, value: "2" } },
     constructor: { kind: { case: "data" as const, value: new Uint8Array([1, 2]) } },

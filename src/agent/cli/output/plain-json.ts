@@ -21,7 +21,10 @@ const WHOLE_NUMBERS: ReadonlySet<ScalarType> = new Set([
   ScalarType.SFIXED64,
 ]);
 
-/** A message with all of its fields: words for enums, plain values of metadata, bytes as `{ "base64": … }`. */
+/**
+ * Converts a message to JSON with all of its fields. Enums become words, metadata becomes plain values, and bytes
+ * become `{ "base64": … }`.
+ */
 export function plainJson<S extends DescMessage>(schema: S, message: MessageShape<S>): JsonObject {
   const json = plainMessage(schema, toJson(schema, message, { alwaysEmitImplicit: true }));
   return json as JsonObject;

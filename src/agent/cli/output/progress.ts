@@ -1,11 +1,11 @@
-// A progress bar on a terminal; nothing where standard error is not one.
+// A progress bar on standard error. It shows nothing if standard error is not a terminal.
 
 import { Presets, SingleBar } from "cli-progress";
 
 /** Shows the progress of a long task. */
 export interface Progress {
   update(done: number, total?: number): void;
-  /** Prints to standard output without spoiling the bar. */
+  /** Prints to standard output without garbling the bar. */
   print(text: string): void;
   stop(): void;
 }
@@ -16,7 +16,7 @@ export function startProgress(label: string, { hasTotal = true } = {}): Progress
     return { update: () => {}, print: (text) => console.log(text), stop: () => {} };
   }
   const format = `${label} ${hasTotal ? "{bar} {value}/{total}" : "{value}"}, {duration_formatted}`;
-  // It changes no mode of the terminal, because Ctrl-C would leave that behind.
+  // These options change no terminal mode, because Ctrl-C would leave the mode changed.
   const bar = new SingleBar(
     { format, stream: process.stderr, clearOnComplete: true, linewrap: true },
     Presets.shades_grey,

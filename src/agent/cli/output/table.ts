@@ -1,4 +1,4 @@
-// Tables for the terminal. They have a file of their own, so that a running agent does not load their library.
+// Formats tables for the terminal. This is a separate file so that a running agent does not load the table library.
 
 import Table from "cli-table3";
 

@@ -1,4 +1,4 @@
-// What `gossip top` shows at one moment, as text that fits the terminal.
+// Renders one frame of `gossip top` as text that fits the terminal.
 
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import { printable } from "gossip/internal/peer.js";

@@ -6,7 +6,7 @@ import { GossipError } from "gossip/internal/peer.js";
 
 const WIDTH = 960;
 const CHART_HEIGHT = 420;
-/** Room beside the drawing for titles, the legend and the labels of the axes. */
+/** Space around the plot area for titles, the legend and the axis labels. */
 const MARGINS = { top: 108, bottom: 70, left: 90, right: 40 };
 const COLORS = [
   "#1f5fa8",
@@ -76,12 +76,18 @@ function axisOption(axis: Axis, gridIndex: number, nameGap: number) {
   return { ...common, type: axis.isLogarithmic === true ? ("log" as const) : ("value" as const) };
 }
 
-/** ECharts counts its drawings within a process; the same charts should give the same file. */
+/**
+ * Removes the per-process counter from the IDs that ECharts generates, so that the same charts always produce the same
+ * file.
+ */
 function stableIds(svg: string): string {
   return svg.replaceAll(/\bzr\d+-/g, "zr-");
 }
 
-/** The package accepts every version as its peer, so that the project's own echarts never blocks an install. */
+/**
+ * Loads ECharts and checks its version. The peer dependency allows any version, so that a project's own echarts never
+ * blocks an install.
+ */
 export async function loadEcharts(): Promise<typeof import("echarts")> {
   const message = "plots need echarts 5.3 or newer: install it beside gossip (npm install echarts)";
   const echarts = await import("echarts").catch((cause: unknown) => {

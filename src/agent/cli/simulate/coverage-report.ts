@@ -3,12 +3,12 @@
 import { plainTable } from "../output/table.js";
 import type { FileCoverage } from "./line-coverage.js";
 
-/** The figures of one file, or of all files. */
+/** The line coverage of one file, or of all files. */
 interface CoverageFigures {
-  /** Lines with code that can be reached. */
+  /** The number of executable lines. */
   readonly lines: number;
   readonly reached: number;
-  /** The reached share, with two decimals. */
+  /** The percentage of lines reached, with two decimals. */
   readonly percent: number;
 }
 
@@ -28,7 +28,7 @@ export function coverageReport(files: readonly FileCoverage[]): CoverageReport {
   return { ...figuresOf(lines, reached), files: sums };
 }
 
-/** A line for each file. */
+/** Formats the report as a total and a table with one row per file. */
 export function coverageText({ lines, reached, percent, files }: CoverageReport): string {
   const rows = files.map((file) => [
     file.file,

@@ -1,4 +1,4 @@
-// What V8 counts as lines that were reached.
+// Tests how V8's execution counts are converted to line coverage.
 
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,7 +11,7 @@ import { LIBRARY } from "./run-coverage.js";
 
 const CODE = vi.hoisted(() => "run();");
 
-// The library as it is built, with one line of code.
+// Mock the built library with a single file of one line.
 vi.mock("./run-coverage.js", () => {
   const folder = mkdtempSync(join(tmpdir(), "gossip-"));
   mkdirSync(join(folder, "dist/core"), { recursive: true });
@@ -27,11 +27,16 @@ test.each([
   ["never", 0, [CODE]],
   ["once", 1, []],
   ["more often than V8 can count", -(2 ** 31), []],
-])("a line that was entered %s", (_, count, unreached) => {
-  const ranges = [{ startOffset: 0, endOffset: CODE.length, count }];
-  const functions = [{ functionName: "", isBlockCoverage: true, ranges }];
-  const coverage = new LineCoverage();
-  coverage.add([{ scriptId: "1", url: new URL("core/a.js", LIBRARY).href, functions }]);
-  const files = coverage.files().map((file) => [file.file, file.unreached.map(({ text }) => text)]);
-  expect(files).toEqual([["src/core/a.ts", unreached]]);
-});
+])(
+  "counts a line as reached unless its execution count is zero (executed: %s)",
+  (_, count, unreached) => {
+    const ranges = [{ startOffset: 0, endOffset: CODE.length, count }];
+    const functions = [{ functionName: "", isBlockCoverage: true, ranges }];
+    const coverage = new LineCoverage();
+    coverage.add([{ scriptId: "1", url: new URL("core/a.js", LIBRARY).href, functions }]);
+    const files = coverage
+      .files()
+      .map((file) => [file.file, file.unreached.map(({ text }) => text)]);
+    expect(files).toEqual([["src/core/a.ts", unreached]]);
+  },
+);

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
 import { LIBRARY, type ScriptCoverage } from "./run-coverage.js";
 
-/** A line that can be reached, and was not. */
+/** An executable line that no run reached. */
 interface UnreachedLine {
   readonly line: number;
   /** The trimmed source line. */
@@ -22,7 +22,7 @@ interface UnreachedLine {
 export interface FileCoverage {
   /** The path in the library, such as `src/legacy/core/legacy-core.ts`. */
   readonly file: string;
-  /** How many lines hold code that can be reached. */
+  /** The number of executable lines. */
   readonly lines: number;
   readonly unreached: readonly UnreachedLine[];
   /** The unreached lines as ranges, with no reached line inside. */
@@ -93,11 +93,12 @@ class CoveredScript {
     // Nested ranges come after the range that contains them.
     for (const { functionName: name, ranges } of functions) {
       for (const { startOffset, endOffset, count } of ranges) {
-        // The count overflows to a negative number after 2^31 entries.
+        // Compare with zero, because V8's count overflows to a negative number after 2^31 executions.
         here.fill(count === 0 ? 0 : 1, startOffset, endOffset);
       }
       const [range] = ranges;
-      // V8's synthetic functions, such as a class's field initializer, span the whole class.
+      // Skip anonymous functions and V8's synthetic functions. A synthetic function, such as a field initializer, spans
+      // its whole class.
       if (name === "" || name.startsWith("<") || range === undefined) continue;
       const { startOffset: start, endOffset: end } = range;
       this.#functions.set(`${start} ${end}`, { name, start, end });
@@ -105,7 +106,7 @@ class CoveredScript {
     for (const [index, isReached] of here.entries()) if (isReached) this.#reached[index] = 1;
   }
 
-  /** The coverage of each of this file's sources whose text the build has kept. */
+  /** Returns the coverage of each source file of this script whose text is included in the source map. */
   coverage(): FileCoverage[] {
     const map = this.#map;
     return [...this.#lineStates(new SourceMap(map))].flatMap(([source, states]) => {
@@ -191,7 +192,7 @@ function originOf(map: SourceMap, builtLine: number, column: number): SourceMapp
   return isExact ? entry : undefined;
 }
 
-/** Whether a line does something when it is reached. */
+/** Whether a source line counts as executable. Exhaustiveness checks and their `default:` labels do not. */
 function isCode(text: string, next: string | undefined): boolean {
   if (NEVER.test(text)) return false;
   return text !== "default:" || next === undefined || !NEVER.test(next);

@@ -1,4 +1,4 @@
-// The file that `--plot` names: checked before the work, written after it.
+// Handles the file that `--plot` names. The path is checked before the simulation runs, and written afterwards.
 
 import { constants } from "node:fs";
 import { access } from "node:fs/promises";
@@ -7,10 +7,10 @@ import { replaceRegularFile, thrownText } from "gossip/internal/peer.js";
 import { usage } from "../common/usage.js";
 import { loadEcharts } from "./chart.js";
 
-/** The user's umask narrows this. */
+/** The file mode, before the user's umask is applied. */
 const PLOT_MODE = 0o666;
 
-/** Throws when the plot could not be drawn or written, so that long work is not done for nothing. */
+/** Throws if the plot cannot be drawn or written, so that a long simulation is not wasted. */
 export async function checkPlot(path: string): Promise<void> {
   if (!path.endsWith(".svg")) throw usage(`--plot writes SVG: ${path} must end in .svg`);
   await tryOrTell(path, () => access(dirname(path), constants.W_OK));

@@ -1,5 +1,5 @@
-// Random runs: one with its result, or many with a summary. A failed run is shrunk, and printed
-// with the command that replays it.
+// Runs the simulator with random faults: a single run with its full result, or many runs with a summary. A failed run
+// is shrunk, and printed with the command that replays it.
 
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
@@ -33,7 +33,7 @@ interface Failure {
   /** The thrown error or the worker's exit, if the run did not finish. */
   readonly error: string | undefined;
   readonly replay: string;
-  /** What happened in the smallest run that fails like it, line by line. */
+  /** A line-by-line account of the shrunk run. */
   readonly story: readonly string[];
 }
 
@@ -43,9 +43,9 @@ interface RunsSummary {
   readonly firstSeed: number;
   readonly failures: readonly Failure[];
   readonly fired: Readonly<Record<PlannedKind, number>>;
-  /** Always empty. It stays because programs read the JSON. */
+  /** Always empty. It is kept for programs that parse the JSON. */
   readonly known: Readonly<Record<string, number>>;
-  /** How often a running member was removed that some members reached, but not most. */
+  /** The number of times that a running member was removed while some members, but not a majority, could reach it. */
   readonly doubtfulRemovals: number;
   /** A hash of the traces of all runs, in seed order. */
   readonly traceHash: string;
@@ -67,7 +67,7 @@ interface ManyRunsOptions extends RunsOptions {
   readonly plot: string | undefined;
 }
 
-/** Makes the run, or the runs, that the flags ask for. */
+/** Executes a single run or many runs, depending on the flags. */
 export async function simulateRandom(flags: SimulateFlags): Promise<void> {
   const { seed = DEFAULT_SEED, runs, plot, faults = { numbers: undefined } } = flags;
   const options = { seed, peers: flags.peers, json: flags.json === true };
@@ -77,7 +77,7 @@ export async function simulateRandom(flags: SimulateFlags): Promise<void> {
   await simulateMany({ ...options, runs, workers, coverage, plot });
 }
 
-/** Makes one run, and prints its result. */
+/** Executes one run, and prints its result. */
 async function simulateOne(
   options: RunsOptions,
   faults: FaultChoice,
@@ -104,7 +104,7 @@ async function simulateOne(
   if (isFailed) throw new CommandFailed(`the run of seed ${seed} failed`);
 }
 
-/** Makes runs for consecutive seeds. */
+/** Executes runs for consecutive seeds, and prints their summary. */
 async function simulateMany(options: ManyRunsOptions): Promise<void> {
   const { runs, json, plot } = options;
   const summary = await makeRuns(options);
@@ -114,7 +114,7 @@ async function simulateMany(options: ManyRunsOptions): Promise<void> {
   if (failures.length > 0) throw new CommandFailed(`${failures.length} of ${runs} runs failed`);
 }
 
-/** Prints each failure as soon as all earlier seeds have finished. */
+/** Executes the runs in workers. Each failure is printed as soon as all earlier seeds have finished. */
 async function makeRuns(options: ManyRunsOptions): Promise<RunsSummary> {
   const { seed: firstSeed, runs, peers, workers, json } = options;
   const lines = options.coverage ? new LineCoverage() : undefined;
@@ -130,7 +130,7 @@ async function makeRuns(options: ManyRunsOptions): Promise<RunsSummary> {
   let doubtfulRemovals = 0;
   const hash = createHash("sha256");
   const progress = startProgress("runs");
-  // The JSON comes at the end, which may be an hour away.
+  // With `--json`, also print failures to standard error as they occur, because the final JSON may be an hour away.
   const tell = json ? console.error : progress.print;
   try {
     for await (const outcome of runInWorkers({ firstSeed, runs, peers, workers, onCoverage })) {

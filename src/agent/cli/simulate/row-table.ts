@@ -4,10 +4,12 @@ import Table from "cli-table3";
 import { formatRow, type Row } from "gossip/internal/experiments.js";
 
 const HEAD = ["measured", "anchor", "ours", "ratio", "goal", "met", "note"];
-/** Null means as wide as the column's widest cell. */
+/** The column widths. Null fits a column to its widest cell. */
 const WIDTHS = [44, 14, null, null, null, null, 52];
 
-/** A table of the results beside their anchors. */
+/**
+ * Formats an experiment's results as a table, each next to its anchor: the reference value that it is compared with.
+ */
 export function rowTable(rows: readonly Row[]): string {
   const table = new Table({
     head: HEAD,

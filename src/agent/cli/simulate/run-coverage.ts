@@ -9,7 +9,7 @@ export type ScriptCoverage = Profiler.ScriptCoverage;
 /** The folder of the built library. */
 export const LIBRARY = new URL("./", import.meta.resolve("gossip"));
 
-/** Starts collecting coverage. The result stops that, and returns the coverage since the start. */
+/** Starts collecting coverage. Returns a function that stops collecting, and returns the coverage since the start. */
 export function takeCoverage(): () => readonly ScriptCoverage[] {
   const session = new Session();
   session.connect();

@@ -28,7 +28,7 @@ export interface RunOutcome {
   readonly error: string | undefined;
   /** The command that replays the shrunk run; undefined if nothing failed. */
   readonly replay: string | undefined;
-  /** What happened in the smallest run that fails like it, line by line. */
+  /** A line-by-line account of the shrunk run. */
   readonly story: readonly string[];
 }
 

@@ -1,5 +1,5 @@
-// Makes random runs in worker processes, one per core, and yields their outcomes in seed order, so
-// that the result does not depend on the number of workers.
+// Executes random runs in worker processes, by default one per core. Outcomes are yielded in seed order, so that the
+// result does not depend on the number of workers.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
@@ -9,12 +9,12 @@ import { brokenRun, type RunOrder, type RunOutcome, type RunReport } from "./run
 
 /** Relative to this file's place in the build; see scripts/build/code.ts. */
 const WORKER_FILE = fileURLToPath(new URL("../cli/simulate/run-worker.js", import.meta.url));
-/** Seeds queued at a worker, so that it never waits for the next one. */
+/** The number of seeds assigned to a worker at a time, so that it never has to wait for its next seed. */
 const SEEDS_AHEAD = 2;
 /**
- * All cores are busy, so V8's helper threads only compete with the workers, and a short batch is mostly
- * compilation, which grows with inlining. Limiting both saves a fifth of the CPU time. A large young
- * generation lets most of a run's objects die before they are copied, which saves another eighth.
+ * V8 flags for the workers. All cores are busy, so V8's helper threads would only compete with the workers. A short
+ * batch is dominated by compilation, which inlining increases. Limiting both saves a fifth of the CPU time. A large
+ * young generation lets most of a run's objects die before they are copied, which saves another eighth.
  */
 const V8_FLAGS = [
   "--single-threaded-gc",
@@ -25,7 +25,7 @@ const V8_FLAGS = [
 /** Node's exit code for an unknown flag. */
 const BAD_OPTION = 9;
 
-/** The runs to make, and the number of workers. */
+/** The runs to execute, and the number of workers. */
 export interface PoolOptions {
   readonly firstSeed: number;
   readonly runs: number;
@@ -35,7 +35,7 @@ export interface PoolOptions {
   readonly onCoverage?: ((scripts: readonly ScriptCoverage[]) => void) | undefined;
 }
 
-/** Makes the runs, and yields their outcomes in seed order. */
+/** Executes the runs, and yields their outcomes in seed order. */
 export async function* runInWorkers(options: PoolOptions): AsyncGenerator<RunOutcome> {
   const pool = new RunPool(options);
   try {
@@ -164,7 +164,7 @@ interface WorkerListener {
 
 /** One worker process. */
 class RunWorker {
-  /** The seeds without an outcome yet, the running one first. */
+  /** The assigned seeds that have no outcome yet. The first is the one that is running. */
   readonly seeds: number[] = [];
   /** Whether the worker has loaded its modules. */
   isReady = false;

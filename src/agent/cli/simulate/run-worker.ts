@@ -1,5 +1,5 @@
-// A worker process that makes random runs for `gossip simulate --runs`, one at a time. It imports
-// the measured code only after coverage has started, so that none of it is missed.
+// A worker process that executes random runs for `gossip simulate --runs`, one at a time. It imports the measured code
+// only after coverage collection has started, so that no execution is missed.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { takeCoverage } from "./run-coverage.js";
@@ -14,11 +14,12 @@ const loading = Promise.all([
 async function obey(order: RunOrder): Promise<void> {
   if (order.type === "end") return await end();
   await tell({ type: "ran", outcome: await run(order.seed, order.peers) });
-  // Pending callbacks of a run's peers keep its whole simulation in memory until the next turn.
+  // Yield to the event loop, because pending callbacks of the run's peers keep the whole simulation in memory until
+  // then.
   await nextTurn();
 }
 
-/** Makes one run. A thrown error fails this run only. */
+/** Executes one run. A thrown error fails only this run. */
 async function run(seed: number, peers: number | undefined): Promise<RunOutcome> {
   const [{ tryRandom, replayCommand, shrink, storyOf }, { thrownStack }] = await loading;
   try {

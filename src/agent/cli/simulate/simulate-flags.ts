@@ -1,4 +1,4 @@
-// The flags of `gossip simulate`: their values, and which of them go together.
+// Parses the flags of `gossip simulate`, and checks which of them may be combined.
 
 import { parseDuration } from "../common/arguments.js";
 import { usage } from "../common/usage.js";
@@ -31,30 +31,26 @@ export const DEFAULT_SEED = 1;
 
 const MAX_SEED = 2 ** 32 - 1;
 const MAX_RUNS = 1_000_000;
-/** Each worker takes about 200 MB. */
+/** Each worker uses about 200 MB of memory. */
 const MAX_WORKERS = 256;
-/** The checkers compare lists after every step, so the runs are of small clusters. */
+/** Runs are limited to small clusters, because the checkers compare the member lists after every step. */
 const MAX_PEERS = 1_000;
 
-/** The value of `--seed`. */
 export const parseSeed = wholeParser("--seed", 0, MAX_SEED);
 
-/** The value of `--peers`. */
 export const parsePeers = wholeParser("--peers", 1, MAX_PEERS);
 
-/** The value of `--runs`. */
 export const parseRuns = wholeParser("--runs", 1, MAX_RUNS);
 
-/** The value of `--workers`. */
 export const parseWorkers = wholeParser("--workers", 1, MAX_WORKERS);
 
-/** The value of `--faults-for`, in milliseconds. */
+/** Parses `--faults-for` into milliseconds. */
 export const parseFaultsFor = spanParser("--faults-for", "12s");
 
-/** The value of `--budget`, in milliseconds. */
+/** Parses `--budget` into milliseconds. */
 export const parseBudget = spanParser("--budget", "30s or 5m");
 
-/** The value of `--faults`: numbers with commas in between, `none` or `all`. */
+/** Parses `--faults`: comma-separated numbers, `none` or `all`. */
 export function parseFaults(text: string): FaultChoice {
   if (text === "all") return { numbers: undefined };
   if (text === "none") return { numbers: [] };
@@ -65,7 +61,7 @@ export function parseFaults(text: string): FaultChoice {
   return { numbers: Array.from(new Set(parts.map(Number))).sort((a, b) => a - b) };
 }
 
-/** Throws when flags do not go together. */
+/** Throws a usage error for an invalid combination of flags. */
 export function checkFlags(flags: SimulateFlags): void {
   const other = Object.keys(flags).find((name) => name !== "list");
   if (flags.list && other !== undefined) {

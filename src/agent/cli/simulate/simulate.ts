@@ -1,4 +1,4 @@
-// `gossip simulate`: clusters in virtual time. One random run, many of them, or a named experiment.
+// `gossip simulate`: runs clusters in virtual time, as one random run, many random runs, or a named experiment.
 
 import { Command } from "commander";
 import { teach } from "../common/help.js";
@@ -15,7 +15,6 @@ import {
   type SimulateFlags,
 } from "./simulate-flags.js";
 
-/** The command, to be added to the program. */
 export function simulateCommand(): Command {
   const command = new Command("simulate")
     .description("run clusters in virtual time, with random faults or as a named experiment")

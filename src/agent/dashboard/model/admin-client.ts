@@ -1,4 +1,4 @@
-// The client of the agent that serves the page. The page calls nothing else.
+// The client for the agent that serves the page. The page calls no other server.
 
 import {
   type Client,
@@ -12,7 +12,6 @@ import { AdminService } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { onAgentDate } from "./clock.js";
 import { CALL_TIMEOUT_MS } from "./limits.js";
 
-/** A client of the admin service. */
 export type AdminClient = Client<typeof AdminService>;
 
 /** The token that some agents require for actions. It is forgotten when the page is closed. */
@@ -39,7 +38,7 @@ const clocked: Interceptor = (next) => async (request) => {
   return response;
 };
 
-/** The client. Same origin, so that the page works wherever the agent is served. */
+/** The admin client. It calls the page's own origin, so that the page works wherever the agent is served. */
 export const admin: AdminClient = createClient(
   AdminService,
   createConnectTransport({
@@ -49,7 +48,7 @@ export const admin: AdminClient = createClient(
   }),
 );
 
-/** The options of a call that a user waits for. */
+/** The call options for requests that a user is waiting for. */
 export const asked = { timeoutMs: CALL_TIMEOUT_MS };
 
 /** The message to show for a failed call. */

@@ -6,15 +6,15 @@ import { bytes, count, milliseconds } from "./format.js";
 /** One line of a chart. */
 export interface Series {
   readonly name: string;
-  /** Its value at each sample. */
+  /** Returns the line's value at each sample. */
   values(samples: readonly Sample[]): LineValue[];
 }
 
-/** A chart. */
+/** The definition of one chart. */
 export interface ChartModel {
   readonly title: string;
   readonly about: string;
-  /** The figure that the chart requires. */
+  /** The chart is shown only if the samples contain this figure. */
   readonly needs: string;
   readonly series: readonly Series[];
   /** Formats a value for display. */
@@ -76,7 +76,7 @@ export const STORE_CHARTS: readonly ChartModel[] = [
   },
 ];
 
-/** All charts, in their order. */
+/** The agent's charts, in display order. */
 const CHARTS: readonly ChartModel[] = [
   {
     title: "Convergence",

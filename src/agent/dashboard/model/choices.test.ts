@@ -6,12 +6,12 @@ import { KEYS_OFFERED, VALUES_IN_MENU, VALUES_SHOWN } from "./limits.js";
 import { WHOLE_LIST } from "./member-list.js";
 import { memberView } from "./member-view.js";
 
-/** Each with as many members as its number. */
+/** Returns the values `v0`, `v1` and so on, where `vN` has N members. */
 function manyValues(count: number) {
   return new Map(Array.from({ length: count }, (_, index) => [`v${index}`, index] as const));
 }
 
-test("phases are offered in their order, also those that no member is in", () => {
+test("offers all phases in a fixed order, including phases that no member is in", () => {
   const { shown, more } = choicesOf("phase", new Map([["cordoned", 2]]));
   expect(shown.map(({ name, count }) => [name, count])).toEqual([
     ["Joining", 0],
@@ -21,7 +21,7 @@ test("phases are offered in their order, also those that no member is in", () =>
   expect(more).toEqual([]);
 });
 
-test("of many values those with the most members have buttons, and the rest is in a menu", () => {
+test("shows buttons for the most common values, and puts further values in a menu", () => {
   const { shown, more } = choicesOf("meta.zone", manyValues(1_000));
   expect(shown.map(({ value }) => value)).toEqual(["v999", "v998", "v997", "v996", "v995"]);
   expect(shown).toHaveLength(VALUES_SHOWN);
@@ -29,12 +29,12 @@ test("of many values those with the most members have buttons, and the rest is i
   expect(more[0]?.value).toBe("v994");
 });
 
-test("what was chosen has a button, however rare it is, or gone", () => {
+test("always shows a button for a chosen value, even if it is rare or no member has it", () => {
   const { shown } = choicesOf("meta.zone", manyValues(1_000), ["v3", "old"]);
   expect(shown.filter(({ isChosen }) => isChosen).map(({ value }) => value)).toEqual(["v3", "old"]);
 });
 
-test("members are filtered by the keys that have a column or a filter", () => {
+test("offers filters for the phase, and for each metadata key that has a column or a filter", () => {
   const filters = new Map([["meta.role", ["web"]]] as const);
   const columns = ["status", "meta.zone", "meta.role"] as const;
   expect(offeredFields({ ...WHOLE_LIST, filters, columns })).toEqual([
@@ -44,7 +44,7 @@ test("members are filtered by the keys that have a column or a filter", () => {
   ]);
 });
 
-test("the keys that most members have are offered, and those in use", () => {
+test("offers the most common metadata keys, plus the keys that are in use", () => {
   const text = { kind: { case: "text" as const, value: "x" } };
   const members = Array.from({ length: KEYS_OFFERED + 5 }, (_, index) =>
     memberView(

@@ -12,11 +12,11 @@ import { KEYS_OFFERED, VALUES_IN_MENU, VALUES_SHOWN } from "./limits.js";
 import { compareTexts, type ListQuery } from "./member-list.js";
 import type { MemberView } from "./member-view.js";
 
-/** A value that can be chosen. */
+/** A filter value that the user can select. */
 export interface Choice {
   readonly value: string;
   readonly name: string;
-  /** How many members choosing it would show. */
+  /** The number of members that would be shown if this value were selected. */
   readonly count: number;
   readonly isChosen: boolean;
 }
@@ -27,7 +27,10 @@ export interface Choices {
   readonly more: readonly Choice[];
 }
 
-/** The choices of a field: fixed ones in their order, others with the most members first. */
+/**
+ * Returns the choices of a field. Fixed values keep their order, and other values are sorted by descending member
+ * count.
+ */
 export function choicesOf(
   field: ChoiceField,
   counts: ReadonlyMap<string, number>,

@@ -4,14 +4,20 @@ import { signal } from "@preact/signals";
 
 const TICK_MS = 1_000;
 
-/** Smaller offsets are ignored: the Date header has whole seconds, and takes time to arrive. */
+/**
+ * Clock offsets up to this size are ignored, because the Date header has a resolution of one second and takes time to
+ * arrive.
+ */
 const NEAR_MS = 3_000;
 let leadMs = 0;
 
 /** The time by the agent's clock, which all its timestamps use, in milliseconds since 1970. */
 export const nowMs = signal(Date.now());
 
-/** The agent's exact time: {@link nowMs} lags by up to a second, and stops on a hidden page. */
+/**
+ * Returns the agent's exact current time. In contrast, {@link nowMs} lags by up to a second, and stops on a hidden
+ * page.
+ */
 export function agentNowMs(): number {
   return Date.now() + leadMs;
 }

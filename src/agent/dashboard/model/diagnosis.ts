@@ -1,4 +1,4 @@
-// The doctor's findings, which the overview, the sidebar and the timeline show.
+// The findings of `gossip doctor`, which the overview, the sidebar and the timeline show.
 
 import { signal as makeSignal } from "@preact/signals";
 import type { DiagnoseResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
@@ -7,10 +7,10 @@ import { takeLosses } from "./happening.js";
 import { DIAGNOSIS_MEMBER_MS, DIAGNOSIS_PERIOD_MS, DIAGNOSIS_TIMEOUT_MS } from "./limits.js";
 import { pause } from "./pause.js";
 
-/** Undefined before the first examination, and after one that failed. */
+/** The latest diagnosis. Undefined before the first examination, and after a failed examination. */
 export const diagnosis = makeSignal<DiagnoseResponse | undefined>(undefined);
 
-/** Has the cluster examined until `signal` aborts. */
+/** Periodically requests a diagnosis from the agent, until `signal` aborts. */
 export async function lookAtDiagnosis(signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     const options = { signal, timeoutMs: DIAGNOSIS_TIMEOUT_MS };

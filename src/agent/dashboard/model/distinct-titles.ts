@@ -1,8 +1,11 @@
-// Tells apart members that share a name, as the processes of one host do by default.
+// Disambiguates members that share a name, as the processes of one host do by default.
 
 import type { MemberView } from "./member-view.js";
 
-/** A copy in which each shared title also has the member's port, or its address if the ports are shared too. */
+/**
+ * Returns a copy of `members` in which each duplicate title is extended by the member's port, or by its address if the
+ * ports are equal too.
+ */
 export function withDistinctTitles(
   members: ReadonlyMap<string, MemberView>,
 ): Map<string, MemberView> {

@@ -4,7 +4,7 @@
 import type { MemberView } from "./member-view.js";
 import { PHASE_NAMES, PHASES, STATUS_NAMES, STATUSES } from "./status.js";
 
-/** The field of a metadata key. The prefix separates keys from the built-in fields. */
+/** The field name of a metadata key. The prefix keeps keys from colliding with the built-in fields. */
 export type KeyField = `meta.${string}`;
 
 /** A field that can be a column beside the member's name. */

@@ -20,7 +20,10 @@ export function takeFigures(told: readonly Sample[]): void {
   samples.value = withTold(samples.peek(), told);
 }
 
-/** Merges samples: the known ones that precede `told`, then `told`. Drops those that are too old. */
+/**
+ * Merges the new samples `told` into `known`, replacing all known samples from the first new sample on. Drops samples
+ * that are too old.
+ */
 export function withTold(known: readonly Sample[], told: readonly Sample[]): readonly Sample[] {
   const [first, last] = [told[0], told.at(-1)];
   if (first === undefined || last === undefined) return known;

@@ -2,7 +2,10 @@ import { expect, test } from "vitest";
 import { type Following, follow, type Resumable } from "./follow.js";
 import { RETRY_MAX_MS, RETRY_MIN_MS } from "./limits.js";
 
-/** Each stream gives its answers, then breaks; `open` keeps the cursors that it was asked for. */
+/**
+ * Fakes a series of streams, each of which yields its answers and then fails. `opened` records the cursor of each call
+ * to `open`.
+ */
 function following(streams: string[][], stop: AbortController) {
   const opened: string[] = [];
   const pauses: number[] = [];
@@ -28,7 +31,7 @@ function following(streams: string[][], stop: AbortController) {
   return { what, opened, pauses, seen };
 }
 
-test("a broken stream is opened again from the cursor that was seen last", async () => {
+test("reopens a broken stream from the last received cursor", async () => {
   const stop = new AbortController();
   const { what, opened, seen } = following([["a", "b"], ["c"]], stop);
   await follow(what, stop.signal);
@@ -36,14 +39,14 @@ test("a broken stream is opened again from the cursor that was seen last", async
   expect(seen).toEqual(["a", "b", "c"]);
 });
 
-test("pauses grow while nothing comes, up to a limit, and begin anew with an answer", async () => {
+test("doubles the retry delay up to a limit, and resets it after an answer", async () => {
   const stop = new AbortController();
   const { what, pauses } = following([[], [], [], [], [], ["a"]], stop);
   await follow(what, stop.signal);
   expect(pauses).toEqual([500, 1_000, 2_000, 4_000, RETRY_MAX_MS, RETRY_MIN_MS]);
 });
 
-test("nothing is told after the end", async () => {
+test("delivers no answers after the signal aborts", async () => {
   const stop = new AbortController();
   const { what, seen } = following([["a", "b"]], stop);
   what.onAnswer = ({ cursor }) => {

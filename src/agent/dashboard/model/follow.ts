@@ -15,7 +15,7 @@ export interface Following<T extends Resumable> {
   /** Opens the stream; an empty cursor means from the start. */
   open(cursor: string, signal: AbortSignal): AsyncIterable<T>;
   onAnswer(answer: T): void;
-  /** Called each time the stream broke, before the pause. */
+  /** Called each time the stream fails, before the retry delay. */
   onBreak(error: unknown): void;
   /** Waits before the stream is opened again. */
   pause(forMs: number, signal: AbortSignal): Promise<void>;

@@ -16,7 +16,7 @@ const TIME = new Intl.DateTimeFormat("en-GB", {
 const DATE_TIME = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
 const COUNT = new Intl.NumberFormat("en-GB");
 
-/** A length of time in its largest unit and the one below: "3 h 20 min". */
+/** Formats a duration with its two largest units, such as "3 h 20 min". */
 export function duration(lengthMs: number): string {
   const ms = Math.max(0, lengthMs);
   if (ms < MINUTE_MS) return `${Math.floor(ms / SECOND_MS)} s`;
@@ -36,7 +36,7 @@ export function ago(atMs: number | undefined, nowMs: number): string {
   return atMs === undefined ? UNKNOWN : duration(nowMs - atMs);
 }
 
-/** A short time, with as many digits as are of interest: "0.42 ms", "12 ms", "1.3 s". */
+/** Formats a short duration with a precision that suits its size: "0.42 ms", "12 ms", "1.3 s". */
 export function milliseconds(lengthMs: number | undefined): string {
   if (lengthMs === undefined) return UNKNOWN;
   if (lengthMs >= SECOND_MS) return `${(lengthMs / SECOND_MS).toFixed(1)} s`;

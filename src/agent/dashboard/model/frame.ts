@@ -9,14 +9,14 @@ export interface Frame {
   readonly scale: number;
 }
 
-/** Room for the members' own size and for their names. */
+/** The margin that leaves space for the members' circles and labels. */
 const MARGIN_PX = 56;
 /** Limits the automatic zoom: a lone member would otherwise fill the view. */
 const MAX_SCALE = 2;
-/** Applies however small the view is. */
+/** The minimum zoom, even for a very small view. */
 const MIN_SCALE = 0.05;
 
-/** The frame that contains all the places; undefined if there are none. */
+/** Returns the frame that contains all positions, or undefined if there are none. */
 export function frameOf(
   places: Iterable<Place>,
   widthPx: number,

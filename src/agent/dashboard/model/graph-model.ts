@@ -1,4 +1,4 @@
-// What the graph shows: members, the links between them, and their places.
+// The graph's data: members, the links between them, and their positions.
 
 import { type Adjacency, adjacencyOf } from "./adjacency.js";
 import type { MembershipTable } from "./member-snapshot.js";

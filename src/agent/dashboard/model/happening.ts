@@ -22,7 +22,7 @@ export interface Happening {
   readonly address: string;
   readonly title: string;
   readonly reason: string;
-  /** What happened, in a word or two. */
+  /** A short display label for the event. */
   readonly label: string;
 }
 
@@ -111,7 +111,10 @@ export function takeEvent(answer: WatchEventsResponse): void {
   if (gathered.unshift(happening) === 1) setTimeout(showGathered, FLUSH_PERIOD_MS);
 }
 
-/** Adds the findings of lost state that are new. Only the member that lost it knows, so no event reports it. */
+/**
+ * Adds new lost-state findings to the timeline. No event reports them, because only the member that lost the state
+ * knows of it.
+ */
 export function takeLosses(findings: readonly Finding[]): void {
   const all = [...happenings.value];
   for (const { check, at, address, name: title, problem: reason } of findings) {

@@ -13,19 +13,19 @@ function health(of: Said) {
   return create(GetHealthResponseSchema, { joined: true, counts: { live: 3 }, ...of });
 }
 
-describe("an agent", () => {
+describe("the join state of an agent", () => {
   test.each([
     [{}, "among-others"],
     [{ counts: { live: 1, suspected: 1 } }, "among-others"],
     [{ counts: { live: 1 } }, "first"],
     [{ counts: { live: 1, failed: 2 } }, "last"],
     [{ joined: false, counts: { live: 1 } }, "not-joined"],
-  ])("that says %o stands %s", (of, type) => {
+  ])("for the health %o is %s", (of, type) => {
     expect(joinStateOf(health(of))).toBe(type);
   });
 });
 
-test("a seed tells what it answered, and when it is tried next", () => {
+test("describes the outcome of a seed's latest attempt, and when it is retried", () => {
   const endedAt = timestampFromMs(10_000);
   const nextBy = timestampFromMs(15_000);
   const first = create(SeedAttemptSchema, { seed: "a:1" });

@@ -30,17 +30,18 @@ const PLAIN_WORDS: readonly (readonly [RegExp, string])[] = [
   [/getaddrinfo ENOTFOUND\b/, "there is no such name"],
 ];
 
-/** Describes the latest attempt to reach a seed. */
+/** Describes the latest attempt to reach a seed, as a phrase that follows the seed's address. */
 export function seedWords({ seed, endedAt, answered, reason: said }: SeedAttempt): string {
   if (endedAt === undefined) return "is being tried";
   if (answered) return "answered";
-  // The reason begins with the dialled address, because a name may resolve to several.
+  // Strip the seed's address from the reason. The reason begins with the dialled address, because a name may resolve to
+  // several addresses.
   const reason = said.startsWith(`${seed}: `) ? said.slice(seed.length + 2) : said;
   const words = PLAIN_WORDS.reduce((text, [code, plain]) => text.replace(code, plain), reason);
   return words === "" ? "did not answer" : `did not answer: ${words}`;
 }
 
-/** When a seed is tried next; undefined for one that answered. */
+/** Describes when a seed is retried. Returns undefined if no retry is scheduled. */
 export function nextTryWords({ nextBy }: SeedAttempt, nowMs: number): string | undefined {
   const nextByMs = epochMs(nextBy);
   if (nextByMs === undefined) return undefined;

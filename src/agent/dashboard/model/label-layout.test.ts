@@ -7,15 +7,18 @@ test.each([
   [5, 5],
   [30, 30],
   [200, 20],
-])("of %i members on a circle at least %i get a label, and no two overlap", (count, least) => {
-  const members = Array.from({ length: count }, (_, index) => {
-    const angle = (2 * Math.PI * index) / count;
-    const texts = [`checkout-api…${index}`, `…${index}`];
-    return { x: 260 * Math.cos(angle), y: 260 * Math.sin(angle), radius: 4, texts };
-  });
-  const labels = placeLabels(members, VIEW, { x: 0, y: 0 }, (text) => 7 * text.length);
-  expect(labels.length).toBeGreaterThanOrEqual(least);
-  expect(labels[0]?.text).toBe("checkout-api…0");
-  for (const label of labels)
-    expect(labels.filter((other) => overlap(label, other))).toEqual([label]);
-});
+])(
+  "of %i members on a circle, at least %i get a label, and no two labels overlap",
+  (count, least) => {
+    const members = Array.from({ length: count }, (_, index) => {
+      const angle = (2 * Math.PI * index) / count;
+      const texts = [`checkout-api…${index}`, `…${index}`];
+      return { x: 260 * Math.cos(angle), y: 260 * Math.sin(angle), radius: 4, texts };
+    });
+    const labels = placeLabels(members, VIEW, { x: 0, y: 0 }, (text) => 7 * text.length);
+    expect(labels.length).toBeGreaterThanOrEqual(least);
+    expect(labels[0]?.text).toBe("checkout-api…0");
+    for (const label of labels)
+      expect(labels.filter((other) => overlap(label, other))).toEqual([label]);
+  },
+);

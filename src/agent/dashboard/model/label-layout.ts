@@ -8,12 +8,12 @@ export interface Box {
   readonly height: number;
 }
 
-/** A member that wants a label. */
+/** A member's circle, with the labels that could be placed next to it. */
 export interface Labelled {
   readonly x: number;
   readonly y: number;
   readonly radius: number;
-  /** Its possible labels, the best first. */
+  /** The candidate labels, in order of preference. */
   readonly texts: readonly string[];
 }
 
@@ -22,7 +22,10 @@ export const LABEL_PX = 14;
 const GAP_PX = 3;
 const CELL_PX = 64;
 
-/** Earlier members choose first, and prefer the side that faces away from `center`. One without room gets no label. */
+/**
+ * Places labels in the order of `members`, preferring the side that faces away from `center`. A member with no free
+ * space around it gets no label.
+ */
 export function placeLabels(
   members: readonly Labelled[],
   view: Box,

@@ -17,13 +17,13 @@ const MEMBERS = [
   member("b", "zone-10", MemberStatus.FAILED),
 ];
 
-test("without a group there are the members alone", () => {
+test("returns only member rows if there is no grouping", () => {
   expect(rowsOf(MEMBERS, undefined)).toEqual(
     MEMBERS.map((each) => ({ type: "member", member: each })),
   );
 });
 
-test("groups follow each other by their value, and those without one come last", () => {
+test("sorts groups by their value, and puts members without a value last", () => {
   const rows = rowsOf(MEMBERS, "meta.zone").map((row) =>
     row.type === "group"
       ? `${row.value}: ${row.counts.live} ${row.counts.failed}`

@@ -1,4 +1,5 @@
-// Polls the data that is costly for the cluster only while a view shows it: links, reach, round trips and figures.
+// Polls links, reach, round trips and figures. This data is costly for the cluster, so it is polled only while a view
+// shows it.
 
 import { signal as makeSignal } from "@preact/signals";
 import { admin, asked } from "./admin-client.js";
@@ -32,8 +33,9 @@ export async function lookAtReach(signal: AbortSignal): Promise<void> {
 }
 
 /**
- * Runs one round. Reports arrive one by one, and are shown in batches a few times a second. The stream is closed when a
- * member reports twice: keeping it open would take a third of the connections that a browser allows per host.
+ * Runs one round of reach reports. They arrive one by one, and are shown in batches a few times a second. The stream is
+ * closed when a member reports for the second time: keeping it open would use a third of the connections that a browser
+ * allows per host.
  */
 async function askForReach(signal: AbortSignal): Promise<void> {
   const fresh = new Map<string, Told>();
@@ -78,7 +80,7 @@ export const seenMembers = makeSignal<readonly string[]>([]);
 /** The measured round trips to members that the agent has no link to. */
 export const askedRoundTrips = makeSignal<AskedRoundTrips>(new Map());
 
-/** When each member was last measured. Even a failed attempt is repeated only after a while. */
+/** When each member was last measured. A failed attempt counts too, so that it is not retried immediately. */
 const askedAtMs = new Map<string, number>();
 
 /** Measures the missing round trips, a few at a time. */

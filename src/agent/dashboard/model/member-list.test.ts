@@ -29,18 +29,18 @@ function titles(query: Partial<ListQuery>): string[] {
   return selectMembers(MEMBERS, { ...WHOLE_LIST, ...query }).map(({ title }) => title);
 }
 
-test("this agent is first, then names in the order of their numbers", () => {
+test("sorts the agent first, and the other members by name in natural order", () => {
   expect(titles({})).toEqual(["zed", "db", "web-9", "web-10"]);
 });
 
-test("all words of a search have to be found, in name, address or metadata", () => {
+test("a search matches members that contain all its words in their name, address or metadata", () => {
   expect(titles({ search: "web" })).toEqual(["web-9", "web-10"]);
   expect(titles({ search: "WEB oslo" })).toEqual(["web-9"]);
   expect(titles({ search: "10.0.0.4" })).toEqual(["db"]);
   expect(titles({ search: "web nowhere" })).toEqual([]);
 });
 
-test("of each field that is chosen of, a member has to have one of the values", () => {
+test("a member must match one of the chosen values of every filtered field", () => {
   expect(titles({ filters: new Map([["status", ["failed"]]]) })).toEqual(["db"]);
   expect(titles({ filters: new Map([["status", ["failed", "live"]]]) })).toHaveLength(4);
   const both = new Map([
@@ -51,7 +51,7 @@ test("of each field that is chosen of, a member has to have one of the values", 
   expect(titles({ filters: new Map([["meta.zone", [""]]]) })).toEqual(["zed", "db", "web-10"]);
 });
 
-test("a value is counted as it would be shown if nothing else was chosen of its field", () => {
+test("counts the values of a field with all filters applied except that field's own", () => {
   const filters = new Map([["status", ["live"]]] as const);
   const counts = countValues(MEMBERS, { ...WHOLE_LIST, filters }, ["status", "phase", "meta.zone"]);
   expect(counts.get("status")).toEqual(new Map(Object.entries({ live: 3, failed: 1 })));
@@ -59,26 +59,26 @@ test("a value is counted as it would be shown if nothing else was chosen of its 
   expect(counts.get("meta.zone")).toEqual(new Map(Object.entries({ "": 2, Oslo: 1 })));
 });
 
-test("a value is chosen by the first press, and given up by the next", () => {
+test("toggling a value selects it, and toggling it again deselects it", () => {
   const chosen = toggled(toggled(new Map(), "status", "live"), "status", "left");
   expect(chosen).toEqual(new Map([["status", ["live", "left"]]]));
   expect(toggled(toggled(chosen, "status", "live"), "status", "left")).toEqual(new Map());
 });
 
-test("what is not known comes last, and first the other way round", () => {
+test("sorts unknown values last, or first in descending order", () => {
   expect(titles({ sortField: "roundTrip" })[0]).toBe("web-10");
   expect(titles({ sortField: "roundTrip", isDescending: true }).at(-1)).toBe("web-10");
   expect(titles({ sortField: "meta.zone" })[0]).toBe("web-9");
 });
 
-test("round trips that were asked for count as those of the agent do", () => {
+test("sorts by round trips that the page measured as well as those from the agent", () => {
   const asked = new Map([["10.0.0.3:1", 1]]);
   const query = { ...WHOLE_LIST, sortField: "roundTrip" } as const;
   const [first, second] = selectMembers(MEMBERS, query, asked);
   expect([first?.title, second?.title]).toEqual(["web-9", "web-10"]);
 });
 
-test("one that is dead has no round trip and no phase, and is not asked for any", () => {
+test("a dead member has no round trip or phase, and its round trip is not measured", () => {
   const dead = { roundTrip: millis(3), phase: "cordoned" };
   for (const status of [MemberStatus.FAILED, MemberStatus.LEFT]) {
     const view = member({ address: "10.0.0.5:1", status, ...dead });

@@ -25,11 +25,11 @@ export interface ListQuery {
   readonly isDescending: boolean;
   /** The field to group members by. */
   readonly group: KeyField | undefined;
-  /** Undefined for the default columns, as far as they fit. */
+  /** The chosen columns. If undefined, as many of the default columns as fit are shown. */
   readonly columns: readonly ColumnField[] | undefined;
 }
 
-/** All members, this agent first, then by name. */
+/** The default query: all members, with this agent first and the rest sorted by name. */
 export const WHOLE_LIST: ListQuery = {
   search: "",
   filters: new Map(),
@@ -48,12 +48,12 @@ export function roundTripTo(member: MemberView, asked: AskedRoundTrips): number 
   return member.roundTripMs ?? asked.get(member.address);
 }
 
-/** Whether the agent has no round trip for a member that could be measured. */
+/** Whether the page should measure a member's round trip, because the agent has none and the member can be measured. */
 export function lacksRoundTrip({ isSelf, isOriginal, status, roundTripMs }: MemberView): boolean {
   return !isSelf && !isOriginal && isPresent(status) && roundTripMs === undefined;
 }
 
-/** The members that `query` asks for, in its order. Every word of the search has to be found. */
+/** Returns the members that match `query`, in its sort order. A member must contain every word of the search. */
 export function selectMembers(
   members: Iterable<MemberView>,
   query: ListQuery,

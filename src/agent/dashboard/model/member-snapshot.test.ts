@@ -28,8 +28,8 @@ function addresses(builder: MemberSnapshotBuilder): string[] {
   return [...builder.members().keys()];
 }
 
-describe("the list of members", () => {
-  test("shows a snapshot once its last part is there", () => {
+describe("MemberSnapshotBuilder", () => {
+  test("applies a snapshot only after its last part has arrived", () => {
     const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1")], true, false));
     expect(builder.isPartial).toBe(true);
@@ -39,21 +39,21 @@ describe("the list of members", () => {
     expect(addresses(builder)).toEqual(["a:1", "b:1"]);
   });
 
-  test("forgets with a snapshot what it knew before", () => {
+  test("replaces all known members with a new snapshot", () => {
     const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1")], true, true));
     builder.apply(snapshot([member("b:1")], true, true));
     expect(addresses(builder)).toEqual(["b:1"]);
   });
 
-  test("begins anew with a first part, though the last one of the snapshot before never came", () => {
+  test("discards an incomplete snapshot when the first part of a new snapshot arrives", () => {
     const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1")], true, false));
     builder.apply(snapshot([member("b:1")], true, true));
     expect(addresses(builder)).toEqual(["b:1"]);
   });
 
-  test("takes changes and removals in", () => {
+  test("applies changes and removals", () => {
     const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1"), member("b:1")], true, true));
     builder.apply(changes([member("b:1", MemberStatus.FAILED), member("c:1")], ["a:1"]));
@@ -61,14 +61,14 @@ describe("the list of members", () => {
     expect(builder.members().get("b:1")?.status).toBe("failed");
   });
 
-  test("passes over an answer that only a newer page knows", () => {
+  test("ignores a response of an unknown kind", () => {
     const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1")], true, true));
     builder.apply(create(WatchMembersResponseSchema, {}));
     expect(addresses(builder)).toEqual(["a:1"]);
   });
 
-  test("tells apart members that share a name, while they share it", () => {
+  test("gives members distinct titles only while they share a name", () => {
     const builder = new MemberSnapshotBuilder();
     const named = (address: string): Init => ({ address, info: { name: "web" } });
     const titles = () => Array.from(builder.members().values(), ({ title }) => title);
@@ -80,7 +80,7 @@ describe("the list of members", () => {
     expect(titles()).toEqual(["web"]);
   });
 
-  test("is counted by status", () => {
+  test("counts members by status", () => {
     const builder = new MemberSnapshotBuilder();
     const status = MemberStatus.SUSPECTED;
     builder.apply(snapshot([member("a:1"), member("b:1", status)], true, true));

@@ -8,7 +8,7 @@ import { type MemberView, memberView } from "./member-view.js";
 import { namePartsOf } from "./name-parts.js";
 import { STATUSES, type Status } from "./status.js";
 
-/** Members by their address. */
+/** The displayed members, keyed by address. */
 export type MembershipTable = ReadonlyMap<string, MemberView>;
 
 /** The members that the page shows; undefined until the first snapshot is complete. */
@@ -20,7 +20,7 @@ export const self = computed(() => {
   return undefined;
 });
 
-/** The parts of each member's title. */
+/** Each member's title, split into the parts that are used to shorten it. */
 export const nameParts = computed(() =>
   namePartsOf(Array.from(table.value?.values() ?? [], ({ title }) => title)),
 );

@@ -16,7 +16,10 @@ export interface MetadataEntry {
 export interface MemberView {
   readonly address: string;
   readonly name: string;
-  /** The name, or the address where there is none. The member table extends a title that members share. */
+  /**
+   * The member's name, or its address if it has no name. The member table adds the port or address to a title that
+   * several members share.
+   */
   readonly title: string;
   readonly metadata: readonly MetadataEntry[];
   readonly status: Status;

@@ -9,7 +9,7 @@ export interface NameParts {
 
 const MAX_KEY_CHARACTERS = 12;
 
-/** The parts of each name. Its key is the word in which it first differs from the most similar name. */
+/** Splits each name into parts. Its `key` is the word in which it first differs from the most similar other name. */
 export function namePartsOf(names: Iterable<string>): Map<string, NameParts> {
   const sorted = [...new Set(names)].sort();
   return new Map(

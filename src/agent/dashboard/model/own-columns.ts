@@ -8,7 +8,7 @@ import { storedText, storeText } from "./storage.js";
 
 const KEY = "gossip-columns";
 
-/** All members, with the columns that were chosen last. */
+/** Returns the default query with the user's saved columns. */
 export function ownList(): ListQuery {
   return { ...WHOLE_LIST, columns: readQuery(storedText(KEY) ?? "").columns };
 }

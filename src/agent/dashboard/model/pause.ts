@@ -1,4 +1,4 @@
-// A pause that ends early on abort, or when the agent is back.
+// A delay that ends early when it is aborted, or when the connection to the agent is restored.
 
 const waiting = new Set<() => void>();
 

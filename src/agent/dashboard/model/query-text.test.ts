@@ -18,15 +18,15 @@ test.each([
   ["the whole list", WHOLE_LIST],
   ["all that can be asked for", ALL_OF_IT],
   ["no column at all", { ...WHOLE_LIST, columns: [] }],
-])("%s comes back as it went out", (_, query) => {
+])("a query for %s survives encoding and decoding", (_, query) => {
   expect(readQuery(writeQuery(query))).toEqual(query);
 });
 
-test("even the whole list has a text, which stands for the usual columns", () => {
+test("encodes the default query as non-empty text", () => {
   expect(writeQuery(WHOLE_LIST)).toBe("sort=name");
 });
 
-test("what nobody knows is left out", () => {
+test("ignores unknown fields and values when decoding", () => {
   const text =
     "sort=size&status=asleep&phase=ready&phase=odd&colour=red&column=size&column=status&group=";
   expect(readQuery(text)).toEqual({

@@ -12,8 +12,8 @@ import {
 import { type Filters, type ListQuery, type SortField, WHOLE_LIST } from "./member-list.js";
 
 /**
- * Encodes a query. The sort order is always included, so that the text is never empty: a URL
- * without a query shows the user's own columns, and one with a query shows the sender's.
+ * Encodes a query. The sort order is always included, so that the text is never empty: a URL without a query shows the
+ * user's own saved columns, while a shared URL must show the sender's columns.
  */
 export function writeQuery(query: ListQuery): string {
   const { search, filters, sortField, isDescending, group, columns } = query;

@@ -8,8 +8,8 @@ function radius({ x, y }: Place): number {
   return Math.hypot(x, y);
 }
 
-describe("the layout", () => {
-  test("puts each member on the circle of its distance from the agent", () => {
+describe("the graph layout", () => {
+  test("places each member on the ring for its hop count from the agent", () => {
     const adjacency = adjacencyOf([
       ["self", "a"],
       ["self", "b"],
@@ -25,7 +25,7 @@ describe("the layout", () => {
     expect(lost).toBeGreaterThan(c ?? 0);
   });
 
-  test("is the same each time, and gives each of a thousand members a place of its own", () => {
+  test("is deterministic, and gives each of a thousand members a distinct position", () => {
     const addresses = names(1_000);
     const adjacency = adjacencyOf(
       addresses.slice(1).map((name, index) => [name, `m${Math.floor(index / 8)}`] as const),
@@ -38,7 +38,7 @@ describe("the layout", () => {
     expect(distinct.size).toBe(1_000);
   });
 
-  test("lets no link of a small cluster run behind a member that it is not of", () => {
+  test("keeps every link of a small cluster from passing behind an unrelated member", () => {
     for (const count of [3, 5, 6, 12, 24]) {
       const places = [...layOut("m0", names(count), adjacencyOf([])).values()];
       for (const a of places)
@@ -51,14 +51,14 @@ describe("the layout", () => {
     }
   });
 
-  test("does not move the members of a small cluster when a link comes or goes", () => {
+  test("does not move the members of a small cluster when links change", () => {
     const addresses = names(8);
     const before = layOut("m0", addresses, adjacencyOf([["m0", "m1"]]));
     expect(layOut("m0", addresses, adjacencyOf([["m2", "m3"]]))).toEqual(before);
   });
 });
 
-test("each member is reached once, by a shortest way", () => {
+test("hopsFrom reaches each member exactly once, by a shortest path", () => {
   const hops = hopsFrom(
     "a",
     adjacencyOf([

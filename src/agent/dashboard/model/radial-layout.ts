@@ -3,23 +3,28 @@
 
 import { type Adjacency, hopsFrom } from "./adjacency.js";
 
-/** A place in the graph. */
+/** A position in the graph. */
 export interface Place {
   readonly x: number;
   readonly y: number;
 }
 
-/** The space that each member takes on its circle, and the minimum gap between two circles. */
+/** `ROOM` is the space that each member takes on its circle, and `GAP` is the minimum distance between two rings. */
 const ROOM = 26;
 const GAP = 70;
 /** A ring with more members is split into several circles close together. */
 const ON_ONE_CIRCLE = 60;
 
-/** Up to this many members share one circle in address order, and keep their places. */
+/**
+ * Clusters of up to this many members are drawn as one circle in address order, so that positions stay stable when
+ * links change.
+ */
 const SMALL = 24;
 const SMALL_RADIUS = 150;
 
-/** The places of all `addresses`: one circle in a small cluster, and a ring per hop in a large one. */
+/**
+ * Returns the positions of all `addresses`: one circle for a small cluster, or one ring per hop for a large cluster.
+ */
 export function layOut(
   center: string,
   addresses: readonly string[],
@@ -42,7 +47,10 @@ function circleLayout(addresses: readonly string[]): Map<string, Place> {
   return new Map(places);
 }
 
-/** The places of all `addresses`. Unreachable members go on the outermost ring. */
+/**
+ * Places `center` in the middle, and the other members on one ring per hop. Unreachable members go on the outermost
+ * ring.
+ */
 export function radialLayout(
   center: string,
   addresses: readonly string[],

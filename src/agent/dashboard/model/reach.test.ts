@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { pairs, type ReachMap, reachState, type Told, troubles } from "./reach.js";
 
-/** `{ a: { b: true } }` means that a tells that it reaches b. */
+/** Builds a reach map. `{ a: { b: true } }` means that `a` reports that it reaches `b`. */
 function reach(told: Record<string, Record<string, boolean> | undefined>): ReachMap {
   return new Map(
     Object.entries(told).map(([from, reached]): [string, Told] => [
@@ -16,7 +16,7 @@ function reach(told: Record<string, Record<string, boolean> | undefined>): Reach
   );
 }
 
-describe("how one member stands with another", () => {
+describe("the reach state between two members", () => {
   const map = reach({
     a: { b: false, c: false, d: true },
     b: { a: true },
@@ -31,12 +31,12 @@ describe("how one member stands with another", () => {
     ["c", "b", "none"],
     ["e", "a", "silent"],
     ["x", "a", "none"],
-  ])("%s with %s: %s", (from, to, state) => {
+  ])("from %s to %s is %s", (from, to, state) => {
     expect(reachState(map, from, to)).toBe(state);
   });
 });
 
-test("two members that probe each other are one pair, and one that is not answered is a pair too", () => {
+test("merges mutual probes into one pair, and also forms a pair for a probe in only one direction", () => {
   const found = pairs(reach({ a: { b: true, c: true }, b: { a: true } }));
   expect(found).toEqual([
     { from: "a", to: "b", there: "ok", back: "ok" },
@@ -44,7 +44,7 @@ test("two members that probe each other are one pair, and one that is not answer
   ]);
 });
 
-test("what is wrong begins with the links that work one way only", () => {
+test("lists one-way links before cut links", () => {
   const map = reach({ a: { b: true, c: false, d: true }, c: { a: false }, d: { a: false } });
   expect(troubles(pairs(map))).toEqual([
     { type: "one-way", from: "d", to: "a" },
@@ -53,7 +53,7 @@ test("what is wrong begins with the links that work one way only", () => {
   ]);
 });
 
-test("those that do not reach the same member are told of together, most first", () => {
+test("groups the members that cannot reach the same member, with the largest group first", () => {
   const map = reach({ a: { c: false, d: false }, b: { d: false } });
   expect(troubles(pairs(map))).toEqual([
     { type: "cut", from: ["a", "b"], to: "d" },
