@@ -1,22 +1,30 @@
-// Numbers the epochs of a shard, so that a successor can tell an outdated copy without asking its member.
+// Numbers the holder epochs of a shard, so that a successor can recognise an outdated copy without contacting the
+// member that has it.
 //
-// Invariant: an epoch lies just above another only if it continues that one's chain. Any other epoch is drawn at
-// random: on a disk, at an older release, and after a take-over from a failed holder, which may go on beyond a split.
+// Invariant: an epoch lies just above another epoch only if it continues that epoch's chain. All other epochs are
+// random: those of copies loaded from disk, those of older releases, and those after a take-over from a failed holder,
+// which may still be running on the other side of a split.
 
 import type { StoreContext } from "../cluster/store-context.js";
 import { newId } from "../cluster/store-context.js";
 import { isServed, type Listing } from "../cluster/store-directory.js";
 
-/** Each step is random, so that rivals differ. Epochs can be compared across hundreds of steps. */
+/**
+ * The maximum increment between consecutive epochs. The increment is random, so that competing holders get different
+ * epochs. Epochs remain comparable across hundreds of increments.
+ */
 const MAX_STEP = 2 ** 16;
 const MAX_DISTANCE = 2 ** 24;
 
-/** Whether the epoch comes after the other in one unbroken chain. */
+/** Whether `epoch` comes after `earlier` in the same unbroken chain. */
 export function follows(epoch: number, earlier: number): boolean {
   return epoch > earlier && epoch - earlier < MAX_DISTANCE;
 }
 
-/** Continues the chain of a blocked member's copy, or else that of a holder's. */
+/**
+ * Returns a new holder's epoch. It continues the chain of a blocked member's copy, or else of a serving holder's copy.
+ * If there is neither, it is random.
+ */
 export function nextEpoch(
   context: Pick<StoreContext, "mesh" | "directory">,
   shard: number,
@@ -33,7 +41,10 @@ export function nextEpoch(
   return Math.max(start.holderEpoch, ...later) + 1 + Math.floor(context.mesh.random() * MAX_STEP);
 }
 
-/** Whether a current copy has all acknowledged writes of the other. A holder and its current backups have the same. */
+/**
+ * Whether the copy listed as `current` has all acknowledged writes of the `other` copy. A holder and its current
+ * backups have the same acknowledged writes.
+ */
 export function covers(current: Listing, other: Listing): boolean {
   if (current.holderEpoch !== other.holderEpoch)
     return follows(current.holderEpoch, other.holderEpoch);

@@ -1,7 +1,8 @@
-// The shards of one store that this member holds. It follows its own claims, which the shards' protocol decides.
+// Manages the shards of one store that this member holds. It opens and closes them according to this member's claims,
+// which the shard protocol decides.
 //
-// Invariant: a call runs only under the claim that it names, while that claim is open, all needed copies are merged,
-// and this process has not stood still unchecked.
+// Invariant: a call runs only if the claim that it names is open, all required copies are merged, and this process has
+// not stalled since it last confirmed that it is still the holder.
 
 import type { LocalCopies } from "../backup/local-copies.js";
 import type { Leases } from "../cache/leases.js";
@@ -27,7 +28,7 @@ import { ShardJobs } from "./shard-jobs.js";
 import type { ReplicaFrame, ReplicasParts } from "./shard-replicas.js";
 import { ShardReplicas } from "./shard-replicas.js";
 
-/** A shard, from its first open to the end of its claim. */
+/** The state of a held shard, from when it first opens until its claim ends. */
 interface HeldShard {
   readonly copy: Copy;
   readonly claimId: number;
@@ -38,7 +39,7 @@ interface HeldShard {
 
 /** This member as a holder of one store. */
 export class Holder implements Waiter {
-  /** The shards that it has taken over from another member, or from its disk. */
+  /** The number of shards that this member has taken over from another member, or recovered from its disk. */
   takeovers = 0;
   readonly callBudget: CallBudget;
   readonly budget: MemoryBudget;
@@ -51,14 +52,14 @@ export class Holder implements Waiter {
   readonly #jobsParts: JobsParts;
   readonly #context: StoreContext;
   readonly #copies: LocalCopies;
-  /** The holders have changed, or a sweep has passed. */
+  /** True if the memory budget must be recomputed, because the holders have changed or a sweep has run. */
   #isReviewDue = true;
   readonly #held = new Map<number, HeldShard>();
   readonly #open = new Map<number, HeldShard>();
   readonly #dirty = new Set<number>();
   /** The shards whose waiting calls may run now. */
   readonly #resumed = new Set<number>();
-  /** The shards that the next tick looks at. */
+  /** The shards that the next tick must check. */
   readonly #busy = new Set<number>();
 
   constructor(context: StoreContext, copies: LocalCopies, leases: Leases) {
@@ -99,7 +100,10 @@ export class Holder implements Waiter {
     return this.#open.size;
   }
 
-  /** An epoch ends at once, so that no frame meets a shard that has closed. */
+  /**
+   * Opens or closes the shard to match this member's claim. The epoch ends immediately, so that no later frame is
+   * applied to a closed shard.
+   */
   onClaimChanged(shard: number, now: number): void {
     const { directory, mesh } = this.#context;
     const claim = directory.claimOf(shard, mesh.membership.address);
@@ -111,7 +115,8 @@ export class Holder implements Waiter {
     this.readers.revokeShard(shard, now);
     if (held !== undefined && (claim?.state !== "open" || claim.id !== held.claimId)) {
       this.#close(shard, held, now);
-      // A claim may open again, and its callers may not have seen it close.
+      // Keep the waiting calls while the claim id is unchanged. The claim may reopen, and its callers may not have seen
+      // it close.
       if (claim?.id !== held.claimId) {
         held.jobs.dropTimedOut(Infinity);
         this.#held.delete(shard);
@@ -127,7 +132,7 @@ export class Holder implements Waiter {
     this.losses.onCopiesChanged(shard);
   }
 
-  /** For a change of one member's link or silence, or without an address of any holder. */
+  /** Called when one member's link or silence changes. Without an address, any holder may have changed. */
   onMemberChanged(address?: string): void {
     this.#isReviewDue ||= address === undefined;
     this.mover.onMemberChanged();
@@ -158,14 +163,14 @@ export class Holder implements Waiter {
       : undefined;
   }
 
-  /** What an unanswered call that has come over that channel waits for. */
+  /** Returns what an unanswered call from `channel` is waiting for. */
   waitReasonOf({ shard, hash }: Operation, channel: Channel, now: number): WaitReason {
     const held = this.#held.get(shard);
     if (held === undefined) return "holder";
     return this.#waitReason(held, now) ?? held.jobs.waitReasonOf(hash, channel);
   }
 
-  /** Returns false if the shard is not open here. */
+  /** Records a use of a key for the eviction order. Returns false for a scan, or if the shard is not open here. */
   onUsed({ name, shard, key }: Pick<Operation, "name" | "shard" | "key">, now: number): boolean {
     const held = this.#open.get(shard);
     const { isScan, isWrite } = OPERATIONS[name];
@@ -175,7 +180,10 @@ export class Holder implements Waiter {
     return true;
   }
 
-  /** A member that a successor's confirmation may have skipped gives no lease. */
+  /**
+   * Answers a lease request. A stalled or excluded member grants no lease, because a successor may have confirmed its
+   * claim without that member.
+   */
   onRenew(channel: Channel, id: number, now: number): void {
     const { directory, mesh, isStalled } = this.#context;
     const isInformed = !isStalled(now) && !directory.excluded.has(mesh.membership.address);
@@ -185,12 +193,12 @@ export class Holder implements Waiter {
     channel.send({ kind: "lease", id, allowsCache, allowsOwn });
   }
 
-  /** Whether near caches may still have entries of the shard, which a successor would not know of. */
+  /** Whether near caches may still have entries of the shard. A successor would not know about those entries. */
   awaitsReaders(shard: number): boolean {
     return this.readers.isRevokingIn(shard) || this.succession.awaitsCallers(shard);
   }
 
-  /** A lease has come, or there is room again. */
+  /** Retries the parked calls of all shards. Called when a lease has arrived or capacity has been freed. */
   resumeAll(): void {
     for (const shard of this.#busy)
       if (this.#open.get(shard)?.jobs.hasParked) this.#resumed.add(shard);
@@ -228,7 +236,7 @@ export class Holder implements Waiter {
     return awaited;
   }
 
-  /** Does what needs no exact time. */
+  /** Runs periodic maintenance that needs no exact timing. */
   onSweep(now: number): void {
     this.#context.missing.prune(now);
     this.readers.sweep();
@@ -237,7 +245,7 @@ export class Holder implements Waiter {
     this.#isReviewDue = true;
   }
 
-  /** Returns the number of records that it has forgotten. */
+  /** Runs one shard's periodic cleanup, and returns the number of records that were forgotten. */
   sweepShard(shard: number, now: number): number {
     const held = this.#open.get(shard);
     if (held === undefined || this.#dirty.has(shard)) return 0;
@@ -326,7 +334,7 @@ export class Holder implements Waiter {
     held.copy.setHeld(false);
   }
 
-  /** Why all calls to the shard wait, if they do. */
+  /** Returns why all calls to the shard must wait, or undefined if they may run. */
   #waitReason({ copy: { shard }, replicas }: HeldShard, now: number): WaitReason | undefined {
     if (replicas === undefined) return "holder";
     if (!replicas.isServing) return replicas.waitReason;

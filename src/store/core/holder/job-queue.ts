@@ -1,6 +1,7 @@
-// The calls to one shard that have not run yet. One that cannot run is parked, so that it delays no other key.
+// Queues the calls to one shard that have not run yet. A call that cannot run is parked, so that it does not delay
+// calls to other keys.
 //
-// Invariant: the calls to a key that came over one link leave the queue in their order.
+// Invariant: calls to the same key from the same link leave the queue in their original order.
 
 import { LinkedQueue } from "../../../base/core/linked-queue.js";
 import type { Channel } from "../cluster/channel.js";
@@ -8,7 +9,7 @@ import { OPERATIONS } from "../model/operation.js";
 import type { Call } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
 
-/** A call at its holder. */
+/** A call that the holder has received. */
 export interface Job {
   readonly call: Call;
   readonly caller: number;
@@ -20,14 +21,14 @@ export interface Job {
 export class JobQueue {
   #ready = new LinkedQueue<Job>();
   #parked: Job[] = [];
-  /** The hashes of keys, and the links, whose later calls are parked too. */
+  /** The key hashes and links that have a parked call, with the reason. Later calls for them are parked too. */
   readonly #held = new Map<number | Channel, WaitReason>();
 
   get size(): number {
     return this.#ready.size + this.#parked.length;
   }
 
-  /** Whether a call waits for the readers of its key. */
+  /** Whether any call is waiting for its key's readers to acknowledge a revocation. */
   get holdsKeys(): boolean {
     for (const held of this.#held.keys()) if (typeof held === "number") return true;
     return false;
@@ -37,7 +38,7 @@ export class JobQueue {
     return this.#parked.length > 0;
   }
 
-  /** Why a call to that key over that link is parked, if it is. */
+  /** Returns why a call to this key over this link is parked, or undefined if it is not. */
   whyParked(hash: number, channel: Channel): WaitReason | undefined {
     return this.#held.get(hash) ?? this.#held.get(channel);
   }
@@ -46,7 +47,7 @@ export class JobQueue {
     this.#ready.push(job);
   }
 
-  /** The next call that waits behind no other. */
+  /** Removes and returns the next call that is not blocked behind a parked call. */
   shift(): Job | undefined {
     for (;;) {
       const job = this.#ready.shift();
@@ -56,7 +57,10 @@ export class JobQueue {
     }
   }
 
-  /** A wait for the readers of one key holds up that key. Any other holds up the call's link. */
+  /**
+   * Parks a call. A wait for one key's readers blocks later calls to that key. Any other wait blocks later calls from
+   * the same link.
+   */
   park(job: Job, reason: WaitReason): void {
     const { name, hash } = job.call.operation;
     const holdsKey = reason === "readers" && !OPERATIONS[name].isScan;
@@ -64,7 +68,7 @@ export class JobQueue {
     this.#held.set(holdsKey ? hash : job.channel, reason);
   }
 
-  /** Tries the calls again that were parked, after these earlier ones. */
+  /** Requeues the parked calls for another attempt. The `earlier` calls are placed in front of them. */
   resume(earlier: readonly Job[] = []): void {
     if (earlier.length + this.#parked.length === 0) return;
     const all = [...earlier, ...this];
@@ -74,7 +78,7 @@ export class JobQueue {
     for (const job of all) this.#ready.push(job);
   }
 
-  /** Removes the first call if its time is over. */
+  /** Removes and returns the first call if it has timed out. */
   shiftTimedOut(now: number): Job | undefined {
     this.resume();
     return (this.#ready.first?.endsAtMs ?? now) <= now ? this.#ready.shift() : undefined;

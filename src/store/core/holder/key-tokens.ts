@@ -1,20 +1,23 @@
-// Whose turn it is to load one absent key.
+// Decides which callers may load one absent key. A token is the permission to run a load.
 //
-// Invariant: until a load hangs or the failures have lasted, the key has at most one token.
+// Invariant: the key has at most one token, unless a load hangs or loads have been failing for some time.
 
-/** Spares a database that is in trouble. */
+/** Limits the parallel loads of one key, to protect a database that is already struggling. */
 const MAX_PARALLEL_LOADS = 100;
-/** Parallel loads would fail all waiting calls, so these first wait this long for a brief outage to end. */
+/**
+ * Loads stay sequential for this long after the first load starts. During a brief outage, parallel loads would fail all
+ * waiting calls at once.
+ */
 const BRIEF_OUTAGE_MS = 2_000;
-/** A token outlasts its load by this, so that a value that is just in time is stored. */
+/** A token outlasts the load's timeout by this margin, so that a value that arrives just in time is still stored. */
 export const TOKEN_MARGIN_MS = 500;
-/** A member that waits asks again within this time. */
+/** How long a token is reserved for a waiting member. A waiting member polls again within this time. */
 const TURN_KEPT_MS = 250;
-/** After this long without a load, a key counts as healthy again. */
+/** A key's failures are forgotten after this long without a load. */
 const FAILURES_KEPT_MS = 1_000;
 
 export interface Token {
-  /** Its caller draws it, so that a repeated call finds its own. */
+  /** Chosen by the caller, so that a retried call finds its own token. */
   readonly id: number | undefined;
   readonly address: string;
   readonly generation: number;
@@ -31,10 +34,13 @@ export class KeyTokens {
   running: readonly Token[] = [];
   readonly #failedMembers = new Set<string>();
   readonly #firstLoadAtMs: number;
-  /** Without those of a brief outage. */
+  /** The number of failed loads, excluding those during the initial `BRIEF_OUTAGE_MS`. */
   #failures = 0;
   #failedAtMs = 0;
-  /** The waiting member with the fewest tokens. One is kept for it, because a member whose load ends asks first. */
+  /**
+   * The waiting member with the fewest tokens. A token is reserved for it, because a member whose load has just ended
+   * would otherwise always ask first.
+   */
   #next: { readonly address: string; readonly untilMs: number } | undefined;
 
   constructor(now: number) {
@@ -45,14 +51,14 @@ export class KeyTokens {
     return this.running.find((token) => token.id === id);
   }
 
-  /** Returns false if the caller must wait. */
+  /** Tries to grant a token. Returns false if the caller must wait. */
   add(token: Token, now: number): boolean {
     const { address } = token;
     if (this.#next?.address === address || now >= (this.#next?.untilMs ?? 0))
       this.#next = undefined;
     const yields =
       this.#next !== undefined && this.#countOf(this.#next.address) <= this.#countOf(address);
-    // The first failure only passes the turn on.
+    // The first failure does not increase parallelism. It only lets another caller try.
     const free = parallelLoadsAfter(Math.max(0, this.#failures - 1)) - this.running.length;
     const mayLoad = free > (yields ? 1 : 0) || this.#isOnlyHealthy(address);
     if (mayLoad) this.running = [...this.running, token];
@@ -73,7 +79,10 @@ export class KeyTokens {
     return this.running.length === 0 && now >= this.#failedAtMs + FAILURES_KEPT_MS;
   }
 
-  /** A healthy member never waits for those whose loads hang or keep failing. */
+  /**
+   * Whether this member has had no failure, while all running loads belong to members that have. A healthy member never
+   * waits for members whose loads hang or keep failing.
+   */
   #isOnlyHealthy(address: string): boolean {
     const failed = this.#failedMembers;
     if (failed.has(address) || this.running.length === 0) return false;

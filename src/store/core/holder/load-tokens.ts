@@ -1,16 +1,16 @@
-// Who may load the absent keys of one shard, for `getOrSet`.
+// Decides which callers of `getOrSet` may load the absent keys of one shard.
 //
-// Invariant: each write voids all tokens of its key, so a slow load cannot undo an invalidation.
+// Invariant: each write invalidates all tokens of its key, so a slow load cannot undo an invalidation.
 
 import type { Membership } from "../../../mesh/core/member-lookup.js";
 import type { Operation } from "../model/operation.js";
 import { OPERATIONS } from "../model/operation.js";
 import { KeyTokens, type Token } from "./key-tokens.js";
 
-/** The loads of further keys wait. */
+/** The maximum number of keys with load state. Loads of further keys wait. */
 const MAX_KEYS = 4_096;
 
-/** The tokens of one shard at its holder. They do not move with the shard. */
+/** The load tokens of one shard at its holder. They are not transferred when the shard moves. */
 export class LoadTokens {
   readonly #membership: Membership;
   readonly #keys = new Map<string, KeyTokens>();
@@ -19,7 +19,7 @@ export class LoadTokens {
     this.#membership = membership;
   }
 
-  /** Returns false while it is the turn of other callers. */
+  /** Tries to reserve a load token. Returns false while other callers are loading the key. */
   reserve({ key, ifVersion: id, ttlMs }: Operation, address: string, now: number): boolean {
     this.#expire(key, now);
     if (!this.#keys.has(key) && this.#keys.size >= MAX_KEYS) return false;
@@ -30,12 +30,15 @@ export class LoadTokens {
     return tokens.add({ id, address, generation, endsAtMs: now + ttlMs }, now);
   }
 
-  /** False for a `fill` without its token. */
+  /** Returns false only for a `fill` whose token is not valid. */
   allows({ name, key, ifVersion }: Operation): boolean {
     return name !== "fill" || this.#keys.get(key)?.find(ifVersion) !== undefined;
   }
 
-  /** Voids the tokens that a write concerns. A `fill` that stored nothing is a failed load, and ends only its own. */
+  /**
+   * Invalidates the tokens of the keys that a write affects. A `fill` that stored nothing is a failed load, and
+   * releases only its own token.
+   */
   onWrite({ name, key, ifVersion }: Operation, hasStored: boolean, now: number): void {
     if (this.#keys.size === 0 || !OPERATIONS[name].changesValue) return;
     if (OPERATIONS[name].isScan) this.clear(key);
@@ -64,7 +67,7 @@ export class LoadTokens {
     const token = tokens?.find(id);
     if (tokens === undefined || token === undefined) return;
     tokens.onFailed(token, now);
-    // Past failures must not use up the room for loads.
+    // Forget the failure history, so that it does not use up the `MAX_KEYS` capacity needed for new loads.
     if (tokens.running.length === 0 && this.#keys.size > MAX_KEYS / 2) this.#keys.delete(key);
   }
 

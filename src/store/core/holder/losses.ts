@@ -1,7 +1,7 @@
-// Counts and reports what a holder could not recover.
+// Counts and reports the data that a holder could not recover.
 //
-// Invariant: a shard is reported if it opens empty although this member has seen a whole copy of it, or opens with a
-// copy that may have missed changes.
+// Invariant: a shard is reported if it opens empty although this member has seen a complete copy of it, or if it opens
+// from a copy that may have missed changes.
 
 import type { StoreContext } from "../cluster/store-context.js";
 import type { Copy } from "../copy/copy.js";
@@ -9,7 +9,7 @@ import type { MergeLosses } from "../copy/merge.js";
 
 type Context = Pick<StoreContext, "directory" | "shardCount" | "report" | "missing" | "stamps">;
 
-/** Each text follows a number of shards. */
+/** Messages for lost shards. Each is appended to a count of shards. */
 const SHARD_LOSSES = {
   empty:
     "opened empty at this member, because all members with a copy have failed or cannot be reached. Their keys are lost, unless one of those members returns with them",
@@ -17,7 +17,7 @@ const SHARD_LOSSES = {
     "opened at this member although members with a journal have not returned or are still reading it, so keys may be missing or old. Start those members with their data directories, and raise recoveryMs if they need longer",
   old: "opened at this member from old copies, so keys may be missing or old. Unless you have restored a backup, start the members whose data directories have later copies",
 };
-/** Each text follows a number of keys. */
+/** Messages for lost keys. Each is appended to a count of keys. */
 const KEY_LOSSES: Record<keyof MergeLosses, string> = {
   doubted:
     "were dropped after a long split, because the other side may have deleted them and had no room or time left to remember. Heal splits within a day, and keep the store from filling up",
@@ -33,12 +33,11 @@ const KEY_LOSSES: Record<keyof MergeLosses, string> = {
 
 type Loss = keyof typeof SHARD_LOSSES | keyof MergeLosses;
 
-/** The losses at one holder. */
 export class Losses {
-  /** The shards that opened empty here although they had had a whole copy. */
+  /** The number of shards that opened empty here although a complete copy had existed. */
   shards = 0;
   readonly #context: Context;
-  /** The shards of which this member has seen a whole copy. */
+  /** The shards of which this member has seen a complete copy. */
   readonly #existing = new Set<number>();
   readonly #unreported = new Map<string, number>();
 
@@ -53,12 +52,16 @@ export class Losses {
     if (copies.some(({ state }) => state !== "partial")) this.#existing.add(shard);
   }
 
-  /** The holder has merged all copies that it can get. `isUnsure`: members with a journal have not returned. */
+  /**
+   * Called when the holder has merged all available copies. `isUnsure` is true if members with a journal have not
+   * returned.
+   */
   onServing(copy: Copy, isUnsure: boolean, now: number): void {
     const { isComplete, isOld } = copy.versions;
     this.#context.stamps.see(copy.highestStamp, now);
     if (!isComplete) return this.#beginEmpty(copy, now);
-    // Any other copy probably has all acknowledged writes, and an unacknowledged one must not undo the later ones.
+    // Only an old copy starts a fork. Any other copy probably has all acknowledged writes, and an unacknowledged write
+    // must not undo its later writes.
     if (!isOld) return;
     if (!isUnsure) this.#onCopyMissing("old", now);
     copy.raiseStamp(copy.highestStamp + 1);
@@ -80,7 +83,7 @@ export class Losses {
     if (this.#context.directory.journals.size < 3) this.#count("disputed", disputed);
   }
 
-  /** Reports the losses since the last call, together. */
+  /** Reports the losses since the previous report, with one message for each kind. */
   report(): void {
     if (this.#unreported.size === 0) return;
     this.#reportEach(SHARD_LOSSES, `of its ${this.#context.shardCount} shards`);

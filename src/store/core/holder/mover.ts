@@ -1,4 +1,5 @@
-// Carries out the plan for the shards that this member holds: it chooses their backups, and names their successors.
+// Carries out the placement plan for the shards that this member holds: it chooses their backups, and names their
+// successors.
 
 import { bytesOfText } from "../../../base/core/byte-text.js";
 import type { LocalCopies } from "../backup/local-copies.js";
@@ -15,11 +16,17 @@ import { countOlderHolders, isNewMember } from "../placement/sites.js";
 import type { MovableShard, Plan } from "./planning.js";
 import { Planning } from "./planning.js";
 
-/** Writes to a shard that is being copied wait for two members, so few are at a time, unless they are small. */
+/**
+ * How many shards may be copied at once. Writes to a shard that is being copied wait for two backups, so the number is
+ * low, unless the shards total less than `orBytes`.
+ */
 const COPYING = { forSafety: 4, forBalance: 1, orBytes: 1_024 * 1_024 };
-/** All links of a member may share one slow line, on which calls would wait for seconds behind several copies. */
+/**
+ * The limits on slow links. All of a member's links may share one slow network connection, where calls would wait for
+ * seconds behind several copies.
+ */
 const COPYING_SLOWLY = { forSafety: 1, forBalance: 1, orBytes: 96_000 };
-/** A store can grow a lot between two sweeps. */
+/** Remeasure the store when it has grown by this factor, because it can grow a lot between two sweeps. */
 const NOTABLE_GROWTH = 1.03;
 const NO_MOVES: Partial<HolderNotice> = { silent: [], isMoving: false, successors: new Map() };
 
@@ -37,7 +44,7 @@ type Context = Pick<
   | "channelTo"
 >;
 
-/** The moves of one holder. */
+/** Executes the shard moves of one holder. */
 export class Mover {
   readonly planning: Planning;
   readonly #context: Context;
@@ -72,10 +79,10 @@ export class Mover {
     this.#isStepDue = true;
   }
 
-  /** Announces what only this member knows of itself. */
+  /** Announces the placement inputs that only this member knows: whether it is new, and its capacity. */
   describeSelf(now: number): void {
     const whole = [...this.#copies.all.values()].filter(({ copy }) => copy.versions.isComplete);
-    // Deletes yield to values, or come on top of `maxBytes`.
+    // Exclude delete tombstones. They are either dropped to make space for values, or not counted towards `maxBytes`.
     const sizes = whole.map(({ copy }) => copy.bytes - copy.records.bytesOf("deleted"));
     this.#measuredBytes = this.#context.usage.recordBytes;
     const isNew = isNewMember(this.#context, now);
@@ -86,7 +93,7 @@ export class Mover {
   update(now: number): void {
     const { directory, usage } = this.#context;
     const isHashed = !directory.dialect.movesByCopy;
-    // Most members of a large cluster hold nothing.
+    // Skip planning if this member holds nothing, as most members of a large cluster do.
     const needsPlan = this.#held.size > 0 || isHashed;
     if (usage.recordBytes > NOTABLE_GROWTH * this.#measuredBytes) this.describeSelf(now);
     if (!this.#isStepDue && !(needsPlan && this.planning.isDue(now))) return;
@@ -98,7 +105,10 @@ export class Mover {
     this.#announce(plan === undefined ? NO_MOVES : this.#carryOut(plan), now);
   }
 
-  /** Holders that joined later have not seen the older holder go, and all must plan from the same facts. */
+  /**
+   * Announces that this new holder has seen an older holder go. Holders that joined later did not see that, and all
+   * holders must plan from the same facts.
+   */
   #announceReplacement(now: number): void {
     if (!this.#notice.isNew || this.#notice.isReplacement) return;
     const count = countOlderHolders(this.#context);
@@ -106,7 +116,7 @@ export class Mover {
     else this.#mostOlderHolders = count;
   }
 
-  /** The registry ignores a write that changes nothing. */
+  /** Updates this holder's notice. The registry ignores the write if nothing has changed. */
   #announce(change: Partial<HolderNotice>, now: number): void {
     const { registry, directory } = this.#context;
     this.#notice = { ...this.#notice, ...change };
@@ -142,7 +152,8 @@ export class Mover {
         plan.holder !== own ||
         backups.some((site) => !plan.sites.includes(site));
     }
-    // A holder that has to go may run out of time. So second copies, which its successors send, wait for all first ones.
+    // A departing holder may run out of time. So it names successors only after all its own copying is done, because
+    // each successor then starts to send a second copy.
     const mayName = own.mayHold || copying.size === 0;
     const allowed = [...successors].filter(([shard]) => mayName || named.has(shard));
     const silent = situation.sites.filter(({ isSilent }) => isSilent).map(({ address }) => address);

@@ -1,7 +1,7 @@
-// Makes this holder's plan, and decides when it needs a new one.
+// Computes this holder's placement plan, and decides when to recompute it.
 //
-// Invariant: a change that concerns one of its own shards is planned for at once. All other news shares a plan, because
-// every holder hears of it.
+// Invariant: a change that affects one of this holder's shards triggers a new plan immediately. All other changes are
+// batched into one plan, because every holder receives them.
 
 import type { StoreContext } from "../cluster/store-context.js";
 import type { Copy } from "../copy/copy.js";
@@ -16,9 +16,12 @@ import type { Survey } from "../placement/sites.js";
 import { changedSites, FEW_HOLDERS, surveyOf, withoutSilence } from "../placement/sites.js";
 import type { ShardReplicas } from "./shard-replicas.js";
 
-/** Below this size, a store is balanced without the quiet minute. */
+/** A store below this size is rebalanced without waiting for a quiet minute. */
 const SMALL_STORE_BYTES = 1_024 * 1_024;
-/** Both the cost of a plan and the number of members that make one grow with the holders. */
+/**
+ * The minimum interval between two plans. It grows with the square of the number of holders, because both the cost of a
+ * plan and the number of planning members grow with them.
+ */
 const PAUSE = { perPairMs: 15, mostMs: 5_000 };
 
 type Context = Pick<StoreContext, "mesh" | "directory" | "shardCount" | "silence" | "timers">;
@@ -30,23 +33,23 @@ export interface MovableShard {
   readonly replicas: ShardReplicas | undefined;
 }
 
-/** What planning reads of its holder. */
+/** The holder's state that planning reads. */
 export interface PlanningParts {
   readonly held: ReadonlyMap<number, MovableShard>;
   readonly targets: ShardTargets;
   readonly room: OwnRoom;
 }
 
-/** A plan, and what it was made from. */
+/** A plan, and the inputs from which it was computed. */
 export interface Plan {
   readonly survey: Survey;
   readonly situation: Situation;
   readonly shards: readonly ShardPlan[];
-  /** For each shard that was open here: the holders that listed a copy. */
+  /** For each shard that was open here at planning time, the holders that listed a copy of it. */
   readonly listers: WeakMap<ShardReplicas, readonly string[]>;
 }
 
-/** The plans of one holder. */
+/** Caches and recomputes the plan of one holder. */
 export class Planning {
   readonly #context: Context;
   readonly #parts: PlanningParts;
@@ -66,7 +69,7 @@ export class Planning {
     this.#hasNews = true;
   }
 
-  /** It holds nothing, so it owes no balance. */
+  /** Called when this member holds no shards, and so has nothing to rebalance. */
   onIdle(): void {
     this.#balanceClock.onBalanced();
   }
@@ -76,7 +79,10 @@ export class Planning {
     this.#hasNewsOfMembers = true;
   }
 
-  /** Whether there is news that has waited long enough. Otherwise it sets the timer for that. */
+  /**
+   * Whether there are changes and the minimum interval since the last plan has passed. If it has not passed, sets a
+   * timer for its end.
+   */
   isDue(now: number): boolean {
     if (!this.#hasNews) return false;
     const count = this.#plan?.survey.sites.size ?? 0;
@@ -97,7 +103,10 @@ export class Planning {
     return this.#plan;
   }
 
-  /** A move that has begun counts as made. Of its own shards, this member knows more than the registry. */
+  /**
+   * Returns a shard's state for planning. A move in progress counts as complete. For its own shards, this member uses
+   * local state, which is more recent than the registry.
+   */
   stateOf(shard: number, { sites, own }: Survey): ShardState {
     const { directory } = this.#context;
     const { held, targets } = this.#parts;
@@ -114,7 +123,7 @@ export class Planning {
     return { holder: sites.get(target ?? ""), copies };
   }
 
-  /** It uses a fresh survey, because the current plan may be older than the latest member. */
+  /** Computes the store's exposure from a fresh survey, because the current plan may predate the newest member. */
   exposureAt(now: number): Exposure {
     const survey = surveyOf(this.#context, this.#plan?.survey, now);
     return exposureOf(this.#situationOf(withoutSilence(survey), "nothing"));
@@ -134,7 +143,7 @@ export class Planning {
     const { timers } = this.#context;
     const { held, room } = this.#parts;
     const clock = this.#balanceClock;
-    // Otherwise the last replica of a first start would serve nothing for a minute.
+    // Rebalance at once after a joint start. Otherwise the last member to start would serve nothing for a minute.
     const isEager = room.storeBytes < SMALL_STORE_BYTES || survey.isJointStart;
     clock.onSites([...survey.sites.values()], now);
     const situation = this.#situationOf(survey, clock.scopeAt(now, isEager));
@@ -154,7 +163,7 @@ export class Planning {
 
   #holdsForOwnShards(plan: Plan, survey: Survey): boolean {
     const changed = changedSites(plan.survey, survey);
-    // Among few holders, each concerns nearly every shard.
+    // With few holders, a change of any holder affects nearly every shard.
     if (changed.size > 0 && survey.sites.size <= FEW_HOLDERS) return false;
     for (const [shard, { replicas }] of this.#parts.held) {
       if (replicas === undefined) continue;

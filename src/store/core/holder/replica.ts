@@ -1,8 +1,8 @@
-// Another member's copy of a shard, as its holder sees it:
+// The holder's state machine for another member's copy of a shard:
 //
-//   unadopted → adopting → differing → pulling → merged → released
+// unadopted → adopting → differing → pulling → merged → released
 //
-// An equal or empty copy skips to `merged`. A new link, a refusal or another holder leads back to the start.
+// An equal or empty copy skips to `merged`. A new link, a refusal, or an adoption by another holder resets the state.
 //
 // Invariant: a merged copy refuses all other holders, and has no acknowledged write that the holder lacks.
 
@@ -17,21 +17,21 @@ type Stage =
   | { readonly name: "refused" | "unadopted" | "adopting" | "released" }
   | { readonly name: "differing"; readonly answer: SummaryFrame }
   | { readonly name: "pulling"; readonly merge: Merge }
-  /** The summary is the one that it had at its adoption. */
+  /** `summary` is the copy's summary at the time of its adoption. */
   | { readonly name: "merged"; readonly summary: Summary };
 
-/** A member that has a copy, or is to get one. */
+/** A member that has a copy of the shard, or is about to receive one. */
 export class Replica {
   readonly address: string;
   channel: Channel | undefined;
   stage: Stage = { name: "unadopted" };
-  /** Names its latest adoption. */
+  /** The round number of this replica's latest adoption. */
   round = 0;
-  /** If nobody has adopted it since this round, it has nothing to merge. */
+  /** The round in which the copy was last merged. If it has not been adopted since, it has nothing new to merge. */
   mergedRound: number | undefined;
-  /** Calls wait for such a copy. */
+  /** True if the copy may have writes that the holder lacks. Calls wait until such a copy is merged. */
   mayHaveNewerWrites = false;
-  /** Its latest listing under another holder's epoch. */
+  /** The copy's latest listing under another holder's epoch. */
   formerListing: Listing | undefined;
   #listedEpoch: number | undefined;
 
@@ -43,7 +43,7 @@ export class Replica {
     return this.stage.name !== "merged" && this.stage.name !== "released";
   }
 
-  /** Returns true if the listing shows that another holder has adopted the copy since the last one. */
+  /** Records the copy's listing. Returns true if another holder has adopted the copy since the previous listing. */
   onListing(listing: Listing | undefined, ownEpoch: number): boolean {
     const hasChanged = listing?.holderEpoch !== this.#listedEpoch;
     this.#listedEpoch = listing?.holderEpoch;
@@ -61,12 +61,12 @@ export class Replica {
     this.mayHaveNewerWrites = true;
   }
 
-  /** Whether nobody has adopted it since it was merged. */
+  /** Whether the copy has not been adopted by anyone since this holder last merged it. */
   isUnchanged({ previousRound }: SummaryFrame): boolean {
     return previousRound !== undefined && previousRound === this.mergedRound;
   }
 
-  /** What it had under its former holder need not be merged. */
+  /** Treats the copy's state under its former holder as already merged. */
   skipFormerWrites(): void {
     this.mergedRound = this.formerListing?.round;
   }

@@ -1,8 +1,8 @@
-// A holder's streams of writes to the backups of one shard, and the resyncs that go with them. A shard has one backup,
-// and a further one during a move.
+// Streams a holder's writes to the backups of one shard, and resyncs those backups. A shard has one backup, and a
+// second one during a move.
 //
-// Invariant: writes go only to merged replicas, under later adoptions than that of every former backup. So of two
-// current copies, the one with the higher round has all acknowledged writes. A backup in sync has all of the holder's.
+// Invariant: writes go only to merged replicas, each adopted later than every former backup. So of two current copies,
+// the copy with the higher round has all acknowledged writes. A backup that is in sync has all of the holder's writes.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
@@ -12,11 +12,13 @@ import type { Copy } from "../copy/copy.js";
 import type { Replica } from "./replica.js";
 import type { ShardJobs } from "./shard-jobs.js";
 
-/** One member that gets the writes. */
+/** A member to which the holder replicates writes. */
 interface Backup {
   readonly channel: Channel;
   readonly round: number;
-  /** The first resync needs only the records that the copy lacked at its adoption. */
+  /**
+   * The state of the resync. The `first` resync needs to send only the records that the copy lacked at its adoption.
+   */
   resync: "first" | "again" | Transfer | "done";
 }
 
@@ -34,7 +36,7 @@ export class ShardBackups {
     this.#onInSync = onInSync;
   }
 
-  /** Whether writes wait for a backup. */
+  /** True if the shard needs a backup and has none, so that writes must wait. */
   get isMissing(): boolean {
     return this.#all.size === 0 && !this.#jobs.isAlone;
   }
@@ -53,13 +55,13 @@ export class ShardBackups {
     return typeof backup.resync === "object" || this.#jobs.awaits(backup.channel);
   }
 
-  /** Whether the replica must be adopted anew before it can become a backup. */
+  /** Whether the replica must be adopted again before it can become a backup. */
   needsAdoption(replica: Replica): boolean {
     if (this.has(replica) || replica.owesAnswer) return false;
     return replica.stage.name === "released" || replica.round <= this.#latestRound;
   }
 
-  /** Adds those that are merged. With `isAlone`, writes need no backup. */
+  /** Makes the merged replicas among `replicas` backups. If `isAlone` is true, writes need no backup. */
   add(replicas: readonly Replica[], isAlone: boolean): void {
     const { size } = this.#all;
     for (const replica of replicas.toSorted((a, b) => a.round - b.round)) {
@@ -72,7 +74,10 @@ export class ShardBackups {
     if (size !== this.#all.size || isAlone !== this.#jobs.isAlone) this.#redirectWrites(isAlone);
   }
 
-  /** The backups of earlier rounds go too, because the dropped copy would pass for the more recent one. */
+  /**
+   * Removes a backup, and all backups from earlier rounds. Otherwise the removed copy, with its higher round, would
+   * look more recent than they are.
+   */
   drop(replica: Replica): void {
     const dropped = this.#all.get(replica);
     if (dropped === undefined) return;
@@ -80,14 +85,16 @@ export class ShardBackups {
     this.#redirectWrites();
   }
 
-  /** Undoes the unacknowledged writes. The next resync removes them from a backup. */
+  /**
+   * Removes all backups, and rolls back the unacknowledged writes. The next resync removes those writes from a backup.
+   */
   rollBack(): void {
     this.#all.clear();
     this.#redirectWrites(false);
     this.#jobs.rollBack();
   }
 
-  /** The holder's copy has changed in a merge, or the backup has no room to go on with its resync. */
+  /** Restarts a backup's resync, because a merge has changed the holder's copy or the backup has run out of memory. */
   restartResync(replica: Replica): void {
     const backup = this.#all.get(replica);
     if (backup === undefined) return;

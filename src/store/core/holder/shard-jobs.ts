@@ -1,7 +1,7 @@
-// The calls to one shard at its holder.
+// Executes the calls to one shard at its holder.
 //
-// Invariant: a write enters the copy, and is answered, only once each backup has it and its receipt. Until then it
-// stands in an overlay, which later calls see. The calls to one key are answered in their order.
+// Invariant: a write is committed to the copy, and answered, only after every backup has acknowledged the write and its
+// receipt. Until then it is kept in an overlay, which later calls see. Calls to the same key are answered in order.
 
 import { assert } from "../../../base/core/assert.js";
 import { BusyMap } from "../../../base/core/busy-map.js";
@@ -28,7 +28,6 @@ import { UpdateTurn } from "./update-turn.js";
 
 type Context = Pick<StoreContext, "mesh" | "mayWriteAlone" | "silence" | "silenceMs" | "stamps">;
 
-/** What the calls to a shard need from its holder. */
 export interface JobsParts extends WaitParts {
   readonly context: Context;
   readonly budget: MemoryBudget;
@@ -36,26 +35,29 @@ export interface JobsParts extends WaitParts {
   onUsed(operation: Operation, now: number): void;
 }
 
-/** A call that has run, and is not answered yet. */
+/** A call that has been executed, but not yet answered. */
 interface PendingJob extends Effect {
   readonly job: Job;
-  /** A repeated write changes nothing. But the backup may lack its first attempt, so it is sent the records. */
+  /**
+   * True for a retried write, which is not executed again. The backup may lack the first attempt, so the current
+   * records are still replicated.
+   */
   readonly isRepeat: boolean;
   /** Undefined for a read. */
   readonly receipt: Receipt | undefined;
-  /** What the reads before this write see when they are repeated. */
+  /** The key's value before this write. It is the answer for the caller's earlier reads if they are retried. */
   readonly readReceipt: Receipt | undefined;
-  /** For each backup: the frame that carries its receipt. */
+  /** For each backup, the frame that carries this call's receipt. */
   batches: readonly Batch[];
 }
 
 const UNSENT: readonly Batch[] = [];
 
-/** The calls to one shard. */
+/** Queues, executes and replicates the calls to one shard. */
 export class ShardJobs implements ShardView, AckListener {
   term: number;
   backups: readonly Channel[] = [];
-  /** Whether the backups have every committed value, so that a touch need not carry one. */
+  /** Whether the backups have every committed value, so that a touch can be replicated without its value. */
   #allowsBareTouches = false;
   readonly tokens: LoadTokens;
   readonly #updateTurn = new UpdateTurn();
@@ -70,7 +72,7 @@ export class ShardJobs implements ShardView, AckListener {
   readonly #waiting = new JobQueue();
   readonly #waits: CallWaits;
   #pending = new LinkedQueue<PendingJob>();
-  /** By key: its latest pending call, and its latest pending record. */
+  /** For each key, its latest pending call and its latest pending record. */
   #overlay = new BusyMap<string, { last: PendingJob; record: StoreRecord | undefined }>();
   /** Whether writes need no backup, because there is no other holder. */
   isAlone = false;
@@ -103,12 +105,15 @@ export class ShardJobs implements ShardView, AckListener {
     return this.#waiting.size + this.#pending.size === 0;
   }
 
-  /** The copy's summary for its backup, which has been sent the pending writes too. */
+  /** The summary to send to a backup. It also covers the pending writes, which the backup has already been sent. */
   get summary(): Summary {
     return { ...this.#copy.summary, openTerm: this.term, openStamp: this.#lastStamp };
   }
 
-  /** Whether a waiting call has used two thirds of its time by then. Calls from before `sinceMs` do not count. */
+  /**
+   * Whether any waiting call will have used two thirds of its timeout at `atMs`. Calls made before `sinceMs` are
+   * ignored.
+   */
   isOverdue(atMs: number, sinceMs: number): boolean {
     for (const { call, endsAtMs } of this.#waiting) {
       const madeAtMs = endsAtMs - call.timeoutMs - call.ageMs;
@@ -117,12 +122,12 @@ export class ShardJobs implements ShardView, AckListener {
     return false;
   }
 
-  /** What an unanswered call waits for. */
+  /** Returns what an unanswered call is waiting for. */
   waitReasonOf(hash: number, channel: Channel): WaitReason {
     return this.#waiting.whyParked(hash, channel) ?? (this.isIdle ? "queue" : "backup");
   }
 
-  /** Whether the oldest pending write lacks that backup's acknowledgement. */
+  /** Whether the oldest pending write is still waiting for this backup's acknowledgement. */
   awaits(backup: Channel): boolean {
     return this.#pending.first?.batches[this.backups.indexOf(backup)]?.isAcknowledged === false;
   }
@@ -132,18 +137,21 @@ export class ShardJobs implements ShardView, AckListener {
     this.#waiting.push(job);
   }
 
-  /** For a claim that opens again with another copy: its callers still wait. */
+  /**
+   * Moves the waiting calls to `successor`. Used when a claim reopens with a different copy, because the callers are
+   * still waiting.
+   */
   moveTo(successor: ShardJobs): void {
     successor.#waiting.resume([...this.#waiting]);
   }
 
-  /** The calls that were parked are tried again in the next {@link run}. */
+  /** Requeues the parked calls, so that the next {@link run} retries them. */
   resume(): void {
     this.#waiting.resume();
   }
 
   run(now: number): void {
-    // A write may have waited only for a backup that has gone.
+    // Commit pending writes first. A write may have been waiting only for a backup that has since been removed.
     this.onAck(now);
     for (let job = this.#waiting.shift(); job !== undefined; job = this.#waiting.shift()) {
       if (this.#isAbandoned(job, now)) this.#parts.callBudget.remove(job);
@@ -151,7 +159,10 @@ export class ShardJobs implements ShardView, AckListener {
     }
   }
 
-  /** Answers a `get` of this member itself, if nothing stands before it. */
+  /**
+   * Answers a local `get` immediately, unless it would have to wait for a queued call, a pending write, a revocation or
+   * a lease.
+   */
   readAtOnce(operation: Operation, now: number): Answer | undefined {
     const { readers, leases, onUsed } = this.#parts;
     const { key, hash } = operation;
@@ -168,7 +179,10 @@ export class ShardJobs implements ShardView, AckListener {
       this.#parts.callBudget.remove(job);
   }
 
-  /** Sends the unacknowledged writes to each new backup. Without any they run anew, because their callers may have gone. */
+  /**
+   * Sets the backups, and sends the unacknowledged writes to each new backup. If the holder is alone, those writes are
+   * rolled back and run again instead, because their callers may have abandoned them.
+   */
   setBackups(backups: readonly Channel[], isAlone: boolean): void {
     const before = this.backups;
     this.backups = backups;
@@ -178,8 +192,8 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * Undoes the unacknowledged writes, whose calls wait again. A former backup may have them, so the term ends: its mark
-   * must never cover them.
+   * Rolls back the unacknowledged writes, and requeues their calls. A former backup may have these writes, so a new
+   * term starts: the old term's mark must never cover them.
    */
   rollBack(): void {
     assert(this.backups.length === 0, "a shard has no backup during a rollback");
@@ -200,7 +214,7 @@ export class ShardJobs implements ShardView, AckListener {
     this.#allowsBareTouches = isAllowed;
   }
 
-  /** Drops a record here and at the backup. Returns false if a pending call needs it. */
+  /** Drops a record here and at the backups. Returns false, and drops nothing, if a pending call uses the key. */
   forget(record: StoreRecord): boolean {
     assert(this.#copy.isHeld, "only an open shard forgets records");
     if (this.#overlay.has(record.key)) return false;
@@ -246,7 +260,10 @@ export class ShardJobs implements ShardView, AckListener {
     return this.#parts.admits(this.#copy.shard, bytes, growth, now);
   }
 
-  /** Whether the caller has given up, or repeats the call over another link. */
+  /**
+   * Whether the call has completed or timed out at its caller, or its link has closed, in which case the caller retries
+   * over another link.
+   */
   #isAbandoned({ call, caller, channel, endsAtMs }: Job, now: number): boolean {
     const { receipts } = this.#copy;
     const hasEnded = receipts.hasEnded(caller, call.id);
@@ -271,7 +288,7 @@ export class ShardJobs implements ShardView, AckListener {
     if (needsToken && !this.tokens.reserve(operation, channel.address, now))
       answer = answerOf(id, "loading-elsewhere");
     const mustWait = this.hasPending && (OPERATIONS[name].isScan || this.#overlay.has(key));
-    // New grants could keep a `clear` waiting for ever.
+    // Grant nothing while calls are parked. New grants could otherwise keep a `clear` waiting forever.
     const mayGrant = call.wantsGrant && !mustWait && !earlier && !this.hasParked;
     if (mayGrant && this.#parts.readers.grant(channel, hash, now))
       answer = { ...answer, isGranted: true };
@@ -287,7 +304,10 @@ export class ShardJobs implements ShardView, AckListener {
     });
   }
 
-  /** A refused write gets a receipt too, or its repeat could succeed after the caller's later calls. */
+  /**
+   * Executes a write. A refused write gets a receipt too. Otherwise its retry could succeed after the caller's later
+   * calls.
+   */
   #write(job: Job, now: number): void {
     const { caller, call } = job;
     const { receipts } = this.#copy;
@@ -324,7 +344,10 @@ export class ShardJobs implements ShardView, AckListener {
     return effect;
   }
 
-  /** A lone member below `minMembers` acknowledges no change, but it still refuses a write at once. */
+  /**
+   * Whether the answer must wait for a backup. A lone member below `minMembers` acknowledges no change, but still
+   * answers a refused write immediately.
+   */
   #needsBackup({ records }: PendingJob): boolean {
     if (this.backups.length > 0 || this.isAlone) return !this.isAlone;
     return records.length > 0 || this.hasPending || this.#context.mayWriteAlone();
@@ -410,7 +433,10 @@ function withoutValue(record: StoreRecord): StoreRecord {
   return { ...record, kind: "touched", value: undefined };
 }
 
-/** A merge may bring undone writes back, so the reads before them learn where their receipts would be. */
+/**
+ * Gives each read the `readId` of the write that follows it. A merge may bring rolled-back writes back, and the earlier
+ * reads must then be answered from those writes' read receipts.
+ */
 function withReadIds(jobs: readonly Job[]): Job[] {
   const readIds = new Map<string, number>();
   const latestFirst = jobs.toReversed().map((job) => {
@@ -418,7 +444,7 @@ function withReadIds(jobs: readonly Job[]): Job[] {
     const callerAndKey = `${job.caller} ${operation.key}`;
     if (readId !== 0) readIds.set(callerAndKey, readId);
     const nextReadId = readIds.get(callerAndKey) ?? 0;
-    // A lower id is that of an earlier write, which has come again over another link.
+    // A `readId` below this read's id belongs to an earlier write that was resent over another link.
     if (operation.name !== "get" || nextReadId < id) return job;
     return { ...job, call: { ...job.call, readId: nextReadId } };
   });

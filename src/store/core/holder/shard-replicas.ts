@@ -1,8 +1,10 @@
-// A holder's dealings with the other copies of one shard during one epoch, which lasts while the shard stays open
-// there. It adopts and merges every copy that the registry lists, resyncs the backups, and then releases the others.
+// Manages the other copies of one shard during one holder epoch, which lasts while the shard stays open at this member.
+// The holder adopts and merges every copy that the registry lists, resyncs the backups, and then releases the remaining
+// copies.
 //
-// Invariant: calls run only while each listed copy is merged, or is silent and not needed, and the recovery gate is
-// open. A copy is released only once it is merged, the holder's journal has synced that, and the backups are in sync.
+// Invariant: calls run only while the recovery gate is open, and each listed copy is either merged, or silent and not
+// needed. A copy is released only after it is merged, the holder's journal has synced the merge, and the backups are in
+// sync.
 
 import { assert } from "../../../base/core/assert.js";
 import type { LocalCopies, LocalCopy } from "../backup/local-copies.js";
@@ -20,7 +22,7 @@ import { Replica } from "./replica.js";
 import { ShardBackups } from "./shard-backups.js";
 import type { ShardJobs } from "./shard-jobs.js";
 
-/** Covers the rounding of the start of a process, and of the age of a call. */
+/** Tolerance for rounding errors in a process's start time and in a call's age. */
 const START_SLACK_MS = 100;
 
 type Context = Pick<
@@ -28,7 +30,6 @@ type Context = Pick<
   "mesh" | "directory" | "rules" | "mayWriteAlone" | "silence" | "gate" | "missing" | "channelTo"
 >;
 
-/** What the replicas of a shard work with. */
 export interface ReplicasParts {
   readonly context: Context;
   readonly copies: LocalCopies;
@@ -36,37 +37,40 @@ export interface ReplicasParts {
   readonly jobs: ShardJobs;
   readonly losses: Losses;
   isSilent(address: string): boolean;
-  /** {@link ShardReplicas.update} must be called soon. */
+  /** Requests a call of {@link ShardReplicas.update} soon. */
   onDue(): void;
-  /** A merge has changed records, perhaps before its last page. */
+  /** Called when a merge has changed records, possibly before its last page. */
   onChanged(now: number): void;
   onMerged(merge: Merge): void;
-  /** It begins to serve a shard that has existed before. */
+  /** Called when this member starts to serve a shard that existed before. */
   onTakenOver(): void;
 }
 
-/** What an adopted copy sends to its holder. */
+/** The frames that an adopted copy sends to its holder. */
 export type ReplicaFrame = SummaryFrame | RefusalFrame | PageFrame;
 
-/** One epoch of one shard. */
+/** The holder's view of the other copies of one shard, for one epoch. */
 export class ShardReplicas {
   /** Whether calls may run. */
   isServing = false;
-  /** The members that placement wants as backups. Undefined until it has chosen. */
+  /** The members that placement has chosen as backups. Undefined until the first choice. */
   #chosen: readonly string[] | undefined;
   readonly #parts: ReplicasParts;
   readonly #shard: number;
   readonly #holderEpoch: number;
   readonly #replicas = new Map<string, Replica>();
   readonly #backups: ShardBackups;
-  /** The current copies of earlier epochs that it has merged. */
+  /** The listings of the copies from earlier epochs that were current, and that this holder has merged. */
   readonly #merged = new Set<Listing>();
-  /** The giver's listing. It served without the excluded members, even if a crash or an older release has broken the chain of epochs. */
+  /**
+   * The listing of the holder that handed the shard over. That holder served without the excluded members, so their
+   * copies are not needed, even if a crash or an older release has broken the chain of epochs.
+   */
   readonly #predecessor: Listing | undefined;
   #latestRound: number;
-  /** `passed`: the shard serves although journals are absent. */
+  /** The state of the recovery gate. `passed` means that the shard serves although journals are absent. */
   #gate: "open" | "closed" | "passed" = "open";
-  /** The merges that a power cut could still undo. */
+  /** The number of merges that the journal has not yet synced, and that a power cut could therefore undo. */
   #unsyncedMerges = 0;
 
   constructor(parts: ReplicasParts, now: number) {
@@ -89,7 +93,7 @@ export class ShardReplicas {
     );
   }
 
-  /** Whether no listed copy lags behind the holder's. */
+  /** Whether every other copy is either in sync or released. */
   get isSettled(): boolean {
     return [...this.#replicas.values()].every(
       (replica) => this.#backups.isInSync(replica) || replica.stage.name === "released",
@@ -100,7 +104,7 @@ export class ShardReplicas {
     return this.#chosen ?? [];
   }
 
-  /** The backups that take their copies, and are not in sync yet. */
+  /** The chosen backups that are still receiving their copy. Backups that refuse it for lack of memory are excluded. */
   get receivers(): string[] {
     const { directory } = this.#parts.context;
     return this.chosenBackups.filter(
@@ -127,14 +131,14 @@ export class ShardReplicas {
     this.#parts.onDue();
   }
 
-  /** Why it does not serve. */
+  /** Why the shard is not serving, or undefined if it is. */
   get waitReason(): WaitReason | undefined {
     if (this.isServing) return undefined;
     if (this.#gate === "closed") return "journals";
     return this.#lacksRoom ? "memory" : "transfer";
   }
 
-  /** The members that owe an answer. */
+  /** The members from which this holder expects an answer. */
   awaited(): string[] {
     return [...this.#replicas.values()]
       .filter((replica) => !isUnpulledJournal(replica))
@@ -147,7 +151,7 @@ export class ShardReplicas {
     return this.#replicas.has(address);
   }
 
-  /** Returns true if {@link update} has something to try again. */
+  /** Returns true if {@link update} has something to retry. */
   onTick(now: number): boolean {
     const refused = [...this.#replicas.values()].filter(({ stage }) => stage.name === "refused");
     for (const replica of refused) replica.restart(replica.channel);
@@ -162,12 +166,13 @@ export class ShardReplicas {
     const all = [...this.#replicas.values()];
     const chosen = all.filter(({ address }) => this.chosenBackups.includes(address));
     this.#dropOtherBackups(chosen);
-    // The former holder comes first, because its copy may make the others needless.
+    // Check the former holder first, because its copy may make the other copies unnecessary.
     for (const replica of [...all.filter(isFormerHolder), ...all]) this.#mergeIfEqual(replica, now);
     for (const replica of chosen) if (this.#backups.needsAdoption(replica)) this.#restart(replica);
     for (const replica of all) this.#adopt(replica, now);
     const needed = all.filter((replica) => this.#mustWaitFor(replica));
-    // Shards move with each member that returns, so journals are pulled only once the gate is open.
+    // Pull copies that were loaded from journals only after the gate opens, because shards move each time a member
+    // returns.
     const isGateOpen = needed.every(isUnpulledJournal) && this.#passesGate(now);
     this.#pullNext(isGateOpen ? all : all.filter((replica) => !isUnpulledJournal(replica)));
     this.isServing = isGateOpen && needed.length === 0;
@@ -179,7 +184,10 @@ export class ShardReplicas {
     for (const replica of all) if (!chosen.includes(replica)) this.#release(replica);
   }
 
-  /** A backup without room still gets the writes, and the other copies stay. */
+  /**
+   * Resyncs a backup. If the backup lacks memory, the resync is postponed: the backup still receives writes, and the
+   * other copies are kept.
+   */
   #resync(replica: Replica, now: number): void {
     const lacksRoom = this.#parts.context.directory.lacksRoom(replica.address, this.#shard);
     if (lacksRoom && !this.#backups.isInSync(replica)) this.#backups.restartResync(replica);
@@ -191,7 +199,10 @@ export class ShardReplicas {
     return this.isServing && areInSync && this.#unsyncedMerges === 0;
   }
 
-  /** A replaced backup must stop listing its copy as current: it is released, or else adopted anew. */
+  /**
+   * Removes the backups that are no longer chosen. Each must stop listing its copy as current, so it is either released
+   * or adopted again.
+   */
   #dropOtherBackups(chosen: readonly Replica[]): void {
     const replaced = [...this.#replicas.values()].filter(
       (replica) => this.#backups.has(replica) && !chosen.includes(replica),
@@ -206,7 +217,7 @@ export class ShardReplicas {
   onFrame(channel: Channel, frame: ReplicaFrame, now: number): void {
     const replica = this.#replicas.get(channel.address);
     if (replica?.channel !== channel) return;
-    // Writes that are refused during an adoption were sent before it.
+    // Ignore stale frames. A write refusal that arrives during an adoption refers to a write sent before that adoption.
     const isOfWrite = frame.kind === "write-refused";
     if (isOfWrite ? replica.stage.name === "adopting" : frame.round !== replica.round) return;
     if (isOfWrite || frame.kind === "refusal") this.#onRefusal(replica);
@@ -215,20 +226,26 @@ export class ShardReplicas {
     this.#parts.onDue();
   }
 
-  /** A copy that has only begun to arrive is listed now, so that the next holder releases it. */
+  /** Ends the epoch. A partially received copy is listed now, so that the next holder can release it. */
   end(now: number): void {
     this.#parts.copies.announce(this.#parts.local, now);
     this.#backups.rollBack();
     for (const replica of this.#replicas.values()) this.#remove(replica);
   }
 
-  /** The shard then goes to a member that has room, or has a copy already. */
+  /**
+   * Whether this member lacks the memory to receive the shard. The shard then moves to a member that has memory, or
+   * already has a copy.
+   */
   get #lacksRoom(): boolean {
     const { directory, mesh } = this.#parts.context;
     return directory.lacksRoom(mesh.membership.address, this.#shard);
   }
 
-  /** Keeps one replica for each listed copy and each chosen backup. A silent holder stays, so that its answer is noticed. */
+  /**
+   * Keeps one `Replica` for each listed copy and each chosen backup. A silent holder is kept too, so that its next
+   * answer is noticed.
+   */
   #track(now: number): void {
     const { directory, mesh, silence, channelTo } = this.#parts.context;
     const silent = [...this.#replicas.keys()].filter(
@@ -267,7 +284,10 @@ export class ShardReplicas {
     replica.restart(this.#parts.context.channelTo(replica.address));
   }
 
-  /** Writes that have no backup were made without that copy, and must not be sent on. */
+  /**
+   * Stops serving until the replica is merged. Pending writes that have no other backup were made without that copy's
+   * data, so they are rolled back instead of replicated.
+   */
   #expectNewerWrites(replica: Replica): void {
     replica.expectNewerWrites();
     this.isServing = false;
@@ -312,21 +332,22 @@ export class ShardReplicas {
     const { summary, receipts, previousRound } = replica.stage.answer;
     if (this.#hasOnlyUndoneWrites(replica) && previousRound === replica.formerListing?.round)
       return replica.onMerged(summary);
-    // The lifetimes in a journal depend on the time of day, so those of a running copy replace them.
+    // Expiry times from a journal depend on the time of day, so pull a running copy to replace them.
     if (copy.isRecovered && !summary.isRecovered) return;
     if (receipts === undefined) return;
     const digest = summary.isRecovered && !copy.isRecovered ? undefined : summary.digest;
     const isIncluded = summary.isAllSeen && !copy.isDoubtful && copy.versions.includes(summary);
     if (!isIncluded && !copy.hasDigest(summary.digest)) return;
-    // A disk keeps no ages, so a leaver's copy would bring back ended receipts at each deploy.
+    // Skip the receipts of an old copy that adds nothing. A disk stores no ages, so a departed member's copy would
+    // restore expired receipts at every deploy.
     if (!isIncluded || !summary.isOld || copy.versions.isOld) copy.receipts.merge(receipts, now);
     if (!isIncluded) copy.absorb(summary);
     this.#onMerged(replica, { ...summary, digest });
   }
 
   /**
-   * One at a time, because the others then often turn out to be equal. A former holder goes first, because it has no
-   * unacknowledged write.
+   * Pulls the next differing copy. Copies are pulled one at a time, because the rest often turn out to be equal
+   * afterwards. A former holder is pulled first, because it has no unacknowledged writes.
    */
   #pullNext(all: readonly Replica[]): void {
     const { local, isSilent } = this.#parts;
@@ -342,7 +363,8 @@ export class ShardReplicas {
 
   #onPage(replica: Replica, page: PageFrame, now: number): void {
     if (replica.stage.name !== "pulling") return;
-    // A new adoption ends the transfer. Nothing is marked as seen, and the source keeps its copy.
+    // Out of memory: abort the transfer by adopting the copy again. Nothing is marked as seen, and the source keeps its
+    // copy.
     if (this.#lacksRoom) return this.#restart(replica);
     const { merge } = replica.stage;
     if (page.isLast) this.#rollBackPending();
@@ -381,7 +403,10 @@ export class ShardReplicas {
     return this.#gate !== "closed";
   }
 
-  /** At its default, the gate makes no call fail. A call from before this process started has waited for the outage. */
+  /**
+   * Whether the gate must open because a waiting call is close to its timeout. This applies only with the default
+   * `recoveryMs`. Calls made before this process started are ignored, because their time was spent on the outage.
+   */
   #isOverdue(now: number): boolean {
     const { context, jobs } = this.#parts;
     const nextTickAtMs = now + context.silence.tickMs;
@@ -391,7 +416,10 @@ export class ShardReplicas {
     return context.rules.recoveryMs === undefined && jobs.isOverdue(nextTickAtMs, startedAtMs);
   }
 
-  /** A silent copy is not needed once we serve, or if we have one that is as recent. */
+  /**
+   * Whether calls must wait for this replica to be merged. A silent copy is not needed if this holder already serves,
+   * or has merged a copy that is at least as recent.
+   */
   #mustWaitFor({ mayHaveNewerWrites, address, formerListing }: Replica): boolean {
     if (!mayHaveNewerWrites) return false;
     const { context, local, isSilent } = this.#parts;
@@ -411,13 +439,16 @@ export class ShardReplicas {
     if (local.copy.versions.isComplete) this.#parts.onTakenOver();
     losses.onServing(local.copy, this.#gate === "passed", now);
     copies.onServing(local, now);
-    // Merged later, the undone writes of a silent backup would come out of order.
+    // Never merge a silent backup's rolled-back writes. Merged later, they would be applied out of order.
     for (const replica of this.#replicas.values())
       if (replica.mayHaveNewerWrites && this.#hasOnlyUndoneWrites(replica))
         replica.skipFormerWrites();
   }
 
-  /** Whether it was a backup in sync, and we have its holder's copy. */
+  /**
+   * Whether the replica was an in-sync backup of a holder whose copy has been merged. Any extra writes on it were then
+   * never acknowledged.
+   */
   #hasOnlyUndoneWrites({ formerListing: listing }: Replica): boolean {
     return (
       listing?.state === "current" && listing.round !== undefined && this.#hasHoldersCopy(listing)
@@ -432,7 +463,7 @@ export class ShardReplicas {
   }
 }
 
-/** Only until it is merged. */
+/** Whether the replica is a former holder's own copy that is still being adopted, or waits to be pulled. */
 function isFormerHolder({ formerListing, stage }: Replica): boolean {
   const isOwnCopy = formerListing !== undefined && formerListing.round === undefined;
   return isOwnCopy && (stage.name === "adopting" || stage.name === "differing");

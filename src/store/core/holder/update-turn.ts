@@ -1,15 +1,18 @@
-// Keeps a distant member's `update` from starving. A nearer member that updates the key all the time would change its
-// version between each read and write.
+// Prevents a distant member's `update` from starving. A nearer member that updates the key continuously would otherwise
+// change its version between each read and write.
 //
-// Invariant: only an update that has just lost, and is the oldest to have done so, holds up the others of its key.
+// Invariant: only the oldest update that has just lost a conflict takes priority over other updates of its key.
 
 import type { Answer } from "../model/store-frames.js";
 import type { Job } from "./job-queue.js";
 
-/** A turn ends by itself, because its member may have gone, or have nothing left to change. It must cover two round trips. */
+/**
+ * The maximum time for which an update keeps its priority. It must expire, because its member may have gone or have
+ * nothing left to change, and it must cover two round trips.
+ */
 const LONGEST_TURN_MS = 2_000;
 
-/** The update that goes first at one shard. */
+/** Tracks which update has priority at one shard. */
 export class UpdateTurn {
   #turn: { key: string; caller: number; madeAtMs: number; endsAtMs: number } | undefined;
 

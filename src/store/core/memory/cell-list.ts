@@ -1,4 +1,4 @@
-// A doubly linked list of records, whose links stand in their cells.
+// A doubly linked list of records. The links are stored in the records' cells.
 
 import { NEXT, PREVIOUS } from "./record-cell.js";
 import type { Address, Slabs } from "./slabs.js";
@@ -9,7 +9,7 @@ export class CellList {
   first = NOWHERE;
   last = NOWHERE;
   size = 0;
-  /** As they count towards `maxBytes`. The table keeps this. */
+  /** The size of the records as counted towards `maxBytes`. `RecordTable` maintains it. */
   bytes = 0;
   readonly #slabs: Slabs;
 
@@ -44,7 +44,7 @@ export class CellList {
     return cells;
   }
 
-  /** A cell has been copied to this address. */
+  /** Updates the neighbours' links after a cell has been copied to this address. */
   onMoved(cell: Address): void {
     this.#join(this.#slabs.integer(cell, PREVIOUS), cell);
     this.#join(cell, this.after(cell));

@@ -1,5 +1,5 @@
-// Finds a record's cell by its key: a hash table whose chains stand in the cells. A Map would keep every key in the
-// heap, where each full collection visits it.
+// A hash table that finds a record's cell by its key. The chain pointers are stored in the cells. A `Map` would keep
+// every key on the heap, where each full garbage collection would visit it.
 
 import { hashText } from "../../../base/core/fingerprint.js";
 import { BUCKET_HASH, hashKeyIn, hasKey, NEXT_IN_BUCKET } from "./record-cell.js";
@@ -8,14 +8,17 @@ import { NOWHERE } from "./slabs.js";
 
 const LEAST_BUCKETS = 16;
 
-/** The keys of one copy. */
+/** The index of one copy's keys. */
 export class KeyIndex {
   size = 0;
   readonly #slabs: Slabs;
-  /** Random, because strangers choose the keys of rate limits. */
+  /**
+   * The seed is random to prevent hash flooding, because untrusted clients can choose keys, such as those of rate
+   * limits.
+   */
   readonly #seed: number;
   #buckets = new Int32Array(LEAST_BUCKETS);
-  /** A write looks its key up several times in a row. */
+  /** Caches the hash of the last key, because a write looks its key up several times in a row. */
   #lastKey: string | undefined;
   #lastHash = 0;
 
@@ -39,12 +42,12 @@ export class KeyIndex {
     return this.#seek(hash, this.#slabs.integer(after, NEXT_IN_BUCKET));
   }
 
-  /** The key must be absent. */
+  /** Adds a key, which must not be in the index already. */
   add(key: string, cell: Address): void {
     this.#add(this.#hashOf(key), cell);
   }
 
-  /** For a cell whose key is in Latin-1. Returns false, and adds nothing, if that key may be present. */
+  /** Adds a cell whose key is in Latin-1. Returns false, and adds nothing, if a key with the same hash is present. */
   tryAdd(cell: Address): boolean {
     const hash = hashKeyIn(this.#slabs, cell, this.#seed);
     if (this.firstWith(hash) !== NOWHERE) return false;
@@ -59,7 +62,7 @@ export class KeyIndex {
     if (length > LEAST_BUCKETS && this.size < length / 8) this.#resize(length / 2);
   }
 
-  /** Makes whatever points to one cell point to another. */
+  /** Redirects the bucket or chain pointer that points to `from`, so that it points to `to`. */
   relink(from: Address, to: Address): void {
     const slabs = this.#slabs;
     const bucket = this.#bucketOf(from);
@@ -87,7 +90,7 @@ export class KeyIndex {
     this.#slabs.setInteger(cell, BUCKET_HASH, hash);
     this.#link(cell);
     this.size += 1;
-    // Each step along a chain misses the processor's cache, so buckets are cheap beside it.
+    // Grow aggressively. Each step along a chain is a CPU cache miss, and extra buckets are cheap in comparison.
     if (this.size > this.#buckets.length) this.#resize(4 * this.#buckets.length);
   }
 

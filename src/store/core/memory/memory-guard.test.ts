@@ -8,12 +8,15 @@ test.each([
   [16_384, 500, 250],
   [1_100, 4_096, 1_000],
   [16_384, 4_096, 2_000],
-])("with %i MiB free and a heap of %i, the guard looks every %i ms", (free, heap, everyMs) => {
-  const guard = new MemoryGuard({
-    resident: () => ({ usedBytes: 0, limitBytes: free * MIB }),
-    heap: () => ({ usedBytes: 0, youngBytes: 0, limitBytes: heap * MIB }),
-  });
-  guard.stores.add({ bytes: MIB, freeBytes: 0, evicts: false });
-  guard.onGrown(MIB);
-  expect(guard.nextAtMs()).toBe(everyMs);
-});
+])(
+  "with %i MiB of free memory and a heap limit of %i MiB, the guard checks every %i ms",
+  (free, heap, everyMs) => {
+    const guard = new MemoryGuard({
+      resident: () => ({ usedBytes: 0, limitBytes: free * MIB }),
+      heap: () => ({ usedBytes: 0, youngBytes: 0, limitBytes: heap * MIB }),
+    });
+    guard.stores.add({ bytes: MIB, freeBytes: 0, evicts: false });
+    guard.onGrown(MIB);
+    expect(guard.nextAtMs()).toBe(everyMs);
+  },
+);

@@ -1,36 +1,45 @@
-// Keeps the stores of a process from exhausting its memory. It reads what the process really takes, so queues, indexes
-// and unused space all count.
+// Prevents the stores of a process from exhausting its memory. It measures the process's actual usage, so queues,
+// indexes and unused space all count.
 //
-// Invariant: it acts only near a limit. Evicting stores shrink first, then writes are refused, and then transfers.
-// A shared limit, which other programs may have filled, only shrinks evicting stores.
+// Invariant: the guard acts only near a limit. First evicting stores shrink, then writes are refused, and then
+// transfers are refused. A limit that is shared with other programs only shrinks evicting stores.
 
 import type { HeapUse, Memory, MemoryLimit } from "../../../base/core/memory.js";
 import { nextTickMs } from "../../../base/core/ticks.js";
 
 const MIB = 1_024 * 1_024;
-/** The unit of the headroom below the container's limit. Small stores need little, however large the container is. */
+/**
+ * The unit in which headroom below the container's limit is measured. Small stores need little headroom, however large
+ * the container is.
+ */
 const STEP = { ofLimit: 0.05, ofStores: 0.25, leastBytes: 8 * MIB, mostBytes: 64 * MIB };
-/** The steps of headroom below which each measure begins. */
+/** Each measure starts when the headroom falls below this many units of `STEP`. */
 const HEADROOM = { announce: 5, evict: 3, refuseWrites: 2, refuseCopies: 1.5, refuseAll: 1 };
-/** Beyond this share of its limit, V8 gives up after a few collections that free little. */
+/** Above this fraction of the heap limit, V8 aborts the process after a few garbage collections that free little. */
 const SHORT_HEAP_SHARE = 0.8;
-/** Pending calls are already in the heap. To end, they need at most this share of their size on top. */
+/**
+ * Pending calls are already on the heap. To complete, they need at most this fraction of their size in additional
+ * memory.
+ */
 const CALL_RESERVE_SHARE = 0.25;
-/** Less than this does not endanger a process, so to refuse it would only add a fault. */
+/** Amounts below this size cannot endanger a process, so they are never refused. */
 export const HARMLESS_BYTES = 2 * MIB;
 const LOOK = { everyBytes: MIB, everyMs: 250 };
-/** A look reads many files. So the pauses grow with the room: by one for each `perBytes`, up to `most` times. */
+/**
+ * A memory check reads many files, so checks are less frequent when there is plenty of free memory. The interval is
+ * multiplied by the number of `perBytes` that are free, up to a factor of `most`.
+ */
 const SLACK = { perBytes: 256 * MIB, most: 8 };
 
-/** What the guard allows one store at this member. */
+/** The memory that the guard allows one store at this member. */
 export interface Allowance {
-  /** For an evicting store: the size to which its copies may grow, or must shrink. */
+  /** The size to which an evicting store's copies may grow, or must shrink. */
   readonly maxBytes: number;
   readonly refusesWrites: boolean;
   readonly refusesCopies: boolean;
-  /** The size at which the guard would act on it. */
+  /** The store size at which the guard would start to evict or refuse. */
   readonly roomBytes: number;
-  /** Its size, over that. */
+  /** The store's size as a fraction of `roomBytes`. */
   readonly fullness: number;
 }
 
@@ -45,7 +54,7 @@ export const FULL_ALLOWANCE: Allowance = {
 /** A store, as the guard sees it. */
 export interface GuardedStore {
   readonly bytes: number;
-  /** Memory that it has, and will use again or give back. */
+  /** Memory that the store has allocated but is not using. It will be reused or released. */
   readonly freeBytes: number;
   readonly evicts: boolean;
   allowance: Allowance;
@@ -53,28 +62,28 @@ export interface GuardedStore {
 
 interface Limits {
   readonly own: MemoryLimit;
-  /** Of its own and the shared ones, the limit with the least free memory. */
+  /** The limit with the least free memory, among the process's own limit and the shared limits. */
   readonly tightest: MemoryLimit;
 }
 
-/** The guard of all stores of one peer. */
+/** Monitors memory for all stores of one peer. */
 export class MemoryGuard {
   readonly memory: Memory;
   readonly stores = new Set<GuardedStore>();
-  /** The calls of this peer that have not ended. */
+  /** The total size of this peer's pending calls. */
   #callBytes = 0;
-  /** Queues and caches, which are in the heap, must not grow. */
+  /** True while the heap is nearly full. Queues and caches, which live on the heap, must then not grow. */
   isHeapShort = false;
-  /** The container is about to end the process. */
+  /** True when the process is about to be killed for exceeding its container's memory limit. */
   isExhausted = false;
-  /** Applies while the heap is short. */
+  /** The limit on `#callBytes`. It applies only while the heap is nearly full. */
   #maxCallBytes = Infinity;
   #unseenBytes = 0;
   #lookedAtMs = 0;
   #slack = 1;
   #isWatching = false;
   #hasKeptCopies = false;
-  /** Replaces the limits that the system reports. */
+  /** A configured memory limit, which overrides the limits that the system reports. */
   readonly #givenBytes: number | undefined;
 
   constructor(memory: Memory, givenBytes?: number) {
@@ -82,7 +91,7 @@ export class MemoryGuard {
     this.#givenBytes = givenBytes;
   }
 
-  /** Names the limit that bounds a store. Empty if there is none. */
+  /** Describes the memory limit that applies to a store. Returns an empty string if there is none. */
   describeLimit({ evicts }: GuardedStore): string {
     const { limitBytes, source } = this.#readLimits(evicts).tightest;
     return source === undefined ? "" : `${Math.round(limitBytes / MIB)} MiB (${source})`;
@@ -92,13 +101,16 @@ export class MemoryGuard {
     return this.isHeapShort && this.#callBytes > this.#maxCallBytes;
   }
 
-  /** A call has begun, or with a negative size has ended. */
+  /** Accounts for a call that has started, or with a negative size, for a call that has completed. */
   countCall(bytes: number): void {
     this.#callBytes += bytes;
     if (bytes > 0) this.onGrown(bytes);
   }
 
-  /** A burst within one turn can exhaust the memory, so the guard does not only look by the clock. */
+  /**
+   * Reports memory growth, and runs a check if enough has accumulated. A timer alone is not enough, because a burst
+   * within one event-loop iteration can exhaust the memory.
+   */
   onGrown(bytes: number): void {
     this.#unseenBytes += bytes;
     if (this.#unseenBytes >= this.#slack * LOOK.everyBytes) this.#look();
@@ -143,7 +155,7 @@ export class MemoryGuard {
     this.isExhausted = roomAbove(HEADROOM.refuseAll) < 0;
     this.isHeapShort = this.isExhausted || heapRoom < 0;
     this.#maxCallBytes = maxCallBytesOf(heap, roomAbove(0));
-    // A member that has given up all its copies must notice when it has room again.
+    // Keep checking even after this member has released all its copies, so that it notices when memory is free again.
     this.#hasKeptCopies ||= storeBytes > 0;
     this.#isWatching = this.isHeapShort || (tightest.limitBytes < Infinity && this.#hasKeptCopies);
     for (const store of stores) {
@@ -164,7 +176,10 @@ function freeOf({ limitBytes, usedBytes }: MemoryLimit): number {
   return limitBytes - usedBytes;
 }
 
-/** Endless room may only mean that the limits could not be read this time. */
+/**
+ * The factor by which checks are spaced out. Infinite free memory gives no slack, because it may only mean that the
+ * limits could not be read this time.
+ */
 function slackOf(roomBytes: number): number {
   if (roomBytes === Infinity) return 1;
   return Math.max(1, Math.min(SLACK.most, Math.floor(roomBytes / SLACK.perBytes)));
@@ -175,7 +190,10 @@ function stepOf({ limitBytes }: MemoryLimit, storeBytes: number): number {
   return Math.max(STEP.leastBytes, share);
 }
 
-/** How much the pending calls may take. In the container they need room twice more, for their frames and their records. */
+/**
+ * The maximum total size of pending calls. They need twice their size again in resident memory, for their frames and
+ * their records.
+ */
 function maxCallBytesOf(heap: HeapUse, freeResidentBytes: number): number {
   const freeBytes = heap.limitBytes - heap.usedBytes;
   // The young generation may be all calls or all garbage. Half of the free heap is safe in either case.
@@ -183,7 +201,10 @@ function maxCallBytesOf(heap: HeapUse, freeResidentBytes: number): number {
   return Math.max(HARMLESS_BYTES, Math.min(inHeap, freeResidentBytes / 2));
 }
 
-/** The bound on each size with which their sum changes by `room`. So the largest cache shrinks first. */
+/**
+ * Returns the common cap on the `sizes` that changes their sum by `room`. With a common cap, the largest cache shrinks
+ * first.
+ */
 function levelOf(sizes: readonly number[], room: number): number {
   const largestFirst = sizes.toSorted((a, b) => b - a);
   let total = room;

@@ -1,7 +1,7 @@
-// Values as a resync carries them. They go from cell to cell as bytes, and become no objects or strings on the way.
-// `Store.packed_values` in proto/gossip/v1/gossip.proto has the format.
+// The packed format in which a resync carries values. They are copied from cell to cell as bytes, without creating
+// objects or strings. The format is described at `Store.packed_values` in proto/gossip/v1/gossip.proto.
 //
-// Invariant: bytes that pass `checkPacked` unpack to records that could also have come one by one.
+// Invariant: bytes that pass `checkPacked` unpack to records that would also have been valid if sent individually.
 
 import { MAX_KEY_BYTES } from "../../../base/core/payload.js";
 import type { PackedValues } from "../model/store-frames.js";
@@ -9,7 +9,7 @@ import { MAX_VALUE_BYTES, shifted } from "../model/store-frames.js";
 import * as cells from "./record-cell.js";
 import type { Address, Slabs } from "./slabs.js";
 
-/** The offsets in one value. */
+/** The byte offsets of the fields within one packed value. */
 const AT = {
   keyLength: 0,
   valueLength: 2,
@@ -21,10 +21,13 @@ const AT = {
   used: 46,
   key: 54,
 } as const;
-/** A character of Latin-1 takes up to two bytes of UTF-8. */
+/** Half of the key limit, because a Latin-1 character takes up to two bytes in UTF-8. */
 const MAX_KEY_LENGTH = MAX_KEY_BYTES / 2;
 
-/** Tombstones, values without a term, and keys that are very long or not in Latin-1 travel as records. */
+/**
+ * Whether a record can be packed. Tombstones, values without a term, and keys that are very long or not in Latin-1 are
+ * sent as ordinary records.
+ */
 export function isPackable(slabs: Slabs, cell: Address): boolean {
   const shape = slabs.integer(cell, cells.KEY_SHAPE);
   if ((shape & 1) !== 0 || shape >> 1 > MAX_KEY_LENGTH) return false;
@@ -57,7 +60,7 @@ export function pack(slabs: Slabs, all: readonly Address[], size: number): Packe
   return { bytes, count: all.length, shiftMs: 0 };
 }
 
-/** Throws if a value is malformed, or has changed after `highestStamp`. */
+/** Validates packed values. Throws if a value is malformed, or has a stamp above `highestStamp`. */
 export function checkPacked(bytes: Uint8Array, highestStamp: number): PackedValues {
   const view = viewOf(bytes);
   let count = 0;
@@ -74,7 +77,7 @@ function isValid(view: DataView, at: number, highestStamp: number): boolean {
   const keyLength = view.getUint16(at + AT.keyLength, true);
   const valueLength = view.getUint32(at + AT.valueLength, true);
   if (keyLength < 1 || keyLength > MAX_KEY_LENGTH) return false;
-  // The first byte names the encoding.
+  // A value has one extra byte at the start, which identifies its encoding.
   if (valueLength < 1 || valueLength > 1 + MAX_VALUE_BYTES) return false;
   for (let field: number = AT.stamp; field < AT.key; field += 8) {
     const number = view.getFloat64(at + field, true);
@@ -85,7 +88,7 @@ function isValid(view: DataView, at: number, highestStamp: number): boolean {
   return true;
 }
 
-/** Returns a new cell for each value. It has no hashes yet, and is in no list. */
+/** Allocates and returns a cell for each value. The cells have no hashes yet, and are not in any list. */
 export function unpack(slabs: Slabs, { bytes, shiftMs }: PackedValues, owner: number): Address[] {
   const { buffer, byteOffset } = bytes;
   const view = viewOf(bytes);

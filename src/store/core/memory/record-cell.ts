@@ -1,4 +1,4 @@
-// A record in a cell: eight integers, six floats, the key and the value.
+// The layout of a record in a cell: eight integers, six floats, the key and the value.
 
 import { hashBytes } from "../../../base/core/fingerprint.js";
 import type { RecordName } from "../model/store-frames.js";
@@ -15,9 +15,9 @@ export const NEXT = 2;
 export const NEXT_IN_BUCKET = 3;
 export const BUCKET_HASH = 4;
 export const KEY_HASH = 5;
-/** Twice its length, and one more if it is in UTF-16. */
+/** The key's length times two, plus one if the key is stored as UTF-16. */
 export const KEY_SHAPE = 6;
-/** Four times its length, and the index of the record's kind. */
+/** The value's length times four, plus the index of the record's kind. */
 export const VALUE_SHAPE = 7;
 
 // The indexes of the floats. Packed values have them in the same order.
@@ -45,7 +45,7 @@ export function writeKey(slabs: Slabs, cell: Address, key: string): void {
     page.bytes[start + index] = key.charCodeAt(index);
 }
 
-/** The cell must have the record's key. */
+/** Writes everything but the key. The cell must already contain the record's key. */
 export function writeVersion(slabs: Slabs, cell: Address, record: StoreRecord): void {
   const { kind, value = "" } = record;
   const { floats, page } = slabs.slabOf(cell);
@@ -75,7 +75,7 @@ export function hasKey(slabs: Slabs, cell: Address, key: string): boolean {
   return true;
 }
 
-/** As an index into {@link STORED_KINDS}. */
+/** Returns the record's kind as an index into {@link STORED_KINDS}. */
 export function kindIn(slabs: Slabs, cell: Address): number {
   return slabs.integer(cell, VALUE_SHAPE) & 3;
 }
@@ -112,7 +112,7 @@ export function versionIn(slabs: Slabs, cell: Address): RecordVersion {
   };
 }
 
-/** What `sizeOf` gives for its record. */
+/** Returns the same size as `sizeOf` would for the cell's record. */
 export function countedBytesIn(slabs: Slabs, cell: Address): number {
   return ITEM_BYTES + keyLengthIn(slabs, cell) + valueLengthIn(slabs, cell);
 }
@@ -125,7 +125,7 @@ export function valueLengthIn(slabs: Slabs, cell: Address): number {
   return slabs.integer(cell, VALUE_SHAPE) >> 2;
 }
 
-/** What `hashText` gives for its key, which must be in Latin-1. */
+/** Returns the same hash as `hashText` would for the cell's key, which must be in Latin-1. */
 export function hashKeyIn(slabs: Slabs, cell: Address, seed: number): number {
   const start = slabs.startOf(cell) + HEAD_BYTES;
   return hashBytes(slabs.pageOf(cell).bytes, start, start + keyLengthIn(slabs, cell), seed) | 0;
@@ -139,7 +139,7 @@ export function nameIn(slabs: Slabs, cell: Address): RecordName {
   };
 }
 
-/** Its part of a copy's digest. Release 0.3.0 computes the same. */
+/** The record's contribution to its copy's digest. It must match what release 0.3.0 computes. */
 export function digestIn(slabs: Slabs, cell: Address): number {
   const keyHash = slabs.integer(cell, KEY_HASH);
   const version = (slabs.float(cell, STAMP) | 0) ^ Math.imul(slabs.float(cell, TOUCHED) | 0, 31);

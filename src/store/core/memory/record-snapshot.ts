@@ -1,7 +1,8 @@
-// The records that a table had when a resync began, sorted by how they travel. It keeps no addresses, because cells
-// move, and few keys, because strings cost more than the rest of a transfer.
+// The records that a table had when a resync began, grouped by the form in which they are sent. The snapshot stores
+// hashes instead of cell addresses, because cells move. It stores few keys, because creating strings costs more than
+// the rest of a transfer.
 //
-// Invariant: each of those records is named, is packed, has its key in `keys`, or has been removed since.
+// Invariant: each of those records is either named, packed, listed in `keys`, or has since been removed.
 
 import type { PackedValues, RecordName } from "../model/store-frames.js";
 import type { KeyIndex } from "./key-index.js";
@@ -10,11 +11,13 @@ import { BUCKET_HASH, keyIn, nameIn } from "./record-cell.js";
 import type { Address, Slabs } from "./slabs.js";
 import { NOWHERE } from "./slabs.js";
 
-/** What one resync has to send. */
+/** The records that one resync has to send. */
 export class RecordSnapshot {
-  /** By digest: the records that the receiver should have. */
+  /** The names of the records that the receiver should already have, by digest. */
   readonly names = new Map<number, RecordName>();
-  /** The keys of the records that cannot be packed. It is complete once all others are packed. */
+  /**
+   * The keys of the records that cannot be packed. The set is complete only after all other records have been packed.
+   */
   readonly keys = new Set<string>();
   readonly #slabs: Slabs;
   readonly #index: KeyIndex;
@@ -42,7 +45,7 @@ export class RecordSnapshot {
     else this.names.set(name.digest, name);
   }
 
-  /** The next values as they are now, up to the one that reaches `maxBytes`. */
+  /** Packs the next values in their current state, and stops after the value that reaches `maxBytes`. */
   packNext(maxBytes: number): PackedValues {
     const cells: Address[] = [];
     let bytes = 0;
@@ -55,7 +58,10 @@ export class RecordSnapshot {
     return pack(this.#slabs, cells, bytes);
   }
 
-  /** Keys that share a hash travel as records. */
+  /**
+   * Returns the only cell with this hash, if it can be packed. Otherwise adds the keys with this hash to `keys`, so
+   * that they are sent as ordinary records.
+   */
   #packableWith(hash: number): Address {
     const index = this.#index;
     const first = index.firstWith(hash);

@@ -1,4 +1,4 @@
-// The records of one copy, by key. Values stand in the order of their use, and tombstones in that of their arrival.
+// The records of one copy, by key. Values are kept in order of use, and tombstones in order of arrival.
 //
 // Invariant: a key has at most one record, and the digest and the byte counts are sums over all records.
 
@@ -16,28 +16,28 @@ import { RecordSnapshot } from "./record-snapshot.js";
 import type { Address, Slabs } from "./slabs.js";
 import { NOWHERE } from "./slabs.js";
 
-/** After a look for expired values, the next waits this long for each value that it would visit. */
+/** The minimum pause between two scans for expired values is this long for each value in the table. */
 const EXPIRY_PAUSE_MS = 0.05;
 
-/** Where the tables of one store keep their records. */
+/** The memory in which all tables of one store keep their records. */
 export interface RecordMemory {
   readonly slabs: Slabs;
   readonly hashSeed: number;
 }
 
-/** Values and tombstones. */
+/** Stores the values and tombstones of one copy outside the heap. */
 export class RecordTable {
   readonly #shard: number;
   readonly #slabs: Slabs;
   readonly #owner: number;
   readonly #onGrown: (bytes: number) => void;
   readonly #index: KeyIndex;
-  /** One for each stored kind. */
+  /** One list for each stored kind of record. */
   #lists: readonly CellList[];
-  /** The lengths of the prefixes that have had a tombstone. */
+  /** The lengths of all cleared prefixes that have had a tombstone in this table. */
   readonly #prefixLengths = new Set<number>();
   #digest = 0;
-  /** No value expires earlier. */
+  /** A lower bound on the expiry times of all values. */
   #expiresAtMs = Infinity;
   #expiredAtMs = 0;
 
@@ -61,12 +61,12 @@ export class RecordTable {
     return this.#index.size;
   }
 
-  /** Never 0. */
+  /** A checksum over the keys and versions of all records. It is never 0. */
   get digest(): number {
     return 1 + (this.#digest >>> 0);
   }
 
-  /** The stamp at which the first value was last used; Infinity without values. */
+  /** The stamp of the last use of the least recently used value, or Infinity if there are no values. */
   get oldestUse(): number {
     return this.valueCount === 0 ? Infinity : this.#useOf(this.#values.first);
   }
@@ -80,7 +80,9 @@ export class RecordTable {
     return this.#listOf(kind).bytes;
   }
 
-  /** Deletes come first, so that a merge knows the cleared prefixes before it meets their keys. */
+  /**
+   * Returns all keys. Deleted keys come first, so that a merge sees a cleared prefix before the keys that it covers.
+   */
   keys(): string[] {
     const keys: string[] = [];
     for (const list of [this.#listOf("deleted"), this.#listOf("expired"), this.#values])
@@ -89,7 +91,9 @@ export class RecordTable {
     return keys;
   }
 
-  /** It only names the records that `seenBy` has seen, unless they are expired at `clockMs`. */
+  /**
+   * Takes a snapshot for a resync. Records that `seenBy` has seen are only named, unless they are expired at `clockMs`.
+   */
   snapshot(
     seenBy: { hasSeen(version: RecordVersion): boolean } | undefined,
     clockMs: number,
@@ -106,7 +110,10 @@ export class RecordTable {
     return snapshot;
   }
 
-  /** Calls back for each record, and reads its key only on demand. The tombstone of an expired value has no name. */
+  /**
+   * Calls `visit` with each record's name, and a function that reads its key on demand. The tombstone of an expired
+   * value has no name.
+   */
   eachName(visit: (name: RecordName | undefined, key: () => string) => void): void {
     let cell = NOWHERE;
     const key = (): string => cells.keyIn(this.#slabs, cell);
@@ -117,7 +124,10 @@ export class RecordTable {
     }
   }
 
-  /** For use within one step. Only the record that was just given may be removed meanwhile. */
+  /**
+   * Iterates over the records of one kind. Finish within one step, and during the iteration remove only the record that
+   * was just yielded.
+   */
   *all(kind: StoredKind): Generator<StoreRecord> {
     const list = this.#listOf(kind);
     for (let cell = list.first; cell !== NOWHERE; ) {
@@ -127,7 +137,7 @@ export class RecordTable {
     }
   }
 
-  /** It reads no keys and no values. */
+  /** Whether the predicate holds for every record's version. It is cheap, because it reads neither keys nor values. */
   everyVersion(holds: (version: RecordVersion) => boolean): boolean {
     for (const list of this.#lists)
       for (let cell = list.first; cell !== NOWHERE; cell = list.after(cell))
@@ -135,7 +145,10 @@ export class RecordTable {
     return true;
   }
 
-  /** Without a time, the record as it is stored. */
+  /**
+   * Returns the key's record, as a tombstone if it has expired at `clockMs`. Without `clockMs`, returns the record as
+   * stored.
+   */
   get(key: string, clockMs = 0): StoreRecord | undefined {
     const cell = this.#index.find(key);
     return cell === NOWHERE ? undefined : asOf(this.#recordIn(cell, key), clockMs);
@@ -185,7 +198,9 @@ export class RecordTable {
     if (cell !== NOWHERE) this.#free(cell);
   }
 
-  /** Makes a value the most recently used one. Returns the stamp of its use before, if it is there. */
+  /**
+   * Marks a value as most recently used. Returns the stamp of its previous use, or undefined if the key has no value.
+   */
   use(key: string, stamp: number): number | undefined {
     const cell = this.#index.find(key);
     if (cell === NOWHERE || this.#listWith(cell) !== this.#values) return undefined;
@@ -195,7 +210,10 @@ export class RecordTable {
     return before;
   }
 
-  /** Transfers and merges add values out of order. No use is later than `stamp`, whatever another clock has said. */
+  /**
+   * Restores the order of use, because transfers and merges add values out of order. Use stamps from other members'
+   * clocks are capped at `stamp`.
+   */
   sortByUse(stamp: number): void {
     const values = this.#values;
     for (const cell of values.cells().sort((a, b) => this.#useOf(a) - this.#useOf(b))) {
@@ -204,7 +222,7 @@ export class RecordTable {
     }
   }
 
-  /** Replaces the expired values by tombstones. Returns the number of values that it has looked at. */
+  /** Replaces expired values with tombstones. Returns the number of values scanned. */
   expire(clockMs: number): number {
     const { valueCount } = this;
     if (clockMs < Math.max(this.#expiresAtMs, this.#expiredAtMs + valueCount * EXPIRY_PAUSE_MS))
@@ -263,7 +281,7 @@ export class RecordTable {
     return cells.recordIn(this.#slabs, cell, this.#shard, key);
   }
 
-  /** A cell with the record's key, which is in no list. */
+  /** Returns a new or reused cell that contains the record's key and is not in any list. */
   #cellFor(record: StoreRecord): Address {
     const { key } = record;
     const slabs = this.#slabs;
@@ -287,7 +305,7 @@ export class RecordTable {
     this.#slabs.free(cell);
   }
 
-  /** Returns the list of the cell's kind. */
+  /** Adds the cell to the digest and byte counts, or subtracts it. Returns the list for the cell's kind. */
   #count(cell: Address, sign: 1 | -1): CellList {
     const list = this.#listWith(cell);
     const growth = sign * cells.countedBytesIn(this.#slabs, cell);

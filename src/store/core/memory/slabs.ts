@@ -1,10 +1,11 @@
-// The memory of one store's records, outside the JavaScript heap. A slab is a page of cells of one size.
+// A slab allocator for one store's records, outside the JavaScript heap. A slab is a page of equally sized cells.
 //
-// Invariant: a cell keeps its address until `compact`, which tells its owner. Compacted cells of one size have no gaps.
+// Invariant: a cell's address changes only in `compact`, which notifies the cell's owner. After a full compaction, the
+// cells of each size have no gaps.
 
 import type { Memory, MemoryPage } from "../../../base/core/memory.js";
 
-/** Names a cell. */
+/** The address of a cell: its slab's id, and its index within that slab. */
 export type Address = number;
 export const NOWHERE: Address = 0;
 
@@ -12,9 +13,12 @@ const CELL_BITS = 12;
 const CELL_MASK = 2 ** CELL_BITS - 1;
 /** The first integer of each cell: its owner's id, or 0 if it is free. */
 const OWNER = 0;
-/** Free cells are kept for reuse up to this size, and this share of all. */
+/**
+ * Compaction starts when free cells exceed `bytes` plus the fraction `share` of all cells. Until then they are kept for
+ * reuse.
+ */
 const KEPT_FREE = { bytes: 1_024 * 1_024, share: 1 / 64 };
-/** One turn of a compaction moves this much. */
+/** The maximum work of one compaction step. */
 const MOVED = { cells: 2_048, bytes: 4 * 1_024 * 1_024 };
 
 export type OnMoved = (from: Address, to: Address) => void;
@@ -22,12 +26,12 @@ export type OnMoved = (from: Address, to: Address) => void;
 interface Slab {
   readonly id: number;
   readonly page: MemoryPage;
-  /** That of the page, whose getter is slow. */
+  /** The page's buffer, cached because its getter is slow. */
   readonly buffer: ArrayBufferLike;
   readonly integers: Int32Array;
   readonly floats: Float64Array;
   readonly cellBytes: number;
-  /** The index of its first cell among those of its size. */
+  /** The index of the slab's first cell within its size class. */
   readonly firstIndex: number;
 }
 
@@ -36,14 +40,14 @@ interface SizeClass {
   readonly cellBytes: number;
   readonly cellsInSlab: number;
   readonly slabs: Slab[];
-  /** Indexes. Those from `count` on have been compacted away. */
+  /** The indexes of free cells. Indexes at or above `count` are stale, because those cells have been compacted away. */
   readonly free: number[];
   count: number;
 }
 
-/** The cells of one store. */
+/** Allocates the cells of one store. */
 export class Slabs {
-  /** The size of all cells, and of the free ones among them. */
+  /** The total size of all cells, including free cells. `freeBytes` is the size of the free cells. */
   bytes = 0;
   freeBytes = 0;
   readonly #memory: Memory;
@@ -73,7 +77,7 @@ export class Slabs {
     this.#owners.delete(owner);
   }
 
-  /** The owner may use all of the cell but its first integer. */
+  /** Allocates a cell of at least `bytes`. The owner may use all of it except the first integer. */
   allocate(bytes: number, owner: number): Address {
     const sizeClass = this.#classOf(cellBytesFor(bytes));
     const free = takeFree(sizeClass);
@@ -83,7 +87,7 @@ export class Slabs {
     return address;
   }
 
-  /** Whether {@link allocate} would give a cell of this one's size. */
+  /** Whether {@link allocate} would choose this cell's size for `bytes`, so that the cell can be reused. */
   suits(address: Address, bytes: number): boolean {
     return this.slabOf(address).cellBytes === cellBytesFor(bytes);
   }
@@ -95,7 +99,7 @@ export class Slabs {
     this.freeBytes += cellBytes;
   }
 
-  /** Moves some of the last cells into gaps, and releases the slabs that this empties. */
+  /** Moves some cells from the end of each size class into gaps, and releases the slabs that become empty. */
   compact(): void {
     const leastBytes = this.bytes - MOVED.bytes;
     let cells = 0;
@@ -107,7 +111,7 @@ export class Slabs {
     return this.slabOf(address).page;
   }
 
-  /** Where the cell begins in its page. */
+  /** The byte offset of the cell in its page. */
   startOf(address: Address): number {
     return (address & CELL_MASK) * this.slabOf(address).cellBytes;
   }
@@ -169,7 +173,10 @@ export class Slabs {
     return count;
   }
 
-  /** Removes the last cell. Returns false if no cell is free. */
+  /**
+   * Removes the last cell of a size class, first moving its content into a gap if it is in use. Returns false if there
+   * is no free cell.
+   */
   #shrink(sizeClass: SizeClass): boolean {
     const { cellBytes, slabs, count } = sizeClass;
     if (count === 0) {
@@ -198,7 +205,10 @@ export class Slabs {
   }
 }
 
-/** Eight sizes lie between two powers of two, so a cell wastes an eighth at most. */
+/**
+ * Rounds a size up to its size class. There are eight classes between two powers of two, so a cell wastes at most an
+ * eighth.
+ */
 function cellBytesFor(bytes: number): number {
   const step = Math.max(8, 1 << (28 - Math.clz32(bytes)));
   return (bytes + step - 1) & -step;

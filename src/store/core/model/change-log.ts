@@ -1,6 +1,7 @@
-// The changes of a member's copies, as its journal gets them.
+// The changes to a member's copies, in the form in which they are passed to its journal.
 //
-// Invariant: replaying the changes up to any flush gives the copies as they were then, without unacknowledged writes.
+// Invariant: replaying the changes up to any flush reproduces the copies as they were at that flush, without
+// unacknowledged writes.
 
 import type { Receipt, Summary } from "./store-frames.js";
 import type { StoreRecord } from "./store-record.js";
@@ -9,18 +10,18 @@ export type CopyChange =
   /** `commit` also raises the mark of the record's term. */
   | { readonly type: "put" | "commit" | "remove" | "forget"; readonly record: StoreRecord }
   | { readonly type: "receipt"; readonly receipt: Receipt }
-  /** Replaces the version vector, and drops the receipts: those that stay follow it. */
+  /** Replaces the version vector and drops all receipts. The receipts that remain valid are logged again after it. */
   | { readonly type: "summary"; readonly shard: number; readonly summary: Summary }
   | { readonly type: "release"; readonly shard: number };
 
-/** What the core needs of a journal. */
+/** The interface through which the core writes to a journal. */
 export interface ChangeLog {
   add(change: CopyChange): void;
-  /** The holders to wait for after a restart have changed. */
+  /** Called when the set of journals to wait for after a restart has changed. */
   onRosterChanged(): void;
   onClockStepped(): void;
-  /** Writes the changes so far, all or none. No frame leaves before that. */
+  /** Writes the changes so far atomically. No frame is sent before this has happened. */
   flush(): void;
-  /** Calls back once the changes so far would survive a power cut, or the disk has failed or is too slow. */
+  /** Calls back when the changes so far would survive a power cut, or when the disk has failed or is too slow. */
   whenSynced(call: () => void): void;
 }

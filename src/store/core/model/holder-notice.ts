@@ -1,24 +1,25 @@
-// What a holder tells the others so that all plan from the same facts. It has no entry while there is nothing to tell.
+// The notice that a holder publishes in the registry, so that all holders plan from the same facts. A holder has no
+// entry while all fields have their default values.
 
 import { fieldsIn, fieldsText } from "../../../base/core/json-fields.js";
 
-/** The numbers of copies that a member can keep. */
+/** How many copies a member can keep, as limited by its memory and by `maxBytes`. */
 export interface Room {
   readonly inMemory: number;
   readonly inMaxBytes: number;
 }
 
 export interface HolderNotice {
-  /** Whether it has run for less than a probation, by its own clock. */
+  /** Whether the holder has been running for less than the probation period, by its own clock. */
   readonly isNew: boolean;
-  /** Whether it is new, and an older holder has left or failed since its start. */
+  /** Whether the holder is new, and an older holder has left or failed since it started. */
   readonly isReplacement: boolean;
   readonly room: Room;
-  /** The holders that do not answer it. */
+  /** The addresses of other holders that are not answering this holder. */
   readonly silent: readonly string[];
-  /** Whether some of its shards are not where they should be by now. */
+  /** Whether any of the holder's shards still has to move. */
   readonly isMoving: boolean;
-  /** By shard: the member that has a current copy, and should take the shard over. */
+  /** For each shard to be handed over, the member that has a current copy and should take it over. */
   readonly successors: ReadonlyMap<number, string>;
 }
 
@@ -31,7 +32,7 @@ export const NO_NOTICE: HolderNotice = {
   successors: new Map(),
 };
 
-/** JSON has null for Infinity. */
+/** Encodes a notice as JSON, in which Infinity becomes null. */
 export function textOfNotice(notice: HolderNotice): string {
   const { isNew, room, silent, isMoving, successors, isReplacement } = notice;
   const { inMemory, inMaxBytes } = room;

@@ -1,14 +1,14 @@
-// The operations of a store, and one table of what sets them apart.
+// The operations of a store, and a table of their properties.
 
-/** What the parts of a store need to know about an operation. */
+/** The properties that determine how an operation is handled. */
 export interface OperationTraits {
-  /** Its number on the wire. */
+  /** The operation's code on the wire. */
   readonly code: number;
-  /** It gets a receipt, and is answered only once the backup has it. */
+  /** Whether the operation gets a receipt, and is answered only after the backup has acknowledged it. */
   readonly isWrite: boolean;
-  /** It may replace or remove values, and not only their lifetimes. */
+  /** Whether the operation may replace or remove values, as opposed to only changing their lifetimes. */
   readonly changesValue: boolean;
-  /** Its key is a prefix, so it concerns a whole shard. */
+  /** Whether the operation's key is a prefix, so that it affects a whole shard. */
   readonly isScan: boolean;
 }
 
@@ -22,15 +22,15 @@ export const OPERATIONS = {
   keys: { code: 6, isWrite: false, changesValue: false, isScan: true },
   take: { code: 7, isWrite: true, changesValue: true, isScan: false },
   deleteIf: { code: 8, isWrite: true, changesValue: true, isScan: false },
-  /** A `get` that also takes the token to load an absent key. */
+  /** A `get` that also acquires the token to load the key if it is absent. */
   reserve: { code: 9, isWrite: false, changesValue: false, isScan: false },
-  /** Stores a loaded value, and gives its token back. */
+  /** Stores a loaded value, and releases the load token. */
   fill: { code: 10, isWrite: true, changesValue: true, isScan: false },
 } as const satisfies Record<string, OperationTraits>;
 
 export type OperationName = keyof typeof OPERATIONS;
 
-/** What a caller asks for. */
+/** An operation that a caller requests, with its arguments. */
 export interface Operation {
   readonly name: OperationName;
   readonly shard: number;
@@ -38,21 +38,27 @@ export interface Operation {
   readonly key: string;
   /** The hash of the key. */
   readonly hash: number;
-  /** For `increment`, the amount as text. For `keys`, the last key of the page before, as JSON. */
+  /**
+   * The value to write. For `increment` it is the amount as text, and for `keys` the last key of the previous page, as
+   * JSON.
+   */
   readonly value: string | undefined;
-  /** 0 for none. */
+  /** The value's lifetime, or 0 if it never expires. */
   readonly ttlMs: number;
-  /** For `reserve` and `fill`, the token. */
+  /** The version that the key must have. For `reserve` and `fill`, it is the load token's id instead. */
   readonly ifVersion: number | undefined;
-  /** The age up to which a cached answer will do. A conditional touch may have lengthened its lifetime since. */
+  /**
+   * The maximum age of an acceptable cached answer. A conditional touch may have extended the key's lifetime since the
+   * answer was cached.
+   */
   expiryLagMs?: number;
-  /** Given for the `set` of an `update`, which keeps the key's expiry: the time since the update was called. */
+  /** The time since `update` was called. Present only on the `set` of an `update`, which keeps the key's expiry. */
   readonly updateAgeMs?: number | undefined;
-  /** At its caller: the `update` for which it reads or writes. */
+  /** The `update` to which this read or write belongs. Used only at the caller. */
   readonly partOf?: Operation;
 }
 
-/** Whether a near cache may answer it. */
+/** Whether a near cache may answer the operation. */
 export function isCacheable({ name, expiryLagMs }: Operation): boolean {
   return name === "get" && expiryLagMs !== 0;
 }

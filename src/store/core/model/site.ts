@@ -1,28 +1,33 @@
-// What placement knows of a member.
+// The facts about a member that placement uses.
 
 import type { Room } from "./holder-notice.js";
 
-/** A holder of a store, as a place for copies. */
+/** A holder of a store, seen as a possible location for copies. */
 export interface Site {
   readonly address: string;
-  /** Breaks ties, in the same way at every member. */
+  /** A tie-breaker that is the same at every member. */
   readonly hash: number;
   readonly zone: string | undefined;
   readonly machine: string;
-  /** Twice the weight gets twice the share. */
+  /** The holder's share of the copies is proportional to its weight. */
   readonly weight: number;
-  /** `starting`: it is new, and takes no work yet. `idle`: it is cordoned or unhealthy. */
+  /**
+   * `starting` means that the holder is new and does not take work yet. `idle` means that it is cordoned or unhealthy.
+   */
   readonly status: "starting" | "working" | "idle" | "leaving";
-  /** Whether it would claim a shard. */
+  /** Whether the holder is willing to claim a shard. */
   readonly mayHold: boolean;
-  /** It does not answer the member that plans. */
+  /** Whether this holder has stopped answering the member that computes the plan. */
   readonly isSilent: boolean;
-  /** The addresses that do not answer it. */
+  /** The addresses of the members that are not answering this holder. */
   readonly unreachable: readonly string[];
   readonly isOnProbation: boolean;
-  /** It is an old holder, and the new holders are at least as many as the old. A deploy may kill all old ones together. */
+  /**
+   * True for an old holder when there are at least as many new holders as old holders. A deploy may kill all old
+   * holders together.
+   */
   readonly isOutgoing: boolean;
-  /** Its memory is so short that it completes no further copy. */
+  /** Whether the holder is so low on memory that it accepts no further copies. */
   readonly refusesCopies: boolean;
   readonly room: Room;
 }

@@ -1,5 +1,5 @@
-// What the members of a store send to each other. Times are on the sender's clock, which each frame carries, so the
-// receiver gets remaining lifetimes.
+// The frames that the members of a store exchange. Times are on the sender's clock. Each frame carries that clock's
+// reading, so the receiver can compute the remaining lifetimes.
 
 import { keyHashOf } from "../../../routing/core/owner-set.js";
 import type { Operation } from "./operation.js";
@@ -8,33 +8,36 @@ import type { StoreRecord } from "./store-record.js";
 export const MAX_VALUE_BYTES = 1_048_576;
 /** A hundred years. */
 export const MAX_TTL_MS = 100 * 365 * 86_400_000;
-/** A frame takes no more items once it has this size. */
+/** No more items are added to a frame after it has reached this size. */
 export const FRAME_BYTES = 60_000;
-/** A call with a shorter timeout could fail while it waits for a lease to end. */
+/** A call with a shorter timeout could fail while it waits for a lease to expire. */
 export const SHORT_TIMEOUT_MS = 1_000;
-/** The keys of one `uses`. */
+/** The maximum number of keys in one `uses` frame. */
 export const MAX_USES = 512;
-/** The names of one page. */
+/** The maximum number of record names in one page. */
 export const MAX_NAMES = 4_000;
 
-/** An operation on its way to a holder. */
+/** An operation as it is sent to a holder. */
 export interface Call {
   readonly operation: Operation;
-  /** Rises with each call of one caller. */
+  /** Increases with each call of one caller. */
   readonly id: number;
-  /** The holder's claim. A call that outlives it is dropped, because its caller has turned to the next holder. */
+  /**
+   * The id of the holder's claim. If that claim has ended, the call is dropped, because the caller resends it to the
+   * next holder.
+   */
   readonly claimId: number;
-  /** The time that is left, and the time since it was made. */
+  /** The time left until the call's deadline. `ageMs` is the time since the call was made. */
   readonly timeoutMs: number;
   readonly ageMs: number;
-  /** The lowest id for which the caller still waits at this shard. */
+  /** The lowest id of the caller's pending calls to this shard. */
   readonly oldestId: number;
   /**
-   * Set if a write follows unanswered reads of its key: the id of the last of them. The write leaves the old value as
-   * a receipt under that id, and the reads look there when they are repeated. Otherwise 0.
+   * If a write follows unanswered reads of its key, the id of the last such read, and otherwise 0. The write stores the
+   * old value as a receipt under that id, and retried reads are answered from that receipt.
    */
   readonly readId: number;
-  /** The caller would cache the answer. */
+  /** Whether the caller requests permission to cache the answer. */
   readonly wantsGrant: boolean;
 }
 
@@ -49,40 +52,40 @@ export interface Answer {
     | "more-keys"
     | "full"
     | "no-number";
-  /** For `keys`, a page as JSON. */
+  /** The value. For `keys`, it is a page of keys as JSON. */
   readonly value: string | undefined;
   readonly version: number;
   readonly expiresAtMs: number;
-  /** The caller may cache it until it is revoked. */
+  /** Whether the caller may cache the answer until it is revoked. */
   readonly isGranted: boolean;
 }
 
-/** A process that calls, and the lowest id for which it still waits. */
+/** The id of a calling process, and the lowest id of its pending calls. */
 export interface Caller {
   readonly caller: number;
   readonly oldestId: number;
 }
 
-/** An answer that each copy keeps for a while, so that a repeated call takes no effect. */
+/** An answer that each copy keeps for a while, so that a retried call is not executed twice. */
 export interface Receipt extends Caller {
   readonly shard: number;
   readonly answer: Answer;
-  /** At its holder, until the write is committed. Such a receipt goes only to the backup. */
+  /** True at the holder until the write is committed. A pending receipt is sent only to backups. */
   isPending?: boolean;
-  /** While it travels with its copy: the time since its caller's latest write to the shard. */
+  /** The time since the caller's latest write to the shard. Set only while the receipt is transferred with its copy. */
   readonly ageMs?: number | undefined;
 }
 
-/** What a copy knows of one term. */
+/** One entry of a version vector: what a copy has seen of one term. */
 export interface TermMark {
   readonly term: number;
-  /** The copy has had every change of the term up to this stamp. */
+  /** The copy has received every change of the term up to this stamp. */
   readonly seen: number;
   /** The stamp of the term's latest delete whose tombstone is forgotten, or 0. */
   readonly forgotten: number;
 }
 
-/** What a copy has seen. `VersionVector` explains the fields. */
+/** A serialised version vector. See `VersionVector` for the meaning of the fields. */
 export interface VectorSummary {
   readonly isComplete: boolean;
   readonly since: number;
@@ -90,35 +93,41 @@ export interface VectorSummary {
   readonly wasLost: boolean;
   readonly isOld: boolean;
   readonly foldedUntil: number;
-  /** Undefined from a release without terms, and between the first and the last page. */
+  /** Undefined if the sender's release has no terms, and in the pages between the first and the last page. */
   readonly marks: readonly TermMark[] | undefined;
 }
 
-/** What a copy says about itself. */
+/** A copy's description of its own state. */
 export interface Summary extends VectorSummary {
-  /** Equal for copies with the same records. Undefined if the copy's expiries are doubtful. */
+  /** A checksum that is equal for copies with the same records. Undefined if the copy's expiry times are unreliable. */
   readonly digest: number | undefined;
   readonly highestStamp: number;
-  /** In a resync: the holder's present term, and the stamp of its latest change, acknowledged or not. */
+  /**
+   * Set in a resync: the holder's current term. `openStamp` is the stamp of that term's latest change, whether
+   * acknowledged or not.
+   */
   readonly openTerm: number;
   readonly openStamp: number;
-  /** As in `Copy`. */
+  /** Whether the copy was loaded from disk and has not served since. */
   readonly isRecovered: boolean;
-  /** Only in the answer to an adoption: a holder with later marks need not pull the copy. */
+  /**
+   * Whether the marks cover all of the copy's records, so that a holder with later marks need not pull it. Set only in
+   * the answer to an adoption.
+   */
   readonly isAllSeen: boolean;
 }
 
 /** A holder that has failed, and may return with its copies. */
 export interface MissingHolder {
-  /** Undefined for a member of which only its journal is known. */
+  /** Undefined if the member is known only by its journal. */
   readonly address: string | undefined;
   readonly missingForMs: number;
 }
 
-/** Names one adoption of one copy. */
+/** Identifies one adoption of one copy. */
 export interface Adoption {
   readonly shard: number;
-  /** Rises within an epoch. */
+  /** Increases with each adoption within an epoch. */
   readonly round: number;
 }
 
@@ -126,7 +135,7 @@ export interface CallsFrame {
   readonly kind: "calls";
   readonly from: Caller;
   readonly calls: Call[];
-  /** Receipts without an answer, which release the earlier ones of their shards. */
+  /** Receipts without a real answer. Each only releases the caller's earlier receipts at its shard. */
   readonly releases: readonly Receipt[];
 }
 
@@ -135,7 +144,7 @@ export interface AnswersFrame {
   readonly answers: Answer[];
 }
 
-/** A holder takes a member's copy, which from then on refuses all other holders. */
+/** Sent by a holder to adopt a member's copy. From then on the copy refuses all other holders. */
 export interface AdoptFrame extends Adoption {
   readonly kind: "adopt";
   readonly holderEpoch: number;
@@ -145,37 +154,43 @@ export interface AdoptFrame extends Adoption {
 /** Accepts an adoption. */
 export interface SummaryFrame extends Adoption {
   readonly kind: "summary";
-  /** Undefined if the copy was its member's own. */
+  /** The round of the copy's previous adoption. Undefined if no other member had adopted it. */
   readonly previousRound: number | undefined;
   readonly summary: Summary;
-  /** Undefined if they do not fit, so that the holder must pull the copy. */
+  /** The copy's receipts. Undefined if they do not fit in the frame, in which case the holder must pull the copy. */
   readonly receipts: readonly Receipt[] | undefined;
   readonly missing: readonly MissingHolder[];
 }
 
-/** The copy belongs to another holder. `write-refused` answers the frames that name no adoption: `writes` and `keep`. */
+/**
+ * Rejects a frame, for example because another holder has adopted the copy. `write-refused` is used for the frames that
+ * carry no adoption round: `writes` and `keep`.
+ */
 export type RefusalFrame =
   | (Adoption & { readonly kind: "refusal" })
   | { readonly kind: "write-refused"; readonly shard: number };
 
-/** The holder asks for an adopted copy, or lets the member drop it. */
+/** Sent by the holder: `pull` requests the contents of an adopted copy, and `release` lets the member drop the copy. */
 interface OrderFrame extends Adoption {
   readonly kind: "pull" | "release";
 }
 
-/** Stands for a record that the receiver should have already. */
+/** A short reference to a record that the receiver should already have. */
 export interface RecordName {
   readonly keyHash: number;
-  /** Its part of the copy's digest, which depends on its key and version. */
+  /** The record's contribution to the copy's digest, which depends on its key and version. */
   readonly digest: number;
   readonly expiresAtMs: number;
 }
 
-/** Values with their keys and versions, as bytes. Those of a received frame are valid while it is handled. */
+/**
+ * Values with their keys and versions, packed as bytes. The bytes of a received frame are valid only while that frame
+ * is being handled.
+ */
 export interface PackedValues {
   readonly bytes: Uint8Array;
   readonly count: number;
-  /** Moves their expiries onto this member's clock. */
+  /** The offset that converts the values' expiry times to this member's clock. */
   shiftMs: number;
 }
 
@@ -192,30 +207,32 @@ export interface Page {
 }
 
 /**
- * `page` answers a pull, and `resync` goes to the backup. `same` is a resync without records, for an equal copy. `keep` goes
- * to an heir.
+ * A page in transit. `page` answers a pull, `resync` goes to a backup, `same` is a resync without records for a copy
+ * that is already equal, and `keep` goes to an heir.
  */
 export interface PageFrame extends Page {
   readonly kind: "page" | "resync" | "same" | "keep";
-  /** That of its adoption. A page for an heir or a file has none. */
+  /** The round of the adoption. Undefined in a page for an heir or a file. */
   readonly round?: number | undefined;
 }
 
-/** Changes, for the backup. */
+/** Replicates changes from a holder to a backup. */
 export interface WritesFrame {
   readonly kind: "writes";
   readonly records: StoreRecord[];
   readonly receipts: Receipt[];
 }
 
-/** Answers each page and each `writes`, in their order. */
+/** Acknowledges a page or a `writes` frame. Acknowledgements are sent in the order of the frames. */
 export interface AckFrame {
   readonly kind: "ack";
-  /** The copy lacks a record that its resync has only named. */
+  /** True if the copy lacks a record that the resync only named, so the holder must send all records. */
   readonly needsAll?: boolean | undefined;
 }
 
-/** `renew` asks for a lease, with the time as its id. `revoked` answers a `revoke` whose id is not 0. */
+/**
+ * `renew` requests a lease, and uses the request time as its id. `revoked` acknowledges a `revoke` whose id is not 0.
+ */
 interface ReaderFrame {
   readonly kind: "renew" | "revoked";
   readonly id: number;
@@ -226,7 +243,7 @@ export interface LeaseFrame {
   readonly kind: "lease";
   readonly id: number;
   readonly allowsCache: boolean;
-  /** The giver knows of no successor to any shard that the asker holds. */
+  /** True if the granting holder knows of no successor to any shard that the requester holds. */
   readonly allowsOwn: boolean;
 }
 
@@ -237,13 +254,15 @@ interface RevokeFrame {
   readonly hashes: readonly number[];
 }
 
-/** These keys have been read. It goes from a reader to their holder, and from there to the backup. */
+/**
+ * Reports that keys have been read. It is sent from a reader to the keys' holder, and from the holder to the backup.
+ */
 interface UsesFrame {
   readonly kind: "uses";
   readonly keys: readonly string[];
 }
 
-/** Shows that a member's application runs. It belongs to no store. */
+/** Checks that a member's application is responsive. It is not tied to any one store. */
 interface PingFrame {
   readonly kind: "ping" | "pong";
 }
@@ -251,7 +270,7 @@ interface PingFrame {
 /** The frames that carry no calls and no copies. */
 export type Notice = ReaderFrame | LeaseFrame | RevokeFrame | UsesFrame | PingFrame;
 
-/** The frames about one copy. */
+/** The frames that concern a single copy. */
 export type CopyFrame = AdoptFrame | SummaryFrame | RefusalFrame | OrderFrame | PageFrame;
 
 export type FrameBody = Notice | CopyFrame | CallsFrame | AnswersFrame | WritesFrame | AckFrame;
@@ -263,7 +282,7 @@ export type StoreFrame = FrameBody & {
   readonly clockMs: number;
 };
 
-/** Signed, so that a Map keeps it without an allocation. */
+/** Hashes a key to a signed 32-bit integer, which a `Map` can store without an allocation. */
 export function hashOf(key: string): number {
   return keyHashOf(key) | 0;
 }
@@ -272,12 +291,15 @@ export function shardOf(hash: number, shardCount: number): number {
   return (hash >>> 0) % shardCount;
 }
 
-/** The clock of expiries. It is whole, and stays positive when a time of another member is moved onto it. */
+/**
+ * Converts `now` to the clock used for expiry times. The result is an integer with a large offset, so that times
+ * converted from another member's clock stay positive.
+ */
 export function clockAt(now: number): number {
   return 2 ** 42 + Math.floor(now);
 }
 
-/** Moves an expiry from one clock onto another. */
+/** Converts an item's expiry time from one clock to another, in place. */
 export function shift(item: { expiresAtMs: number }, byMs: number): void {
   item.expiresAtMs = shifted(item.expiresAtMs, byMs);
 }
@@ -286,7 +308,7 @@ export function shifted(expiresAtMs: number, byMs: number): number {
   return expiresAtMs === 0 ? 0 : Math.min(2 ** 46, Math.max(1, expiresAtMs + byMs));
 }
 
-/** The same for all expiries of a frame, whose items must not be shared. */
+/** Converts all expiry times in a frame, in place. The frame's items must not be shared with other frames. */
 export function shiftFrame(body: FrameBody, byMs: number): void {
   switch (body.kind) {
     case "answers":

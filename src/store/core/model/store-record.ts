@@ -1,42 +1,54 @@
-// One version of a key, and the order of versions.
+// Defines a record, which is one version of a key, and how versions are ordered.
 
-/** The memory of an item beside its key and value. */
+/** The memory overhead of an item, in addition to its key and value. */
 export const ITEM_BYTES = 100;
-/** How long the tombstone of a delete stays while no copy is missing. */
+/** How long a delete's tombstone is kept while no copy is missing. */
 export const TOMBSTONE_MS = 600_000;
-/** Begins the key of the tombstone that `clear` leaves for its prefix. A valid key has no lone surrogate. */
+/**
+ * The first character in the key of the tombstone that `clear` writes for its prefix. It is a lone surrogate, which no
+ * valid key contains.
+ */
 const PREFIX_MARK = "\udc00";
 
 export type TombstoneKind = "deleted" | "expired";
 
 /** One version of a key. */
 export interface StoreRecord {
-  /** The last two are never stored. They tell a backup to drop this version, or to keep the value that it has. */
+  /**
+   * `forgotten` and `touched` are never stored. `forgotten` makes a backup drop this version, and `touched` makes it
+   * keep its existing value.
+   */
   readonly kind: "value" | TombstoneKind | "forgotten" | "touched";
   readonly shard: number;
   readonly key: string;
   /** Orders the writes of a key: the time of day in microseconds, raised above all earlier stamps of the shard. */
   readonly stamp: number;
-  /** The stamp of the latest `touch`, or 0. It orders only records of one write, so it cannot undo a delete. */
+  /**
+   * The stamp of the latest `touch`, or 0. It only orders records that have the same `stamp`, so a touch cannot undo a
+   * delete.
+   */
   readonly touched: number;
-  /** In a store that evicts: the stamp of the latest use, if that is later. Otherwise 0. */
+  /** In an evicting store, the stamp of the latest use if that is after the last change. Otherwise 0. */
   readonly used: number;
-  /** The term in which it was last written or touched. */
+  /** The term in which the record was last written or touched. */
   readonly term: number;
   /**
-   * If the write replaced a value from before a fork: the stamp of that fork. If it relied on the key's absence: when
-   * its copy had opened empty. Otherwise 0.
+   * Marks a write as a guess. If the write replaced a value from before a fork, this is the fork's stamp. If it relied
+   * on the key's absence, this is the stamp at which its copy opened empty. Otherwise it is 0.
    */
   readonly guessedSince: number;
-  /** Bytes as Latin-1 text, the first of which names the encoding. Only the kind `value` has it. */
+  /** The value's bytes as a Latin-1 string. The first byte identifies the encoding. Set only if the kind is `value`. */
   readonly value: string | undefined;
-  /** When a value expires, with 0 for never; or when a tombstone is {@link TOMBSTONE_MS} old. */
+  /**
+   * For a value, its expiry time, or 0 if it never expires. For a tombstone, the time at which it is
+   * {@link TOMBSTONE_MS} old.
+   */
   readonly expiresAtMs: number;
 }
 
 export type RecordVersion = Pick<StoreRecord, "stamp" | "touched" | "term">;
 
-/** Above 0 if `a` is the later version, and 0 if they are the same. */
+/** Returns a positive number if `a` is the later version, a negative number if `b` is, and 0 if they are the same. */
 export function compareVersions(a: StoreRecord, b: StoreRecord): number {
   return a.stamp - b.stamp || a.touched - b.touched;
 }
@@ -45,7 +57,10 @@ export function lastChangeOf({ stamp, touched }: RecordVersion): number {
   return Math.max(stamp, touched);
 }
 
-/** An expired value reads as a tombstone, which keeps an older value of another copy from returning. */
+/**
+ * Returns the record as of `clockMs`. An expired value becomes a tombstone, which prevents another copy's older value
+ * from reappearing.
+ */
 export function asOf(record: StoreRecord, clockMs: number): StoreRecord {
   const { kind, expiresAtMs } = record;
   if (kind !== "value" || expiresAtMs === 0 || expiresAtMs > clockMs) return record;
@@ -61,7 +76,7 @@ export function keyOfPrefix(prefix: string): string {
   return PREFIX_MARK + prefix;
 }
 
-/** The cleared prefix for which the key stands, if it is no ordinary key. */
+/** If the key belongs to the tombstone of a cleared prefix, returns that prefix. */
 export function prefixIn(key: string): string | undefined {
   return key[0] === PREFIX_MARK ? key.slice(1) : undefined;
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Timers } from "./timers.js";
 
-test("due timers fire once, in the order of the table", () => {
+test("due timers fire exactly once, in the order in which their names are declared", () => {
   const [timers, fired] = [new Timers(), []];
   for (const [name, atMs] of [
     ["sweep", 1],
@@ -17,7 +17,7 @@ test("due timers fire once, in the order of the table", () => {
   expect([fired, timers.nextAtMs]).toEqual([["linger", "sweep"], 9]);
 });
 
-test("further work does not postpone a timer, and its handler may set it again", () => {
+test("setIfEarlier never postpones a timer, and a handler may set its own timer again", () => {
   const timers = new Timers();
   timers.on("tick", (now) => timers.setIfEarlier("tick", now + 50));
   for (const atMs of [20, 10, 30]) timers.setIfEarlier("tick", atMs);

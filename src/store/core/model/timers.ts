@@ -1,25 +1,27 @@
-// All deadlines of one store, in one table. A part sets its timer when it has work, so an idle part costs nothing.
+// All timers of one store, in one table. A component sets its timer only when it has work, so an idle component costs
+// nothing.
 
 /** Timers that are due together fire in this order. */
 const TIMER_NAMES = [
-  // A frame has waited long enough for further items.
+  // Flushes frames that have been held for batching.
   "linger",
   "compaction",
-  // The holders must hear of the near cache's hits.
+  // Reports the near cache's hits to the holders.
   "hit-report",
   "call-timeout",
   "receipt-release",
-  // A lease ends: that of a reader which has not answered a revocation, and that of a replaced holder.
+  // These two fire when a lease expires: that of a reader which has not acknowledged a revocation, and that of a
+  // replaced holder.
   "revocation",
   "succession",
   // The wait for absent journals ends.
   "recovery",
-  // Counts the silence of members, and tries waiting calls again.
+  // Counts how long members have been silent, and retries waiting calls.
   "tick",
   "sweep",
-  // Placement must be looked at again.
+  // Recomputes the placement plan.
   "plan",
-  // These two go on with work that is too much for one step.
+  // These two continue work that was too large for one step.
   "sorting",
   "eviction",
 ] as const;
@@ -33,7 +35,7 @@ interface Timer {
   handler: Handler | undefined;
 }
 
-/** The timers of one store. Each fires once for each time that it is set. */
+/** The timers of one store. All are one-shot: a timer fires once each time it is set. */
 export class Timers {
   #nextAtMs = Infinity;
   readonly #all = TIMER_NAMES.map((): Timer => ({ atMs: Infinity, handler: undefined }));
@@ -42,17 +44,20 @@ export class Timers {
     return this.#nextAtMs;
   }
 
-  /** A timer without a handler only causes an update of the store. */
+  /** Registers a timer's handler. A timer without a handler only triggers an update of the store. */
   on(name: TimerName, handler: Handler): void {
     this.#named(name).handler = handler;
   }
 
-  /** Infinity stops it. */
+  /** Sets a timer's deadline. Infinity cancels the timer. */
   set(name: TimerName, atMs: number): void {
     this.#move(this.#named(name), atMs);
   }
 
-  /** For a timer that stands for many deadlines: an idle wake-up costs less than moving it with each of them. */
+  /**
+   * Moves a timer only to an earlier time. Use it for a timer that covers many deadlines: a spurious wake-up is cheaper
+   * than rescheduling for each deadline.
+   */
   setIfEarlier(name: TimerName, atMs: number): void {
     const timer = this.#named(name);
     if (atMs < timer.atMs) this.#move(timer, atMs);

@@ -1,26 +1,28 @@
-// What a call may wait for. The reason decides how its holder queues it, and explains its timeout.
+// The reasons for which a call may wait. The reason determines how the holder queues the call, and is reported if the
+// call times out.
 
 export const WAIT_REASONS = [
-  // The shard is open nowhere.
+  // No member has the shard open.
   "holder",
-  // The link between caller and holder is missing, or full.
+  // The link between the caller and the holder is missing or congested.
   "link",
-  // Earlier calls fill the window to the holder, or wait for its backups.
+  // Earlier calls fill the window to the holder, or are waiting for the holder's backups.
   "queue",
-  // The holder lacks the shard's data: it is on its way, on the disks of absent members, or too large.
+  // The holder lacks the shard's data, which is still being transferred, is on the disks of absent members, or does not
+  // fit in memory.
   "transfer",
   "journals",
   "memory",
-  // The holder is not sure that it is the only one.
+  // The holder cannot yet be sure that it is the shard's only holder.
   "lease",
   // Near caches still have the key.
   "readers",
-  // The receipts of earlier writes take too much room.
+  // The receipts of earlier writes use too much memory.
   "receipts",
-  // A write needs the backup's acknowledgement, or else `minMembers`.
+  // A write is waiting for the backup's acknowledgement, or for the cluster to reach `minMembers`.
   "backup",
   "members",
-  // The caller has sent the call, and knows no more.
+  // The caller has sent the call and is waiting for the answer, with no further information.
   "answer",
 ] as const;
 

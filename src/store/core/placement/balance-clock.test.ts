@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { BalanceClock } from "./balance-clock.js";
 
-test("holders that keep changing put the balance off for five minutes at most", () => {
+test("constantly changing holders postpone rebalancing by at most five minutes", () => {
   const clock = new BalanceClock();
   const dueAfterChangeAt = (seconds) => {
     clock.onSites([{ address: `member ${seconds}`, unreachable: [] }], 1_000 * seconds);
@@ -19,7 +19,7 @@ test.each([
   ["a member that was slow", 3, [1], 5_000],
   ["many members", 10, [], 10_000],
 ])(
-  "the balance of a small store waits as long as it should with %s",
+  "rebalancing a small store is delayed by the expected time with %s",
   (_, length, unreachable, dueMs) => {
     const clock = new BalanceClock();
     const sites = Array.from({ length }, (_, address) => ({ address, unreachable: [] }));
@@ -32,7 +32,7 @@ test.each([
   },
 );
 
-test("the same holders in another order, or one that stays silent, put nothing off", () => {
+test("rebalancing is not postponed by reordered holders, or by a holder that stays silent", () => {
   const clock = new BalanceClock();
   const sites = Array.from({ length: 9 }, (_, address) => ({ address, unreachable: [0] }));
   clock.onSites(sites, 0);
@@ -43,7 +43,7 @@ test("the same holders in another order, or one that stays silent, put nothing o
   expect([299_999, 300_000].map((now) => clock.scopeAt(now, true))).toEqual(["nothing", "copies"]);
 });
 
-test("the copies of a large store are not balanced while some holder is outgoing", () => {
+test("the copies of a large store are not rebalanced while any holder is outgoing", () => {
   const clock = new BalanceClock();
   clock.onSites([{ address: 0, unreachable: [], isOutgoing: true }], 0);
   expect([false, true].map((isEager) => clock.scopeAt(60_000, isEager))).toEqual([

@@ -1,19 +1,28 @@
-// Says what may move only to even out the load.
+// Decides when holders and copies may move purely to balance the load.
 
 import type { Site } from "../model/site.js";
 import type { Situation } from "./plan.js";
 import { FEW_HOLDERS } from "./sites.js";
 
-/** Without it, each step of a deploy undoes the balance of the one before, and the store is sent once more. */
+/**
+ * How long the holders must be stable before copies are rebalanced. Without this delay, each step of a deploy would
+ * undo the previous balance and transfer the store again.
+ */
 export const QUIET_MS = 60_000;
-/** Without it, holders that keep changing are never balanced. */
+/** The maximum delay before rebalancing. Without it, constantly changing holders would never be balanced. */
 const LONGEST_WAIT_MS = 300_000;
-/** Without it, a member that keeps falling silent gets shards back at once, and their calls wait for it again. */
+/**
+ * The pause after a silent member answers again. Without it, a member that keeps going silent would get shards back
+ * immediately, and their calls would stall again.
+ */
 const AFTER_SILENCE_MS = 5_000;
-/** Every member hears of each move, so without this pause a deploy of many holders costs far more frames. */
+/**
+ * The pause after a change among many holders. Every move is announced to every member, so without it a large deploy
+ * would cost far more frames.
+ */
 const SETTLING_MS = 10_000;
 
-/** The time for the balance of one store. */
+/** Schedules the rebalancing of one store. */
 export class BalanceClock {
   #holders = "";
   #changedAtMs = 0;
@@ -26,12 +35,13 @@ export class BalanceClock {
     return Math.min(this.#changedAtMs + QUIET_MS, this.#firstChangedAtMs + LONGEST_WAIT_MS);
   }
 
-  /** With `isEager`, copies do not wait for the quiet minute. */
+  /** Returns what may be rebalanced now. With `isEager`, copies may move without waiting for `QUIET_MS`. */
   scopeAt(now: number, isEager: boolean): Situation["balances"] {
     if (now >= this.#firstChangedAtMs + LONGEST_WAIT_MS) return "copies";
     if (now < this.#calmAtMs) return "nothing";
     if (isEager) return "copies";
-    // Beside outgoing holders only half of the copies may move, and the next balance would move them again.
+    // While there are outgoing holders, only half of the copies could move, and the next rebalancing would move them
+    // again.
     return now >= this.#dueAtMs && !this.#hasOutgoing ? "copies" : "holders";
   }
 
@@ -39,12 +49,12 @@ export class BalanceClock {
     return Math.min(...[this.#calmAtMs, this.#dueAtMs].filter((atMs) => atMs > now));
   }
 
-  /** The end of a probation counts as a change, because it frees copies to move. */
+  /** Records the current holders. The end of a probation counts as a change, because it allows more copies to move. */
   onSites(sites: readonly Site[], now: number): void {
     const silent = new Set(
       sites.flatMap((site) => (site.isSilent ? site.address : site.unreachable)),
     );
-    // A member that answers again was only slow, which is the sign of an overload.
+    // A silent member that answers again was only slow, which indicates overload.
     if (sites.some(({ address }) => this.#silent.has(address) && !silent.has(address)))
       this.#calmAtMs = Math.max(this.#calmAtMs, now + AFTER_SILENCE_MS);
     this.#silent = silent;

@@ -8,21 +8,24 @@ test.each([
   [25, 45, false, LIGHT],
   [25, 50, false, LIGHT],
   [25, 51, false, HEAVY],
-])("shares count by weight, with a tolerance: %i and %i", (light, heavy, isUneven, fullest) => {
-  const loads = new Loads();
-  loads.add(LIGHT, light);
-  loads.add(HEAVY, heavy);
-  expect(loads.isUneven(LIGHT, HEAVY)).toBe(isUneven);
-  expect(loads.fullestOf([LIGHT, HEAVY])).toBe(fullest);
-  expect(loads.fullestOf([HEAVY, LIGHT])).toBe(fullest);
-});
+])(
+  "loads are compared by weight, with a tolerance: %i at weight 1 and %i at weight 2",
+  (light, heavy, isUneven, fullest) => {
+    const loads = new Loads();
+    loads.add(LIGHT, light);
+    loads.add(HEAVY, heavy);
+    expect(loads.isUneven(LIGHT, HEAVY)).toBe(isUneven);
+    expect(loads.fullestOf([LIGHT, HEAVY])).toBe(fullest);
+    expect(loads.fullestOf([HEAVY, LIGHT])).toBe(fullest);
+  },
+);
 
-test("shards are dealt by weight, in whatever order the members are", () => {
+test("shards are distributed by weight, regardless of the order of the members", () => {
   const dealt = deal([LIGHT, HEAVY], 30);
   expect(dealt.filter((site) => site === HEAVY)).toHaveLength(20);
   expect(deal([HEAVY, LIGHT], 30)).toEqual(dealt);
 });
 
-test("the first of equal items is the least", () => {
+test("leastOf returns the first of equal items", () => {
   expect(leastOf(["ccc", "a", "b"], (a, b) => a.length - b.length)).toBe("a");
 });

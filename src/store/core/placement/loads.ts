@@ -7,7 +7,7 @@ const TOLERANCE = 0.08;
 
 type Weighted = Pick<Site, "hash" | "weight">;
 
-/** A count for each member. */
+/** The number of copies or shards at each member. */
 export class Loads {
   readonly #counts = new Map<Weighted, number>();
 
@@ -19,7 +19,7 @@ export class Loads {
     this.#counts.set(site, this.of(site) + count);
   }
 
-  /** Whether moving one would even out the two. Moving it back then would not. */
+  /** Whether moving one item from `from` to `to` would improve the balance. If so, moving it back would not. */
   isUneven(from: Weighted, to: Weighted): boolean {
     return (this.of(to) + 1) / to.weight < ((1 - TOLERANCE) * this.of(from)) / from.weight;
   }
@@ -38,7 +38,10 @@ export class Loads {
   }
 }
 
-/** Orders the members differently for each shard, so that a member shares its shards with many others. */
+/**
+ * A pseudo-random tie-breaker that orders members differently for each shard, so that a member shares its shards with
+ * many other members.
+ */
 export function lotOf({ hash }: Weighted, shard: number): number {
   const mixed = Math.imul(hash ^ Math.imul(shard + 1, 0x9e37_79b9), 0x85eb_ca6b);
   return Math.imul(mixed ^ (mixed >>> 15), 0xc2b2_ae35);
@@ -53,7 +56,7 @@ export function leastOf<Item>(
   return least;
 }
 
-/** Deals all shards out evenly. */
+/** Distributes all shards over the sites in proportion to their weights. */
 export function deal<Member extends Weighted>(
   sites: readonly Member[],
   shardCount: number,

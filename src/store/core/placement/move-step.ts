@@ -1,18 +1,18 @@
-// Takes one shard from where it is towards its plan: copy first, then hand over.
+// Computes the next step that moves one shard towards its plan: first copy, then hand over.
 //
-// Invariant: a backup that is in sync and answers stays until the members that replace it are in sync.
+// Invariant: a backup that is in sync and responsive is kept until the members that replace it are in sync.
 
 import type { Site } from "../model/site.js";
 import type { ShardPlan, ShardState } from "./plan.js";
 
-/** A shard at its holder. */
+/** The current state of a shard, as its holder sees it. */
 export interface Progress {
   readonly own: Site;
   readonly copies: ShardState["copies"];
-  /** The members that get its writes. */
+  /** The members to which the shard's writes are replicated. */
   readonly backups: readonly Site[];
   isInSync(site: Site): boolean;
-  /** Whether a further copy may begin now. A missing backup does not wait for that. */
+  /** Whether an additional copy may start now. A shard without a backup is not subject to this limit. */
   mayCopy(): boolean;
 }
 
@@ -27,13 +27,14 @@ export function nextStep(plan: ShardPlan, progress: Progress): Step {
   const { own, copies, isInSync, mayCopy } = progress;
   const planned = plan.sites.filter((site) => site !== own);
   if (planned.length === 0) return { backups: [] };
-  // A copy that has begun is finished even if the plan changes, or a restless cluster would finish none.
+  // Finish a copy in progress even if the plan has changed. Otherwise a constantly changing cluster would never finish
+  // any copy.
   const kept = progress.backups.filter(
     (site) => !site.isSilent && (isInSync(site) || planned.includes(site) || canFinish(site)),
   );
   if (!kept.some(isInSync)) return { backups: firstBackup(plan, progress, kept) };
 
-  // A holder that has to go leaves the second new copy to its successor.
+  // A departing holder leaves it to its successor to make the second new copy.
   const isGoing = !own.mayHold && plan.holder !== own;
   const needed = planned.filter((site) => !isGoing || site === plan.holder || copies.has(site));
   if ([...kept, ...needed].every(isInSync))
@@ -45,7 +46,9 @@ export function nextStep(plan: ShardPlan, progress: Progress): Step {
   return { backups: [...new Set([...kept, ...added])] };
 }
 
-/** The member that will be in sync soonest, even if it is leaving. */
+/**
+ * Chooses the backup for a shard that has none in sync: the member that will be in sync soonest, even if it is leaving.
+ */
 function firstBackup(
   plan: ShardPlan,
   { own, copies, backups }: Progress,

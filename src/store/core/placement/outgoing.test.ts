@@ -1,7 +1,10 @@
 import { expect, test } from "vitest";
 import { outgoingOf } from "./outgoing.js";
 
-/** One letter for each worker, oldest first: established, on probation, or a replacement on probation. */
+/**
+ * Returns the indexes of the outgoing workers. Each letter is a worker, oldest first: `e` is established, `p` is on
+ * probation, and `r` is a replacement on probation.
+ */
 function outgoingAmong(letters) {
   const workers = [...letters].map((letter, index) => ({
     address: `${index}`,
@@ -13,8 +16,8 @@ function outgoingAmong(letters) {
 }
 
 test.each([
-  ["no worker is outgoing while the new ones are fewer than the old ones", "eeepp", ""],
-  ["the old workers are outgoing once as many new ones run", "eeeppp", "012"],
+  ["no worker is outgoing while there are fewer new workers than old workers", "eeepp", ""],
+  ["the old workers are outgoing when there are as many new workers", "eeeppp", "012"],
   ["an old worker is outgoing even if it has restarted recently", "eerppp", "012"],
   ["the replicas of a recent deploy are outgoing in the next deploy", "errppp", "012"],
   ["in a rolling deploy, only the established workers are outgoing", "eerrrp", "01"],

@@ -17,18 +17,19 @@ export interface Worker {
 /** The shards that would be lost if all outgoing holders were killed, now or after the planned moves. */
 export interface Exposure {
   readonly shardCount: number;
-  /** Whether the plan gives at least one of these shards a copy at a new holder. */
+  /** Whether the plan gives at least one exposed shard a copy at a new holder. */
   readonly canShrink: boolean;
 }
 
 export const NO_EXPOSURE: Exposure = { shardCount: 0, canShrink: false };
 
 /**
- * The addresses of the outgoing holders. There are none until at least half of the workers are on probation.
+ * Returns the addresses of the outgoing holders. There are none until at least half of the workers are on probation.
  *
  * An old replica may be on probation too, after a recent deploy or restart. So if the younger half has joined without
- * replacing anyone, the whole older half is outgoing. In a rolling deploy the younger half has replaced others.
- * Without that condition, the first new replicas would count as outgoing, and their copies would be moved again.
+ * replacing any holder, the entire older half is outgoing. In a rolling deploy the younger half has replaced other
+ * holders, and only established workers are outgoing. Otherwise the first new replicas would count as outgoing, and
+ * their copies would move again.
  */
 export function outgoingOf(workers: readonly Worker[]): Set<string> {
   const half = Math.floor(workers.length / 2);
@@ -47,7 +48,8 @@ export function exposureOf(situation: Situation): Exposure {
   const plans = planOf(situation);
   const shards = situation.shards.map(({ copies }, shard) => ({
     isSafe: [...copies].some(([site, copy]) => copy === "whole" && isIncoming(site)),
-    // A new holder learns its room only from its copies, and may then have to give some back.
+    // Check the plan too. A new holder can measure its capacity only after it has copies, and may then have to give
+    // some up.
     willBeSafe: plans[shard]?.sites.some(isIncoming) === true,
   }));
   return {

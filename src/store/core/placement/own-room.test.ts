@@ -6,13 +6,13 @@ const MIB = 2 ** 20;
 test.each([
   ["a full store of which it has the larger copies", 1.05, Infinity],
   ["a store that is too large", 1.3, 44],
-])("the room in maxBytes for %s", (_, size, count) => {
+])("computes how many copies fit in maxBytes for %s", (_, size, count) => {
   const shortage = { allowance: { roomBytes: Infinity } };
   const room = new OwnRoom({ shardCount: 64, rules: { maxBytes: 64 }, shortage });
   expect(room.measure(Array(43).fill(size), 0).inMaxBytes).toBe(count);
 });
 
-test("room is lost at once, and returns after a quiet minute", () => {
+test("the capacity for copies drops immediately, and recovers only after a stable minute", () => {
   const allowance = { roomBytes: 0 };
   const room = new OwnRoom({
     shardCount: 64,
@@ -37,7 +37,7 @@ test("room is lost at once, and returns after a quiet minute", () => {
   }
 });
 
-test("a member remembers the store's size without copies", () => {
+test("a member remembers the store's size after it has no copies left", () => {
   const shortage = { allowance: { roomBytes: 2 * MIB } };
   const room = new OwnRoom({ shardCount: 4, rules: { maxBytes: MIB }, shortage });
   for (const sizes of [[MIB], []]) expect(room.measure(sizes, 0).inMemory).toBe(0);

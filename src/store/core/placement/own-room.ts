@@ -1,7 +1,8 @@
-// How many copies of a store this member has room for. A shortage alone moves no whole copy, so without this
-// number a member that is short of memory would keep its copies, and refuse their writes.
+// Estimates how many copies of a store this member has capacity for. A memory shortage alone moves no complete copy, so
+// without this estimate a member that is low on memory would keep its copies and refuse their writes.
 //
-// Invariant: a bound falls at once, and rises at most once a minute, so that copies do not swing back and forth.
+// Invariant: the estimate drops immediately, but rises at most once a minute, so that copies do not move back and
+// forth.
 
 import type { StoreContext } from "../cluster/store-context.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
@@ -9,14 +10,14 @@ import type { Room } from "../model/holder-notice.js";
 import { NO_NOTICE } from "../model/holder-notice.js";
 import { QUIET_MS } from "./balance-clock.js";
 
-/** Copies move before the limit is reached, because they go on growing meanwhile. */
+/** Copies move before the limit is reached, because they keep growing during the move. */
 const USABLE_SHARE = 0.9;
 
 type Context = Pick<StoreContext, "shardCount" | "rules" | "shortage">;
 
-/** The room of one store at this member. */
+/** The capacity of this member for one store. */
 export class OwnRoom {
-  /** The size of the store, judged by the copies that this member has, or had last. */
+  /** The store's total size, extrapolated from the copies that this member has, or last had. */
   storeBytes = 0;
   readonly #context: Context;
   #room = NO_NOTICE.room;
@@ -26,7 +27,7 @@ export class OwnRoom {
     this.#context = context;
   }
 
-  /** Takes the sizes of the member's whole copies. */
+  /** Updates the estimate from `sizes`, the sizes of this member's complete copies. */
   measure(sizes: readonly number[], now: number): Room {
     const { shardCount, rules, shortage } = this.#context;
     const { roomBytes } = shortage.allowance;
@@ -34,17 +35,18 @@ export class OwnRoom {
     if (sizes.length > 0) this.storeBytes = (shardCount * ownBytes) / sizes.length;
     const countIn = (bytes: number): number =>
       Math.floor((USABLE_SHARE * bytes * shardCount) / this.storeBytes);
-    // The guard leaves that much even to a process that has no memory.
+    // The guard allows `HARMLESS_BYTES` even when there is no free memory, so treat that much as zero.
     const inMemory = roomBytes > HARMLESS_BYTES ? countIn(roomBytes) : 0;
     const fitsMemory = this.storeBytes <= USABLE_SHARE * roomBytes;
-    // The copies that it lacks may be much smaller. Probation needs room for all, even in a full store.
+    // Count the copies that this member lacks at half the estimate, because they may be much smaller. Probation needs
+    // capacity for all copies, even in a full store.
     const fitsMaxBytes = ownBytes + (this.storeBytes - ownBytes) / 2 <= rules.maxBytes;
     const measured = {
       inMemory: fitsMemory ? Infinity : inMemory,
       inMaxBytes: fitsMaxBytes ? Infinity : countIn(rules.maxBytes),
     };
     const room = now < this.#mayRiseAtMs ? lesserOf(measured, this.#room) : measured;
-    // The quiet minute passes only while the room stands still below the measured one.
+    // Restart the one-minute delay unless the estimate is unchanged and below the measured capacity.
     if (isSame(room, measured) || !isSame(room, this.#room)) this.#mayRiseAtMs = now + QUIET_MS;
     this.#room = room;
     return room;

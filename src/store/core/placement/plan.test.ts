@@ -46,7 +46,7 @@ test.each([
   ["max-bytes", [NEW, { room: { ...ROOM, inMaxBytes: 0 } }, NEW], [0, 2]],
   ["outgoing", [OUTGOING, { ...OUTGOING, machine: "machine 2" }, NEW], [0, 2]],
   ["probation", [NEW, NEW, { machine: "machine 0" }], [1, 2]],
-])("a copy moves for the reason %s", (reason, traits, expected) => {
+])("a copy moves to avoid the risk '%s'", (reason, traits, expected) => {
   const sites = sitesOf(traits);
   const [plan] = planOf({ sites, shards: [shardAt(sites[0], sites[1])] });
   expect([plan.reason, addressesOf(plan)]).toEqual([reason, expected]);
@@ -57,25 +57,25 @@ test.each([
   ["no member is fit", [{}, NO_MEMORY, { ...IDLE, zone: "b" }]],
   ["all members leave", [LEAVING, LEAVING, LEAVING]],
   ["a leaver's copy finds no room", [{}, LEAVING, { refusesCopies: true }]],
-])("copies stay if %s", (_, traits) => {
+])("without rebalancing, copies stay in place if %s", (_, traits) => {
   const sites = sitesOf(traits);
   const plan = planOf({ sites, shards: range(8).map(() => shardAt(sites[0], sites[1])) });
   expect(loadsOf(plan, sites)).toEqual([8, 8, 0]);
 });
 
-test("a member that returns with its copies keeps its share without a balance", () => {
+test("a member that returns with its copies keeps its share, even without rebalancing", () => {
   const sites = sitesOf([{}, {}, { status: "starting", mayHold: false }]);
   const plan = planOf({ sites, shards: range(60).map(() => shardAt(...sites)) });
   expect(loadsOf(plan, sites)).toEqual([40, 40, 40]);
 });
 
-test("shares follow the weights", () => {
+test("each member's share of the copies is proportional to its weight", () => {
   const sites = sitesOf([{}, {}, {}, { weight: 2 }]);
   const shards = range(20).map(() => shardAt(sites[0], sites[1]));
   expect(loadsOf(planOf({ sites, shards, balances: "copies" }), sites)).toEqual([8, 8, 8, 16]);
 });
 
-test("a member's shards have their backups at different members, which share its crash", () => {
+test("the backups of one holder's shards are spread over the other members, so that they share the load after its crash", () => {
   const sites = sitesOf([{}, {}, {}]);
   let shards = range(64).map(() => shardAt(sites[0]));
   for (const count of [2, 2, 3, 3]) {
@@ -89,7 +89,10 @@ test("a member's shards have their backups at different members, which share its
   }
 });
 
-/** A shard is the digits of its members, the holder first. A "~" follows a partial copy. */
+/**
+ * Plans the shards in `texts`. Each shard is written as the digits of its members, holder first. A "~" marks a partial
+ * copy.
+ */
 function planned(traits, texts, rules) {
   const sites = sitesOf(traits);
   const shards = texts.split(" ").map((text) => ({
@@ -117,40 +120,136 @@ const COPIES = { balances: "copies" };
 const FIXED = { areHoldersFixed: true };
 
 test.each([
-  ["the last member gets all", [LEAVING, {}], "0 01", {}, "1 of 1 leaving, 1 of 1"],
-  ["a last member that cannot hold is a backup", [LEAVING, IDLE], "0", {}, "0 of 01 missing"],
-  ["a lone idle member keeps its shard", [IDLE], "0", COPIES, "0 of 0"],
-  ["a shard without a holder gets no copy", [IDLE, IDLE], "-", HOLDERS, "undefined of"],
   [
-    "a missing copy goes to the emptiest",
+    "the last remaining member gets all shards",
+    [LEAVING, {}],
+    "0 01",
+    {},
+    "1 of 1 leaving, 1 of 1",
+  ],
+  [
+    "a last remaining member that cannot be a holder becomes a backup",
+    [LEAVING, IDLE],
+    "0",
+    {},
+    "0 of 01 missing",
+  ],
+  ["a lone idle member keeps its shard", [IDLE], "0", COPIES, "0 of 0"],
+  ["a shard without a holder or copies gets no copy", [IDLE, IDLE], "-", HOLDERS, "undefined of"],
+  [
+    "a missing copy goes to the least loaded member",
     [{}, {}, {}],
     "01 0",
     HOLDERS,
     "0 of 01, 0 of 02 missing",
   ],
-  ["a missing copy follows the weights", [{}, HEAVY, {}], "01 0", {}, "0 of 01, 0 of 01 missing"],
-  ["the first reason stands", [LEAVING, {}, QUIET], "0", {}, "1 of 12 missing"],
-  ["a full member completes no copy", [{}, FULL, IDLE], "01~ 01", {}, "0 of 02 no-memory, 0 of 01"],
-  ["one of the two must be able to hold", [IDLE, QUIET, NO_MEMORY], "01", {}, "2 of 12 no-holder"],
+  [
+    "a missing copy is placed according to the members' weights",
+    [{}, HEAVY, {}],
+    "01 0",
+    {},
+    "0 of 01, 0 of 01 missing",
+  ],
+  [
+    "a shard with several reasons to move reports the first",
+    [LEAVING, {}, QUIET],
+    "0",
+    {},
+    "1 of 12 missing",
+  ],
+  [
+    "a member without free memory loses its partial copy, but keeps its complete copy",
+    [{}, FULL, IDLE],
+    "01~ 01",
+    {},
+    "0 of 02 no-memory, 0 of 01",
+  ],
+  [
+    "at least one of a shard's two members must be able to hold it",
+    [IDLE, QUIET, NO_MEMORY],
+    "01",
+    {},
+    "2 of 12 no-holder",
+  ],
   ["a starting member gets no new copy", [{}, IDLE, { status: "starting" }], "01", {}, "0 of 01"],
   [
-    "room for one copy takes one",
+    "a member with capacity for one copy gets only one",
     [{}, IDLE, { room: { ...ROOM, inMemory: 1 } }],
     "01 01",
     {},
     "0 of 02 unfit, 0 of 01",
   ],
-  ["a third copy does not move the holder", [{}, { weight: 2 }, HEAVY], "012", {}, "0 of 02"],
-  ["a balance may drop the holder's copy", [{}, { weight: 2 }, HEAVY], "012", HOLDERS, "2 of 12"],
-  ["a whole copy succeeds before a partial one", [LEAVING, {}, HEAVY], "012~", {}, "1 of 12"],
-  ["a partial copy succeeds before a new one", [LEAVING, {}, HEAVY], "01~", {}, "1 of 12 leaving"],
-  ["a fixed holder keeps its copy", [IDLE, {}, HEAVY], "012 01", FIXED, "0 of 02, 0 of 01"],
-  ["holders stay without a balance", [{}, {}], "01 01", {}, "0 of 01, 0 of 01"],
+  [
+    "dropping a third copy does not change the holder unless rebalancing is allowed",
+    [{}, { weight: 2 }, HEAVY],
+    "012",
+    {},
+    "0 of 02",
+  ],
+  [
+    "rebalancing may drop the holder's copy when a shard has three",
+    [{}, { weight: 2 }, HEAVY],
+    "012",
+    HOLDERS,
+    "2 of 12",
+  ],
+  [
+    "a member with a complete copy is preferred as successor to a member with a partial copy",
+    [LEAVING, {}, HEAVY],
+    "012~",
+    {},
+    "1 of 12",
+  ],
+  [
+    "a member with a partial copy is preferred as successor to a member without a copy",
+    [LEAVING, {}, HEAVY],
+    "01~",
+    {},
+    "1 of 12 leaving",
+  ],
+  [
+    "a holder that is fixed by hash keeps its copy",
+    [IDLE, {}, HEAVY],
+    "012 01",
+    FIXED,
+    "0 of 02, 0 of 01",
+  ],
+  [
+    "holders do not change unless rebalancing is allowed",
+    [{}, {}],
+    "01 01",
+    {},
+    "0 of 01, 0 of 01",
+  ],
   ["holders even out", [{}, {}], "01 01 01", HOLDERS, "1 of 01, 0 of 01, 0 of 01"],
-  ["a partial copy gets no shard", [{}, {}], "01~ 01", HOLDERS, "0 of 01, 1 of 01"],
-  ["a silent member gets no shard", [{}, { isSilent: true }], "01 01", HOLDERS, "0 of 01, 0 of 01"],
-  ["a balance moves a backup", [{}, {}, HEAVY], "01", { ...COPIES, ...FIXED }, "0 of 02 balance"],
-  ["a balance spares an unfit member", [{}, IDLE, { ...IDLE, ...HEAVY }], "01", COPIES, "0 of 01"],
+  [
+    "rebalancing does not make a member with a partial copy the holder",
+    [{}, {}],
+    "01~ 01",
+    HOLDERS,
+    "0 of 01, 1 of 01",
+  ],
+  [
+    "rebalancing does not make a silent member the holder",
+    [{}, { isSilent: true }],
+    "01 01",
+    HOLDERS,
+    "0 of 01, 0 of 01",
+  ],
+  [
+    "rebalancing moves a backup to a less loaded member",
+    [{}, {}, HEAVY],
+    "01",
+    { ...COPIES, ...FIXED },
+    "0 of 02 balance",
+  ],
+  [
+    "rebalancing moves no copy to an unfit member",
+    [{}, IDLE, { ...IDLE, ...HEAVY }],
+    "01",
+    COPIES,
+    "0 of 01",
+  ],
 ])("%s", (_, traits, shards, rules, expected) => {
   expect(planned(traits, shards, rules)).toBe(expected);
 });
@@ -165,7 +264,10 @@ function randomSituation(random, traits) {
   return { sites, shards, balances: "copies" };
 }
 
-/** Some holders are slower than others, so each round carries out only a part of the plan. */
+/**
+ * Applies plans until nothing moves, and returns the final plan. Each round applies only a random part of the plan,
+ * because some holders are slower than others.
+ */
 function restOf(situation, random) {
   const { shards } = situation;
   for (let round = 0; round < 60; round += 1) {
@@ -202,7 +304,7 @@ const TRAITS = [
   ...[{ room: { ...ROOM, inMemory: 9 } }, { room: { ...ROOM, inMaxBytes: 9 } }],
 ];
 
-test("all members make the same plan, and its moves end", () => {
+test("all members compute the same plan, and repeated planning converges", () => {
   for (const seed of range(150)) {
     const random = forkRandom(seed, "plan");
     const situation = randomSituation(random, TRAITS);
@@ -221,7 +323,7 @@ test("all members make the same plan, and its moves end", () => {
   }
 });
 
-test("at rest, each shard spans two zones and has a copy at an older member", () => {
+test("after all moves, each shard spans two zones and has a copy at an established member, where possible", () => {
   for (const seed of range(100)) {
     const random = forkRandom(seed, "plan");
     const situation = randomSituation(random, FIT_TRAITS);
@@ -234,7 +336,7 @@ test("at rest, each shard spans two zones and has a copy at an older member", ()
   }
 });
 
-test("at rest, equal members have about equal shares", () => {
+test("after all moves, equal members have about equal shares", () => {
   for (const seed of range(50)) {
     const random = forkRandom(seed, "plan");
     const situation = randomSituation(random, [{}]);
@@ -243,7 +345,7 @@ test("at rest, equal members have about equal shares", () => {
   }
 });
 
-test("a shard with a copy at a new replica that is still starting is not exposed", () => {
+test("a shard with a copy at a new replica that is still starting does not count as at risk in a deploy", () => {
   const sites = sitesOf([OUTGOING, NEW, { ...NEW, status: "starting", mayHold: false }]);
   const shards = [shardAt(sites[0], sites[2])];
   const situation = { sites, shards, balances: "nothing", areHoldersFixed: false };

@@ -1,37 +1,39 @@
-// The placement function: where each shard of a store should have its two copies, and which of them should serve.
-// Every holder plans all shards and carries out its own. So holders that see the same neither pick the same member for
-// everything, nor undo each other's moves.
+// The placement function. It decides where each shard of a store should have its two copies, and which copy should
+// serve. Every holder plans all shards, and carries out the plan for its own. So holders with the same view neither all
+// pick the same member, nor undo each other's moves.
 //
-// Invariant: a copy moves only if that lowers a risk, or evens out the load at equal risks. So moves end.
+// Invariant: a copy moves only if that lowers a risk, or evens out the load at equal risk. Moves therefore terminate.
 
 import type { Site } from "../model/site.js";
 import { Loads, leastOf, lotOf } from "./loads.js";
 import type { Option, Pair, Risk } from "./risks.js";
 import { compareRisks, isFit, isGrave, risksOf, unavoidableRisks } from "./risks.js";
 
-/** One shard as it is. */
+/** The current state of one shard. */
 export interface ShardState {
   /** Undefined if no member can hold it. */
   readonly holder: Site | undefined;
-  /** A copy that is on its way is `partial`. The holder always has one. */
+  /**
+   * The members that have a copy. A copy that is still being transferred is `partial`. The holder is always included.
+   */
   readonly copies: ReadonlyMap<Site, "whole" | "partial">;
 }
 
-/** All that placement depends on. */
+/** All inputs of the placement function. */
 export interface Situation {
   readonly sites: readonly Site[];
   readonly shards: readonly ShardState[];
-  /** What may move only to even out the load. `copies` includes `holders`. */
+  /** What may move purely to balance the load. `copies` implies `holders`. */
   readonly balances: "nothing" | "holders" | "copies";
-  /** Beside an older release, a hash names the holders. */
+  /** True while an older release is present. A hash then chooses the holders, and the plan cannot change them. */
   readonly areHoldersFixed: boolean;
 }
 
-/** One shard as it should be. */
+/** The planned state of one shard. */
 export interface ShardPlan {
   holder: Site | undefined;
   sites: Site[];
-  /** Why it gets a new copy. */
+  /** Why the shard gets a new copy, if it gets one. */
   reason: Risk | "missing" | "balance" | undefined;
 }
 
@@ -79,13 +81,19 @@ class Planner {
     return drafts;
   }
 
-  /** Leavers would wait in vain for a second member. */
+  /**
+   * Assigns the shard to the only member that stays. Leaving members would otherwise wait for a second member that does
+   * not exist.
+   */
   #leaveTo(sole: Site, draft: Draft): void {
     this.#assign(draft, [sole]);
     if (!draft.copies.has(sole)) draft.reason = "leaving";
   }
 
-  /** A third copy comes from a move, or from a member that has returned. Keeping it costs next to nothing. */
+  /**
+   * Keeps the best two of three or more copies. An extra copy comes from a move or from a member that has returned, and
+   * choosing it costs almost no transfer.
+   */
   #dropSurplus(draft: Draft): void {
     if (draft.sites.length <= 2) return;
     const options = draft.sites.map((site) => this.#optionOf(site, draft));
@@ -106,7 +114,7 @@ class Planner {
     if (draft.sites.length === 2) draft.reason = "missing";
   }
 
-  /** Returns true if it has replaced a copy. */
+  /** Replaces one copy if that lowers the shard's risk, and returns whether it did. */
   #lowerRisk(draft: Draft): boolean {
     const present = this.#pairOf(draft);
     if (present === undefined) return false;
@@ -124,7 +132,7 @@ class Planner {
     return true;
   }
 
-  /** The fullest member gives first, so that none both gives and takes. */
+  /** Evens out the load. The most loaded member gives up copies first, so that no member both gives and receives. */
   #balance(): void {
     const loads = this.#loads;
     const givers = new Set(this.#drafts.flatMap(({ sites }) => sites));
@@ -133,12 +141,16 @@ class Planner {
     }
   }
 
-  /** Moves one copy to the emptiest member that can take one. A copy that is only planned costs nothing to move. */
+  /**
+   * Moves one copy from `from` to the least loaded member that can take it. Copies that are only planned go first,
+   * because moving them costs nothing.
+   */
   #relieve(from: Site): boolean {
     const takers = this.#staying.filter((to) => this.#loads.isUneven(from, to));
     if (takers.length === 0) return false;
     const own = this.#drafts.filter(({ sites }) => sites.includes(from));
-    // In the order of the shards, a member would share all that it holds with one other, which a crash then leaves them to.
+    // Shuffle the shards. In shard order, a member would share all its shards with a single other member, which would
+    // inherit them all after a crash.
     own.sort((a, b) => lotOf(from, a.shard) - lotOf(from, b.shard));
     const planned = own.filter(({ copies }) => !copies.has(from));
     const movable = this.#situation.balances === "copies" ? [...planned, ...own] : planned;
@@ -160,7 +172,10 @@ class Planner {
     return true;
   }
 
-  /** Of a shard's two members, the one that holds fewer becomes its holder, once no copy has to move. */
+  /**
+   * Chooses each shard's holder. When no copy has to move, holders are also balanced: a shard goes to whichever of its
+   * two members holds fewer shards.
+   */
   #chooseHolders(): void {
     const drafts = this.#drafts;
     const held = new Loads();
@@ -185,7 +200,7 @@ class Planner {
     }
   }
 
-  /** The pairs of that site with each member that could get a copy. */
+  /** Returns the pairs of `kept` with each other member that could get a copy. */
   #pairsWith(kept: Site, draft: Draft): Pair[] {
     const first = this.#optionOf(kept, draft);
     return this.#staying
@@ -219,7 +234,7 @@ class Planner {
   }
 }
 
-/** By how long such a copy takes to become current. */
+/** Copy states, ordered by how long such a copy takes to become current. */
 const LAGS = ["whole", "partial", undefined] as const;
 
 function hasHolder(pair: Pair, { holder }: Draft): boolean {
@@ -230,7 +245,7 @@ function canServe({ mayHold, isSilent }: Site): boolean {
   return mayHold && !isSilent;
 }
 
-/** The safest pair, and of those the least loaded. */
+/** Returns the safest pair. Ties go to the least loaded pair. */
 function bestOf(pairs: readonly Pair[], shard: number): Pair | undefined {
   const loadOf = ([a, b]: Pair): number => a.load / a.site.weight + b.load / b.site.weight;
   const lotsOf = ([a, b]: Pair): number => lotOf(a.site, shard) + lotOf(b.site, shard);

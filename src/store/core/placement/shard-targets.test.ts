@@ -4,7 +4,10 @@ import { ShardTargets } from "./shard-targets.js";
 const [SERVED, BACKUP, LATER] = [undefined, 1, 2].map((round) => ({ state: "current", round }));
 const [WHOLE, PARTIAL] = ["whole", "partial"].map((state) => ({ state, round: 9 }));
 
-/** Each letter is a member. Later changes of `facts` show in the directory. */
+/**
+ * Creates a `ShardTargets` over a fake directory. Each letter is a member. Later changes to `facts` are visible in the
+ * directory.
+ */
 function targetsOf(facts) {
   const claimsOf = () =>
     new Map(Object.entries(facts.claims ?? {}).map(([at, state]) => [at, { state }]));
@@ -49,11 +52,11 @@ test.each([
   ["is opening at a full member", { ...OPENING, full: "c" }, "b"],
   ["is opening beside an earlier copy", { ...OPENING, copies: { b: WHOLE } }, "b"],
   ["is wanted by a partial copy", { ...OPENING, copies: { b: BACKUP, c: PARTIAL } }, "b"],
-])("the target of a shard that %s", (_, facts, target) => {
+])("chooses the expected target holder for a shard that %s", (_, facts, target) => {
   expect(targetsOf(facts).targets.targetOf(0)).toBe(target);
 });
 
-test("ties are broken in a fixed way, on which members of different releases must agree", () => {
+test("ties between members are broken deterministically, so that different releases agree", () => {
   const dealtWith = (copies) => {
     const { targets } = targetsOf({ copies, weightOfC: 1 });
     return Array.from({ length: 12 }, (_, shard) => targets.targetOf(shard)).join("");
@@ -62,7 +65,7 @@ test("ties are broken in a fixed way, on which members of different releases mus
   expect(dealtWith({ a: WHOLE, b: WHOLE })).toBe("abbababbabaa");
 });
 
-test("a target is found anew after a change of its shard, the takers or the shortages, and with two claims", () => {
+test("a cached target is recomputed when its shard, the takers or the shortages change, and whenever the shard has two claims", () => {
   const facts = { claims: { a: "wanted" } };
   const { targets, directory } = targetsOf(facts);
   const targetWith = (holder) => {
@@ -89,12 +92,12 @@ test.each([
   ["willHandOver", { full: "ab" }, "x"],
   ["willHandOver", { full: "abc" }, ""],
   ["willHandOver", { isOlder: true }, ""],
-])("%s with %j is true of '%s'", (question, facts, members) => {
+])("%s with %j is true for the members '%s'", (question, facts, members) => {
   const { targets } = targetsOf(facts);
   expect([..."abcx"].filter((at) => targets[question](at, 0))).toEqual([...members]);
 });
 
-test("a shard counts as arriving until it has arrived", () => {
+test("a shard stays in the arriving set until it is marked as arrived", () => {
   const { targets } = targetsOf({});
   for (const shard of [1, 2]) targets.setArriving(shard, true);
   targets.setArriving(1, false);

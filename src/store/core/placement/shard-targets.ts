@@ -1,7 +1,7 @@
-// Tells the claim protocol which member should hold each shard of a store. It reads only the registry, so all members
-// come to the same answer.
+// Decides, for the claim protocol, which member should hold each shard of a store. It reads only the registry, so all
+// members reach the same answer.
 //
-// Invariant: a shard that serves stays where it is until its holder names a successor.
+// Invariant: a serving shard stays where it is until its holder names a successor.
 
 import type { Placement } from "../../../shards/core/placement.js";
 import { isHeld } from "../../../shards/core/shard-entries.js";
@@ -12,15 +12,15 @@ import type { Site } from "../model/site.js";
 import { deal, leastOf, lotOf } from "./loads.js";
 import { siteHashOf } from "./sites.js";
 
-/** The targets of one store's shards. */
+/** Computes the target holder of each shard of one store. */
 export class ShardTargets implements Placement {
   readonly arriving = new Set<number>();
   readonly #directory: StoreDirectory;
   readonly #shardCount: number;
-  /** Where the shards of a new store open, and among which members they were dealt out. */
+  /** The initial assignment of a new store's shards, and the takers for which it was computed. */
   #dealt: { takers: ReadonlySet<string>; addresses: (string | undefined)[] } | undefined;
 
-  /** By shard. They hold for these takers and shortages. */
+  /** Cached targets by shard. The cache is valid only for these takers and shortages. */
   #known:
     | { takers: unknown; shortages: unknown; targets: Map<number, string | undefined> }
     | undefined;
@@ -39,7 +39,7 @@ export class ShardTargets implements Placement {
     else this.arriving.delete(shard);
   }
 
-  /** A claim, a copy or the successor has changed. */
+  /** Invalidates a shard's cached target. Called when its claims, copies or successor change. */
   onShardChanged(shard: number): void {
     this.#known?.targets.delete(shard);
   }
@@ -50,7 +50,7 @@ export class ShardTargets implements Placement {
     if (this.#known?.takers !== takers || this.#known.shortages !== shortages)
       this.#known = { takers, shortages, targets: new Map() };
     const { targets } = this.#known;
-    // Which of two open claims counts also depends on their members' stalls.
+    // Bypass the cache if there are several claims, because which claim wins also depends on their members' stalls.
     if (!targets.has(shard) || this.#directory.claimsOf(shard).size > 1)
       targets.set(shard, this.#find(shard));
     return targets.get(shard);
@@ -98,7 +98,10 @@ export class ShardTargets implements Placement {
     return [...takers].some((taker) => !directory.lacksRoom(taker, shard));
   }
 
-  /** The member that has the shard, or else the one that is giving it away. Empty if there is neither. */
+  /**
+   * Returns the member that holds the shard, or else the member that is handing it over, or an empty string if there is
+   * neither.
+   */
   #claimantOf(shard: number): string {
     const { excluded } = this;
     const holder = this.#directory.holderOf(shard);
@@ -111,7 +114,7 @@ export class ShardTargets implements Placement {
     return address;
   }
 
-  /** The most recent copy comes first. */
+  /** Orders listed copies with the most recent first. */
   #compare([a, first]: [string, Listing], [b, second]: [string, Listing], shard: number): number {
     const recencyOf = ({ state, round = 0 }: Listing): number =>
       state === "current" ? 1 + round : 0;
