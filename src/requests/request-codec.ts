@@ -32,7 +32,10 @@ type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
 
 const NONE: readonly never[] = [];
 
-/** Answers have been worked out already, and closing the link would lose them. So they get this much more room. */
+/**
+ * An answer's size is divided by this factor when it is counted towards a link's buffer limit. Its handler has already
+ * run, and closing the link for overflow would lose the result.
+ */
 const ANSWER_ROOM_FACTOR = 8;
 
 export function requestCodec(limits: MessageLimits): FrameCodec<RequestMessage> {
@@ -56,17 +59,23 @@ function heldBytes(message: RequestMessage): number {
   return bytes;
 }
 
-/** Reads the messages about requests. Malformed input throws. */
+/** Decodes requests, answers and cancels. Throws on malformed input. */
 class RequestReader {
   readonly #limits: MessageLimits;
-  /** Nearly every request names the same address, ours, so the last valid one is not checked again. */
+  /**
+   * The last address that passed validation. It is not validated again, because nearly every request contains the same
+   * address: this peer's own.
+   */
   #validAddress: string | undefined;
 
   constructor(limits: MessageLimits) {
     this.#limits = limits;
   }
 
-  /** Undefined, with a rejection, for a request that names a bad address. */
+  /**
+   * Decodes one message. For a request with an invalid address or too many hops, it records a rejection and returns
+   * undefined.
+   */
   read(
     type: RequestMessage["type"],
     reader: ByteReader,
@@ -157,7 +166,7 @@ function checkRequest(request: Request): void {
   const { asker, route } = request;
   if (asker !== "" && isToOne(request))
     throw new Error("A request's caller differs from its sender.");
-  // Such a route would loop, or deliver to one member many times.
+  // Reject a route that repeats an address. It would loop, or deliver to one member many times.
   if (route.length > 1 && new Set(route.map(({ address }) => address)).size < route.length) {
     throw new Error("A question goes to a member twice.");
   }
@@ -188,7 +197,7 @@ function readOwnershipField(reader: ByteReader, tag: number, to: Mutable<Request
   else reader.skip(tag);
 }
 
-/** Skips any field that is no part of the question's id. */
+/** Reads the `process` or `id` field, and skips any other field. */
 function readIdField(reader: ByteReader, tag: number, question: Mutable<QuestionId>): void {
   if (tag !== tags.QUESTION_ID.process && tag !== tags.QUESTION_ID.id) return reader.skip(tag);
   const value = reader.number();
@@ -247,7 +256,7 @@ function readText(reader: ByteReader, maxLength = Number.POSITIVE_INFINITY, what
   return text;
 }
 
-/** Writes a message about a request, with its tag. */
+/** Encodes the fields of a request, an answers frame or a cancel. */
 function writeRequestMessage(writer: ByteWriter, message: RequestMessage): void {
   writer.number(tags.QUESTION_ID.process, message.process);
   writer.number(tags.QUESTION_ID.id, message.id);

@@ -12,13 +12,19 @@ import {
 import { unlessString } from "../base/wrong-input.js";
 import { MAX_REQUEST_NAME_LENGTH } from "./core/message.js";
 
-/** The type of a handler's task: its schema's output, or else what its codec decodes, or else bytes. */
+/**
+ * The type of the value that a handler receives: the schema's output if there is a schema, otherwise the codec's
+ * decoded type, otherwise bytes.
+ */
 export type TaskOf<Schema, Decoded = Uint8Array> = Schema extends StandardSchema
   ? SchemaOutput<Schema>
   : Decoded;
-/** The type of a value that is sent under a schema: an asker's task, or a handler's result. */
+/**
+ * The type of a value to be sent under a schema, whether a request's task or a handler's result: the schema's input, or
+ * `unknown` without a schema.
+ */
 export type ResultOf<Schema> = Schema extends StandardSchema ? SchemaInput<Schema> : unknown;
-/** The type of an answer under the asker's schema. */
+/** The type of the answer that a caller receives: the output of the answer schema, or `unknown` without a schema. */
 export type AnswerOf<Schema> = Schema extends StandardSchema ? SchemaOutput<Schema> : unknown;
 
 /** How the task and the answer of a request are validated and encoded. */
@@ -28,19 +34,25 @@ export interface RequestFormat<
   Decoded = Uint8Array,
 > {
   /**
-   * The schema of tasks. The handler's peer refuses a task that does not match. Without a schema or a codec, a
-   * handler gets bytes, which for JSON are its text.
+   * The schema of the task, which is the value that the caller sends. The handler's peer refuses a task that does not
+   * match. Without a schema or a codec, the handler receives bytes; for a task sent as JSON, these are the JSON text.
    */
   readonly schema?: Task;
-  /** The schema of answers. An answer that does not match fails the request. Fields that it strips are not sent. */
+  /**
+   * The schema of the answer. If the handler's result does not match, the request fails. Fields that the schema strips
+   * are not sent.
+   */
   readonly answer?: Result;
-  /** Replaces JSON for the task and the answer. */
+  /** A codec that encodes the task and the answer instead of JSON. */
   readonly codec?: Codec<Decoded> | undefined;
   /** A different codec for the answer, as protobuf needs. Default: `codec`. */
   readonly answerCodec?: Codec | undefined;
 }
 
-/** What {@link defineRequest} returns. It can be passed wherever the name of a request is expected. */
+/**
+ * A request's name with its schemas and codecs, as returned by {@link defineRequest}. It can be passed wherever the
+ * name of a request is expected.
+ */
 export interface RequestDefinition<
   Task extends StandardSchema | undefined = undefined,
   Result extends StandardSchema | undefined = undefined,
@@ -50,13 +62,13 @@ export interface RequestDefinition<
   readonly name: string;
 }
 
-/** A format of any types. */
+/** A `RequestFormat` with any type arguments. */
 export type AnyFormat = RequestFormat<
   StandardSchema | undefined,
   StandardSchema | undefined,
   unknown
 >;
-/** A definition of any types. */
+/** A `RequestDefinition` with any type arguments. */
 export type AnyDefinition = AnyFormat & { readonly name: string };
 
 /** The names of the options in a {@link RequestFormat}. */
@@ -86,7 +98,7 @@ export function defineRequest<
 }
 
 /**
- * The checked definition for a name or definition. The options of the call override those of a definition.
+ * Validates a request's name or definition, and merges it with the call's options, which take precedence.
  *
  * @throws GossipError INVALID_OPTION
  */

@@ -1,4 +1,5 @@
-// The application's requests: it checks and encodes them for the core, and turns replies into answers or errors.
+// The application's side of requests. It validates and encodes requests for the core, and converts replies into answers
+// or errors.
 
 import { onAbort } from "../base/abort-listeners.js";
 import { BusyMap } from "../base/core/busy-map.js";
@@ -25,23 +26,32 @@ import { type AnswerOf, type AnyDefinition, definitionOf } from "./request-defin
 
 /** Options of {@link Peer.request}. */
 export interface RequestOptions<Result extends StandardSchema | undefined = undefined> {
-  /** The schema of the answer. Without it the answer is what the handler sent: bytes, or the value of its JSON. */
+  /**
+   * The schema of the answer. Without it, the answer is returned as the handler sent it: as bytes, or as the parsed
+   * JSON value.
+   */
   readonly answer?: Result;
-  /** Replaces JSON for the task and the answer. */
+  /** A codec that encodes the task and the answer instead of JSON. */
   readonly codec?: Codec | undefined;
   /** A different codec for the answer. Default: `codec`. */
   readonly answerCodec?: Codec | undefined;
-  /** Text for the handler's context. A member of a release without headers fails as `unsupported`. */
+  /**
+   * Text headers, which the handler receives in its context. If the member runs a release that does not support
+   * headers, the request fails as `unsupported`.
+   */
   readonly headers?: MessageHeaders | undefined;
   /** Cancels the request, and aborts the handler's signal. */
   readonly signal?: AbortSignal | undefined;
-  /** How long the answer may take. Default 10,000; 1 to 3,600,000. */
+  /** How long to wait for the answer. Default 10,000; 1 to 3,600,000. */
   readonly timeoutMs?: number | undefined;
   /** Only the owner of this key may run the request; any other member refuses it with NOT_OWNER. */
   readonly key?: string | undefined;
   /** With `key`: the {@link Peer.epoch} that the receiver must have. Default: any in which it owns the key. */
   readonly epoch?: string | undefined;
-  /** With `key`: the members that share the keys, as a text filter that the receiver applies too. Default: all. */
+  /**
+   * With `key`: a text filter that selects the members among which the keys are distributed. The receiver applies it
+   * too. Default: all.
+   */
   readonly where?: string | undefined;
 }
 
@@ -49,13 +59,13 @@ export interface RequestOptions<Result extends StandardSchema | undefined = unde
 export interface AskOptions<Result extends StandardSchema | undefined = undefined>
   extends Omit<RequestOptions<Result>, "key" | "epoch" | "where"> {
   /**
-   * The members to ask, as a function or as text like in {@link Peer.members}. Default: all members, this peer
-   * included.
+   * Selects the members to ask, with a function or a text filter as in {@link Peer.members}. Default: all members, this
+   * peer included.
    */
   readonly where?: MemberFilter | undefined;
 }
 
-/** The names of the options that every way to send a request takes. */
+/** The names of the options common to all methods that send a request. */
 export const SEND_OPTIONS = ["signal", "timeoutMs", "headers", "answer", "codec", "answerCodec"];
 
 const NONE_SENT: RequestFigures["requestsSent"] = {
@@ -71,10 +81,10 @@ const NONE_SENT: RequestFigures["requestsSent"] = {
   unsupported: 0,
 };
 
-/** Any options that every way to send a request takes. */
+/** The options common to all methods that send a request. */
 export type SendOptions = Omit<AskOptions<StandardSchema | undefined>, "where">;
 
-/** A request that is checked and encoded. It can be sent more than once. */
+/** A validated and encoded request. It can be sent more than once. */
 export interface PreparedRequest {
   readonly definition: AnyDefinition;
   readonly payload: Payload;
@@ -83,11 +93,14 @@ export interface PreparedRequest {
   readonly signal: AbortSignal | undefined;
 }
 
-/** Receives the result of a question. */
+/** Receives the replies to a question. */
 interface ReplyListener {
   /** Called once for each target. */
   onReply(reply: Reply): void;
-  /** Called once if no more replies come: the peer has stopped, or the asker's signal was aborted. */
+  /**
+   * Called once if the question is abandoned, because the peer has stopped or the caller's signal was aborted. No more
+   * replies follow.
+   */
   onGivenUp(reason: unknown): void;
 }
 
@@ -98,21 +111,24 @@ interface Asked {
   left: number;
 }
 
-/** The figures of requests in {@link Peer.stats}. */
+/** The statistics about requests in {@link Peer.stats}. */
 export interface RequestFigures {
-  /** This peer's own requests that ended, by outcome. A question counts once for each member that it asks. */
+  /**
+   * The number of this peer's own requests that have completed, by outcome. A question counts once for each member that
+   * it asks.
+   */
   readonly requestsSent: Readonly<Record<"answered" | "cancelled" | FailureReason, number>>;
-  /** Requests that got their turn at a handler of this peer, by outcome. */
+  /** The number of requests that were dispatched to this peer's handlers, by outcome. */
   readonly requestsHandled: Readonly<Record<"answered" | "failed", number>>;
 }
 
-/** The queues of requests. */
+/** The names of the request queues in the peer's statistics. */
 export type RequestQueue =
-  /** Requests of this peer's own application that are under way. */
+  /** Requests of this peer's own application that are pending. */
   | "ownRequests"
-  /** Incoming requests that this peer holds. */
+  /** Incoming requests that are queued, running, or remembered for deduplication. */
   | "heldRequests"
-  /** Requests that this peer has relayed. */
+  /** Requests that this peer is relaying for other members. */
   | "relayedRequests";
 
 /** One member's reply to a question: an answer or a failure. */
@@ -126,15 +142,15 @@ export type QuestionReply<Answer = unknown> =
   | {
       readonly type: "failed";
       readonly from: string;
-      /** Why the request failed, which also tells whether it may have run. */
+      /** Why the request failed. The reason also shows whether the handler may have run. */
       readonly reason: FailureReason;
-      /** A readable description. */
+      /** A human-readable description of the failure. */
       readonly message: string;
-      /** The `code` of a handler's error, where that has one. */
+      /** The `code` of the handler's error, if it has one. */
       readonly code?: string;
     };
 
-/** The requests of one peer. */
+/** The request feature of a peer: sends the application's requests, and owns its handlers. */
 export class Requests implements Feature {
   readonly handlers: Handlers;
   readonly #context: HandlersContext;
@@ -161,7 +177,8 @@ export class Requests implements Feature {
     const { mesh } = context;
     this.#context = context;
     const send = (linkId: number, frame: Message & { readonly asker?: string }): void => {
-      // Only a request that we relay names its asker.
+      // Send the asker's recent subscriptions first. `asker` is set only on requests that we relay; otherwise the asker
+      // is this peer.
       context.registry.core.sendAhead(linkId, frame.asker || undefined);
       mesh.context.send(linkId, frame);
     };
@@ -199,7 +216,11 @@ export class Requests implements Feature {
     return this.#core.outgoing.loadOf(address);
   }
 
-  /** @throws GossipError INVALID_VALUE or INVALID_OPTION. */
+  /**
+   * Validates and encodes a request.
+   *
+   * @throws GossipError INVALID_VALUE or INVALID_OPTION.
+   */
   prepare(request: string | AnyDefinition, value: unknown, options: SendOptions): PreparedRequest {
     const { limits, logger } = this.#context;
     const definition = definitionOf(request, options);
@@ -215,9 +236,9 @@ export class Requests implements Feature {
   }
 
   /**
-   * Asks members. The returned function gives up.
+   * Sends a request to each of the targets. Returns a function that cancels it.
    *
-   * @throws GossipError STOPPED; the reason of the signal, if that is aborted.
+   * @throws GossipError STOPPED; the signal's reason, if it is already aborted.
    */
   ask(
     { definition: { name }, payload, headers, timeoutMs, signal }: PreparedRequest,
@@ -272,7 +293,7 @@ export class Requests implements Feature {
     throw new GossipError("REQUEST_FAILED", message, { reason, handlerCode });
   }
 
-  /** The peer is stopping: aborts all handlers, and gives up all our requests. */
+  /** Aborts all running handlers, and fails all of this peer's pending requests with STOPPED. */
   stop(): void {
     const error = new GossipError("STOPPED", "the peer stopped before the answer arrived");
     this.#stopped = error;
@@ -290,7 +311,7 @@ export class Requests implements Feature {
     asked.listener.onReply(reply);
   }
 
-  /** Undefined if the question has ended already. */
+  /** Removes and returns a pending question. Returns undefined if it has already completed. */
   #end(id: number): Asked | undefined {
     const asked = this.#asked.take(id);
     if (asked === undefined) return undefined;
@@ -300,7 +321,7 @@ export class Requests implements Feature {
   }
 }
 
-/** Sends a request with the headers that the subscribers of traces add. */
+/** Sends a request inside a trace, if tracing is on, with the headers that the trace's subscribers add. */
 export function sendTraced<Result>(
   type: TracedCall["type"],
   member: string | undefined,
@@ -343,9 +364,9 @@ function invalidAnswer(from: string, error: unknown): QuestionReply {
   return { type: "failed", from, reason: "handler-failed", message, code: "INVALID_VALUE" };
 }
 
-/** Checks how long an answer may take, and fills in the default. */
+/** Validates a request's timeout, and applies the default. */
 export function checkTimeout(timeoutMs = REQUEST_TIMEOUT_MS): number {
-  // Digits in a string pass, and must not be appended to a time.
+  // A numeric string passes these comparisons. Convert it, or adding it to a time would concatenate.
   if (timeoutMs >= 1 && timeoutMs <= MAX_REQUEST_TIMEOUT_MS) return Number(timeoutMs);
   const message = `timeoutMs is ${optionText(timeoutMs)}: give a number of milliseconds from 1 to ${MAX_REQUEST_TIMEOUT_MS}`;
   throw new GossipError("INVALID_OPTION", message);

@@ -3,14 +3,16 @@
 import { thrownText } from "../base/core/thrown.js";
 import { type WakeUpEnvironment, WakeUpTimer } from "../base/wake-up-timer.js";
 
-/** The application's own check; see {@link PeerOptions.health}. */
+/** The application's own health check; see {@link PeerOptions.health}. */
 export interface HealthCheckOptions {
   /**
-   * Checks whether this process can do its work. If it cannot, the check throws, rejects or returns false; a
-   * text is the reason.
+   * Checks whether this process can do its work. To report that it cannot, the function throws, rejects, returns false,
+   * or returns a non-empty string that gives the reason.
    */
   readonly check: () => unknown;
-  /** From the end of one check to the next, in milliseconds. Default 1,000. From 10 to 3,600,000. */
+  /**
+   * The time from the end of one check to the start of the next, in milliseconds. Default 1,000. From 10 to 3,600,000.
+   */
   readonly intervalMs?: number | undefined;
   /** How long one check may take. Default 1,000. From 10 to 600,000. After that the peer reports `not-serving`. */
   readonly timeoutMs?: number | undefined;
@@ -19,18 +21,17 @@ export interface HealthCheckOptions {
 const INTERVAL_MS = 1_000;
 const TIMEOUT_MS = 1_000;
 
-/** Runs the health checks of one peer. */
 export class ApplicationCheck {
   readonly #options: HealthCheckOptions;
   readonly #environment: WakeUpEnvironment;
   readonly #onChecked: (fault: string | undefined) => void;
-  /** The number of the current check. Results of earlier ones come too late, and are ignored. */
+  /** The sequence number of the current check, used to ignore late results of earlier checks. */
   #latest = 0;
   readonly #wakeUp: WakeUpTimer;
-  /** The action at the next wake-up. */
+  /** What to do when the timer fires: start the next check, or time out the current one. */
   #due: () => void = () => this.#check();
 
-  /** `onChecked` gets the result of each check: the fault, or undefined if there is none. */
+  /** `onChecked` receives the result of each check: the reason for a failure, or undefined if the check passed. */
   constructor(
     options: HealthCheckOptions,
     environment: WakeUpEnvironment,
@@ -47,7 +48,7 @@ export class ApplicationCheck {
     this.#after(delayMs, () => this.#check());
   }
 
-  /** Call on any activity, because a wake-up may have been lost. */
+  /** Call this on any activity of the peer, in case the timer has failed to fire. */
   checkWake(): void {
     this.#wakeUp.check();
   }

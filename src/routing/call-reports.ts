@@ -1,5 +1,5 @@
-// Callers' evidence at one peer: it takes the outcomes of the application's calls, writes this peer's reports, and
-// marks the members that most callers find failing as degraded.
+// Passive health detection. This records the outcomes of the application's calls to other members, publishes them as
+// this peer's reports, and marks a member as degraded when most of its callers report it as failing.
 
 import { GossipError } from "../base/core/errors.js";
 import { type WakeUpEnvironment, WakeUpTimer } from "../base/wake-up-timer.js";
@@ -9,20 +9,19 @@ import { CallOutcomes } from "./core/call-outcomes.js";
 import { DegradedMembers } from "./core/degraded-members.js";
 import { REPORT_PERIOD_MS } from "./core/routing-timing.js";
 
-/** The dependencies of {@link CallReports}. */
 export interface CallReportsContext {
   readonly address: string;
   readonly environment: WakeUpEnvironment;
   isLive(address: string): boolean;
-  /** Replaces the report entries in this peer's record. */
+  /** Replaces the report entries in this peer's membership record. */
   write(entries: Readonly<Record<string, string>>): void;
 }
 
 const DEGRADED = { health: "degraded", reason: "most of its callers find it failing" } as const;
 
-/** The evidence of one peer. */
+/** Publishes this peer's call reports, and evaluates those of all members. */
 export class CallReports {
-  /** The calls that the application has reported, by outcome. */
+  /** The number of calls that the application has reported, by outcome. */
   readonly counts: Record<CallOutcome, number> = { ok: 0, failed: 0 };
   readonly #context: CallReportsContext;
   readonly #outcomes = new CallOutcomes();
@@ -36,7 +35,11 @@ export class CallReports {
     this.#wakeUp = new WakeUpTimer(context.environment, () => this.#onReportTimeout());
   }
 
-  /** @throws GossipError INVALID_OPTION. */
+  /**
+   * Records the outcome of a call to another live member.
+   *
+   * @throws GossipError INVALID_OPTION.
+   */
   report(address: string, outcome: CallOutcome): void {
     if (typeof address !== "string" || (outcome !== "ok" && outcome !== "failed")) {
       const message = `a report takes a member's address, and "ok" or "failed"`;
@@ -48,7 +51,10 @@ export class CallReports {
     if (this.#outcomes.add(address, outcome, context.environment.now())) this.#reportSoon();
   }
 
-  /** A member as applications see it. Its own `not-serving` takes precedence over its callers' reports. */
+  /**
+   * Returns the member as applications see it, with the health `degraded` if its callers report it as failing. A
+   * member's own `not-serving` takes precedence.
+   */
   judged<Seen extends Member>(member: Seen): Seen {
     const { address, status, health, reason } = member;
     if (!this.#degraded.has(address) || status !== "live" || health !== "serving") return member;
@@ -66,7 +72,7 @@ export class CallReports {
     return this.#degraded.set(member.address, reports);
   }
 
-  /** Call on any activity, because a wake-up may have been lost. */
+  /** Call this on any activity of the peer, in case the timer has failed to fire. */
   checkWake(): void {
     this.#wakeUp.check();
   }
@@ -89,7 +95,7 @@ export class CallReports {
     if (wanted.length === 0 && !this.#degraded.hasReportsOf(address)) return;
     this.#nextReportAtMs = now + REPORT_PERIOD_MS;
     write(reportEntries(wanted));
-    // Outcomes expire without any event.
+    // Keep polling while there are reports, because outcomes expire without any event.
     this.#reportSoon();
   }
 }

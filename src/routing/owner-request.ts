@@ -11,13 +11,13 @@ import { checkTimeout, type RequestOptions } from "../requests/requests.js";
 export interface OwnerRequestOptions<Result extends StandardSchema | undefined = undefined>
   extends Omit<RequestOptions<Result>, "key" | "epoch"> {
   /**
-   * Whether the request may run twice. If so, the peer sends it again when its owner fails, leaves or loses the
-   * key before it answers.
+   * Whether the request may safely run twice. If true, the peer retries it when the owner fails, leaves or loses the
+   * key before answering.
    */
   readonly idempotent?: boolean | undefined;
 }
 
-/** The owner of one key, over time. */
+/** Looks up the current owner of one key, and waits for it to change. */
 export interface OwnerSource {
   /** The address of the current owner. */
   owner(): string | undefined;
@@ -32,10 +32,13 @@ type Ask<Answer> = (
   signal: AbortSignal | undefined,
 ) => Promise<Answer>;
 
-/** After a refusal the two member lists differ, usually for milliseconds. The pause doubles with each retry. */
+/**
+ * The backoff after a refusal. A refusal means that the two peers' member lists differ, which usually lasts only
+ * milliseconds. The delay doubles with each retry.
+ */
 const RETRY_BACKOFF = { baseMs: 25, maxMs: 1_000 };
 
-/** Asks the owner until one answers or the timeout ends. */
+/** Sends the request to the key's current owner, and retries until it gets an answer or times out. */
 export async function askOwner<Answer>(
   source: OwnerSource,
   options: Pick<OwnerRequestOptions, "signal" | "timeoutMs" | "idempotent">,
@@ -48,7 +51,7 @@ export async function askOwner<Answer>(
     signal?.throwIfAborted();
     const leftMs = Math.ceil(endsAtMs - source.now());
     const owner = source.owner();
-    // The refusal of a former owner does not explain why there is none now.
+    // If the key has no owner, report that instead of an earlier owner's refusal.
     if (owner === undefined && fault?.code === "NOT_OWNER") fault = undefined;
     if (leftMs < 1) throw fault ?? new GossipError("NOT_OWNER", source.whyNoOwner());
     if (owner !== undefined) {
@@ -70,7 +73,7 @@ export async function askOwner<Answer>(
   }
 }
 
-/** Cancels the request once another member owns the key. */
+/** Runs `ask`, and aborts it as soon as another member becomes the key's owner. */
 async function whileOwner<Answer>(
   source: OwnerSource,
   owner: string,
@@ -84,7 +87,7 @@ async function whileOwner<Answer>(
     .waitFor(() => (source.owner() ?? owner) !== owner, { signal: watch.signal })
     .then(
       () => request.abort(new GossipError("REQUEST_FAILED", message, { reason: "timed-out" })),
-      // The request has ended, or ends with the same error.
+      // The wait was rejected because the request has completed, or because of an error that also fails the request.
       () => {},
     );
   try {

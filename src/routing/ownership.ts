@@ -14,7 +14,7 @@ import { keyHashOf, OwnerSet } from "./core/owner-set.js";
 
 /** Options of {@link Peer.owner} and {@link Peer.isOwner}. */
 export interface OwnerOptions {
-  /** The members that share the keys. Default: all that are ready and serving. */
+  /** Selects the members among which the keys are distributed. Default: all that are ready and serving. */
   readonly where?: MemberFilter | undefined;
 }
 
@@ -22,7 +22,10 @@ export interface OwnerOptions {
 export interface OwnersOptions extends OwnerOptions {
   /** The number of owners. Default 1; fewer if there are no more. */
   readonly count?: number | undefined;
-  /** A metadata key. Members with different values of it come first, as for copies in several zones. */
+  /**
+   * A metadata key, such as `zone`. Members with distinct values for it are chosen first, for example to place copies
+   * in several zones.
+   */
   readonly spread?: string | undefined;
 }
 
@@ -37,11 +40,11 @@ export interface KeyMove {
 
 /** The ownership counters of {@link Peer.stats}. */
 export interface OwnershipFigures {
-  /** How often a look-up of an owner found another {@link Peer.epoch} than the look-up before it. */
+  /** The number of times that an owner look-up found a different {@link Peer.epoch} than the previous look-up. */
   epochChanges: number;
-  /** Keys that {@link Peer.moves} reported as having left their owner. */
+  /** The number of keys that {@link Peer.moves} reported as having moved away from their owner. */
   keysMoved: number;
-  /** Requests that this peer refused with NOT_OWNER. */
+  /** The number of requests that this peer refused with NOT_OWNER. */
   ownerRefusals: number;
 }
 
@@ -50,22 +53,24 @@ const MAX_SETS = 64;
 
 const NOBODY = new OwnerSet([]);
 
-/** The dependencies of {@link Ownership}. */
 export interface OwnershipContext {
   members(): MemberMap;
-  /** False for members that take no requests. */
+  /** Returns false for members that do not support requests, and so cannot own keys. */
   mayOwn(address: string): boolean;
   capabilitiesOf(address: string): number;
-  /** Whether this peer's list may be incomplete. It then names no owner. */
+  /** Whether this peer's member list may be incomplete. While it is, no key has an owner. */
   isJoining(): boolean;
   readonly minMembers: number;
 }
 
-/** The owners of keys, as one peer sees them. */
+/** Computes the owners of keys from this peer's member list. */
 export class Ownership {
   readonly figures: OwnershipFigures = { epochChanges: 0, keysMoved: 0, ownerRefusals: 0 };
   readonly #context: OwnershipContext;
-  /** By text filter. A function may pick other members each time, so its set is not cached. */
+  /**
+   * The cached owner sets, by text filter. Sets for function filters are not cached, because a function may select
+   * different members each time.
+   */
   readonly #sets = new Map<string | undefined, OwnerSet>();
   #members: MemberMap | undefined;
   #lastEpoch: string | undefined;
@@ -74,7 +79,7 @@ export class Ownership {
     this.#context = context;
   }
 
-  /** A member changed: drops the caches. */
+  /** Invalidates the caches. Call it when a member has changed. */
   onChanged(): void {
     this.#members = undefined;
     this.#sets.clear();
@@ -115,7 +120,7 @@ export class Ownership {
   }
 
   /**
-   * The condition that the receiver of a request checks; undefined without a key.
+   * Builds the ownership condition that the receiver of a request will check. Returns undefined if there is no key.
    *
    * @throws GossipError INVALID_OPTION; REQUEST_FAILED if the receiver cannot apply `where`.
    */
@@ -136,12 +141,15 @@ export class Ownership {
       const message = `${receiver} runs a release that cannot check where on a request: update it`;
       throw new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });
     }
-    // Older receivers compare the epoch in any case.
+    // Send our epoch even if the caller gave none, because older releases ignore `isAnyEpoch` and always compare it.
     const isAnyEpoch = epoch === undefined;
     return { epoch: epoch ?? this.epoch, keyHash: keyHashIn(key), where, isAnyEpoch };
   }
 
-  /** Why this peer, at that address, refuses a request; undefined if it owns the key. */
+  /**
+   * Checks a request's ownership condition at this peer, whose address is `address`. Returns the reason for refusing
+   * the request, or undefined if the condition holds.
+   */
   refusalOf(address: string, claim: RequestOwnership): string | undefined {
     const isEpochRight = claim.isAnyEpoch === true || claim.epoch === this.epoch;
     let reason = "the member does not own that key, by its present member list";
@@ -157,7 +165,7 @@ export class Ownership {
     return `${reason} (its epoch is ${this.epoch})`;
   }
 
-  /** The members that share the keys now. */
+  /** Returns the current set of owners among the members that match `where`. */
   setOf(where: MemberFilter | undefined): OwnerSet {
     if (this.#context.isJoining()) return NOBODY;
     if (typeof where === "function") return this.#newSet(where);
@@ -188,7 +196,7 @@ export class Ownership {
     return [...this.#members.values()].filter(({ address }) => this.#context.mayOwn(address));
   }
 
-  /** Whether the member checks keys by the rules from before shards. */
+  /** Whether the member runs a release that has requests but no shards, and so computes owners by the older rules. */
   #isOlder(address: string): boolean {
     const { requests, shards } = CAPABILITIES;
     return (this.#context.capabilitiesOf(address) & (requests | shards)) === requests;
@@ -196,7 +204,8 @@ export class Ownership {
 }
 
 /**
- * The filter that travels with a request, if it can.
+ * Returns the filter to send with a request. Only a text filter with a key can be sent; any other is ignored with a
+ * warning.
  *
  * @throws GossipError INVALID_OPTION for malformed text.
  */
@@ -215,7 +224,7 @@ export function requestFilter(
   return undefined;
 }
 
-/** The owner of each of these keys in that set. */
+/** Maps each key to the address of its owner in the set. */
 export function ownersOf(keys: readonly string[], set: OwnerSet): ReadonlyMap<string, string> {
   const owners = new Map<string, string>();
   for (const key of keys) {
@@ -231,7 +240,10 @@ export function keyHashIn(key: string): number {
   throw new GossipError("INVALID_OPTION", `a key must be a string, not ${typeText(key)}`);
 }
 
-/** Sorts first the members whose value of `key` has not occurred yet. */
+/**
+ * Reorders the members so that the first member with each distinct value of the metadata key `key` comes before all
+ * others.
+ */
 function apart(members: readonly Member[], key: string): readonly Member[] {
   const seen = new Set<unknown>();
   const [first, others]: [Member[], Member[]] = [[], []];

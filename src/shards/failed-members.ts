@@ -1,11 +1,15 @@
-// The members that have failed lately: whether this peer is on the larger side, and which may only be paused.
+// Tracks recently failed members, to decide whether this peer is on the larger side of a split, and whether a failed
+// member may only be paused.
 
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PortProbeOutcome } from "../transport/transport.js";
 
 /** Failures within this time count as one incident. */
 const INCIDENT_MS = 60_000;
-/** A member is declared failed about 1.5 s after its last answer, so this waits for 8 s after that answer. */
+/**
+ * How long to wait for a failed member that may only be paused. A member is declared failed about 1.5 s after its last
+ * answer, so the wait ends about 8 s after that answer.
+ */
 const GRACE_MS = 6_500;
 const PROBE_TIMEOUT_MS = 300;
 
@@ -14,11 +18,10 @@ interface Failure {
   port: "untried" | "accepting" | "dead";
 }
 
-/** The recent failures that one peer has seen. */
 export class FailedMembers {
   readonly #context: FeatureContext;
   readonly #onGraceEnded: () => void;
-  /** Oldest first. */
+  /** The recent failures by address, oldest first. */
   readonly #failures = new Map<string, Failure>();
 
   constructor(context: FeatureContext, onGraceEnded: () => void) {
@@ -35,7 +38,7 @@ export class FailedMembers {
     if (status === "failed") this.#failures.set(address, { atMs: now, port: "untried" });
   }
 
-  /** Whether members have failed, and more than half are left. */
+  /** Whether members have failed recently, and the remaining members outnumber them. */
   isMajority(now: number): boolean {
     const live = this.#context.mesh.context.membership.liveMembers();
     const failed = [...this.#failures].filter(
@@ -44,7 +47,10 @@ export class FailedMembers {
     return failed.length > 0 && live.size + 1 > failed.length;
   }
 
-  /** A paused process still accepts connections, so it is waited for until its port says otherwise. */
+  /**
+   * Returns the time until which to wait for a failed member. A paused process still accepts connections, so the wait
+   * ends early only if a probe finds its port dead.
+   */
   graceEndMs(address: string, now: number): number {
     const failure = this.#failures.get(address);
     if (failure === undefined || failure.port === "dead" || now >= failure.atMs + GRACE_MS)
@@ -54,7 +60,10 @@ export class FailedMembers {
     return failure.atMs + GRACE_MS;
   }
 
-  /** The connection is held, because a proxy in front of a dead process accepts it too, and then closes it. */
+  /**
+   * Probes the member's port. The connection is kept open, because a proxy in front of a dead process also accepts it
+   * at first, and only then closes it.
+   */
   #probe(address: string, failure: Failure): void {
     const onEnd = (outcome: PortProbeOutcome): void => {
       if (outcome === "accepted") return;

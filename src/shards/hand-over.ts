@@ -1,5 +1,5 @@
-// Carries the state of a closed shard to its next holder, in pieces. The next holder asks for each piece, so a
-// request can be repeated safely. All fetches from one member share a window.
+// Transfers the state of a closed shard to its next holder, in pieces. The next holder pulls each piece by its offset,
+// so a request can safely be retried. All fetches from one member share a flow-control window.
 
 import * as v from "valibot";
 import { GossipError } from "../base/core/errors.js";
@@ -11,14 +11,19 @@ import type { Parcel } from "./core/shard-slot.js";
 /** The name of the request for a piece. */
 export const PIECE_REQUEST = "gossip/shard-state";
 export const MAX_STATE_BYTES = 64 * 1_024 * 1_024;
-/** The parcel's id and its length, as two doubles. The length is -1 without state. */
+/**
+ * The size of a piece's header: the parcel's id and its total length, as two doubles. The length is -1 if there is no
+ * state.
+ */
 const HEAD_BYTES = 16;
 const WINDOW_BYTES = 1_024 * 1_024;
-/** Release 0.2.0 sends at most its `maxPayloadBytes`. */
+/**
+ * The maximum size of a piece. A holder of release 0.2.0 may send less, because it is limited by its `maxPayloadBytes`.
+ */
 const PIECE_BYTES = 250_000;
 const MIN_FIRST_PIECE_BYTES = 4_096;
 const MAX_FIRST_PIECE_BYTES = 65_000;
-/** Long enough for a whole window on a slow line. */
+/** The timeout for one piece. It is long enough to transfer a full window over a slow connection. */
 const PIECE_TIMEOUT_MS = 30_000;
 
 const WHOLE = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
@@ -38,7 +43,7 @@ export interface PieceRequest {
   readonly maxBytes: number;
 }
 
-/** The answer for one piece, in at most `maxBytes`. */
+/** Encodes the piece of a parcel that starts at `offset`, in at most `maxBytes` including the header. */
 export function pieceOf(
   { id, state }: Parcel,
   offset: number,
@@ -54,18 +59,24 @@ export function pieceOf(
   return { bytes, isLast: offset + data.length >= (state?.length ?? 0) };
 }
 
-/** The fetches from one member. */
+/** The state shared by all fetches from one member. */
 interface Source {
   readonly window: TransferWindow;
-  /** Follows the size of the latest state, so that many small shards move at once, and few large ones pause. */
+  /**
+   * The size to request for a shard's first piece. It follows the size of the last state fetched, so that many small
+   * shards move concurrently, while only a few large ones are paused at a time.
+   */
   firstPieceBytes: number;
   fetchCount: number;
 }
 
-/** By peer, and by the address of the holder. */
+/** Keyed by the fetching peer's `Requests`, and then by the holder's address. */
 const SOURCES = new WeakMap<Requests, Map<string, Source>>();
 
-/** Fetches all pieces. Resolves with undefined if the holder refuses, which it does with an empty answer. */
+/**
+ * Fetches all pieces of a shard's state. Resolves with undefined if the holder refuses, which it signals with an empty
+ * answer.
+ */
 export async function fetchParcel(
   requests: Requests,
   from: string,
@@ -134,7 +145,8 @@ function fetchPieces(
     parcel.state?.set(data, offset);
     missingBytes -= data.length;
     if (missingBytes <= 0) return resolve(parcel);
-    // After a later piece this finds a rest only if the holder has sent less than it was asked for.
+    // After the first piece, request the rest of the state. After a later piece, this requests more only if the holder
+    // sent fewer bytes than were requested.
     for (let at = offset + data.length; at < end; at += PIECE_BYTES) {
       window.proceed(() => start(at, Math.min(PIECE_BYTES, end - at)));
     }

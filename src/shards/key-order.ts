@@ -1,20 +1,20 @@
-// Keeps one caller's requests to a key in order. A request goes to a holder only behind its predecessor, so that
-// it cannot overtake one that the previous holder has refused.
+// Keeps one caller's requests to a key in order. A request is sent to a holder only after its predecessor has completed
+// or was sent to the same holder. It therefore cannot overtake an earlier request that the previous holder refused.
 
 import type { Clock } from "../base/clock.js";
 import { type WaitOptions, Waits } from "../base/waits.js";
 
-/** One request, from its call to its end. */
+/** A pending request's place in the linked list of requests to its key. */
 export interface Ticket {
   readonly key: string;
   before: Ticket | undefined;
   after: Ticket | undefined;
-  /** The holder that has the request now. */
+  /** The holder to which the request is currently in flight, if any. */
   sentTo: string | undefined;
   waits: Waits | undefined;
 }
 
-/** The requests of one set of shards that are under way. */
+/** Orders the pending requests to one set of shards, key by key. */
 export class KeyOrder {
   readonly #clock: Clock;
   readonly #last = new Map<string, Ticket>();
@@ -35,7 +35,7 @@ export class KeyOrder {
     return before === undefined || (holder !== undefined && before.sentTo === holder);
   }
 
-  /** Resolves once the request may go to the present holder. */
+  /** Resolves when the request may be sent to the current holder. */
   turn(ticket: Ticket, holder: () => string | undefined, options: WaitOptions): Promise<void> {
     ticket.waits ??= new Waits(this.#clock);
     const whyNot = (): string => "an earlier request to the key has not ended";

@@ -4,7 +4,7 @@ import { memoryLease } from "../../test/support/memory-lease.js";
 import { Tenure } from "./lease.js";
 
 test.each([300, 5_000])(
-  "a contender waits for the holder's duration of %i ms, not for its own",
+  "a contender takes over a lease after the holder's duration of %i ms, regardless of its own duration",
   async (durationMs) => {
     const clock = new ManualClock();
     const records = new Map([["job", { holder: "crashed", token: 1, durationMs, revision: "1" }]]);

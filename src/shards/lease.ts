@@ -1,39 +1,43 @@
-// A lock with a fencing token, on any store that can compare and set. The store needs no clock: a contender
-// takes a lease over once it has seen the same revision for the holder's whole duration, on its own monotonic clock.
+// A lock with a fencing token, on any store that supports compare-and-set. The store needs no clock: a contender takes
+// a lease over when it has seen the same revision for the holder's full duration, measured on its own monotonic clock.
 
 import { GossipError } from "../base/core/errors.js";
 import { pause, withTimeout } from "../base/timeouts.js";
 import { optionText } from "../base/wrong-input.js";
 import type { Environment } from "../transport/host/environment.js";
 
-/** What a store keeps for one lease. */
+/** The record that a lease store keeps for one singleton. */
 export interface LeaseRecord {
-  /** Identifies the run that holds the lease; empty once it is released. */
+  /** Identifies the current holder of the lease. Empty after the lease has been released. */
   readonly holder: string;
-  /** Rises by one with each acquisition. */
+  /** The fencing token, which increases by one with each acquisition. */
   readonly token: number;
   /** How long the holder may run without a renewal. */
   readonly durationMs: number;
 }
 
-/** A record as it was read. */
+/** A lease record as read from the store, with its revision. */
 export interface StoredLease extends LeaseRecord {
-  /** Changes with every write, also with one of an equal record. */
+  /** Must change with every write, even if the written record is identical. */
   readonly revision: string;
 }
 
 /**
- * A store for the leases of singletons, with one record for each name. It must never delete a record, or tokens
- * would start again. Its methods reject on any fault; the singleton reports that and retries.
+ * A store for the leases of singletons, with one record for each name. It must never delete a record, because the
+ * fencing tokens would restart. Its methods should reject on any error; the singleton then reports the error and
+ * retries.
  */
 export interface Lease {
-  /** How long a holder may run without a renewal, and so the wait after a crash. Default 15,000; at least 100. */
+  /**
+   * How long a holder may run without renewing the lease, and therefore how long a successor waits after a crash.
+   * Default 15,000; at least 100.
+   */
   readonly durationMs?: number | undefined;
   /** Resolves with the latest record, or with undefined if there is none. */
   read(name: string, signal: AbortSignal): Promise<StoredLease | undefined>;
   /**
-   * Atomically stores the record if the stored revision is `revision`, or if that is undefined and there is no
-   * record. Resolves with the new revision, or with undefined if the comparison failed.
+   * Compare-and-set: atomically stores the record if the stored revision equals `revision`, or if `revision` is
+   * undefined and no record exists. Resolves with the new revision, or with undefined if the comparison failed.
    */
   write(
     name: string,
@@ -46,7 +50,10 @@ export interface Lease {
 export const DEFAULT_DURATION_MS = 15_000;
 const MIN_DURATION_MS = 100;
 const MAX_DURATION_MS = 3_600_000;
-/** The holder gives up at this share of the duration, which leaves a margin for clock drift and for its own end. */
+/**
+ * The holder treats its lease as lost after this fraction of the duration. The rest is a margin for clock drift, and
+ * for the function to end.
+ */
 const VALID_SHARE = 0.8;
 const RENEWAL_SHARE = 0.25;
 const POLL_SHARE = 0.1;
@@ -68,17 +75,16 @@ export function checkedLease(lease: Lease): Lease {
   throw new GossipError("INVALID_OPTION", message);
 }
 
-/** What a tenure is made from. */
 export interface TenureContext {
   readonly lease: Lease;
   readonly name: string;
-  /** Unique to this runner, whose tenures follow one another. */
+  /** The holder id to write. It is unique to this runner, which has only one tenure at a time. */
   readonly holder: string;
-  /** The token of this runner's previous tenure, so that tokens rise even if the record was deleted. */
+  /** The token of this runner's previous tenure, so that tokens keep increasing even if the record was deleted. */
   readonly lastToken: number;
   readonly environment: Pick<Environment, "now" | "setTimer">;
   onFault(what: string, cause?: unknown): void;
-  /** The store has failed for so long that another member should try. */
+  /** Called when the store has been failing for so long that another member should try instead. */
   onUnreachable(): void;
 }
 
@@ -111,10 +117,12 @@ export class Tenure {
         const now = environment.now();
         if (seen === undefined || seen.revision !== stored?.revision)
           seen = { revision: stored?.revision, atMs: now };
-        // Our own name is there after an earlier tenure, or if a write took effect without an answer.
+        // A record with our own holder id does not block us. It remains from an earlier tenure, or from a write that
+        // succeeded but whose response was lost.
         const isHeld = stored !== undefined && stored.holder !== "" && stored.holder !== holder;
         if (isHeld && now - seen.atMs < stored.durationMs) return;
-        // From here on the lease must be released, because a write may take effect without an answer.
+        // A non-zero token makes `release` act. Set it before the write, which may succeed even if its response is
+        // lost.
         this.#token = Math.max(stored?.token ?? 0, lastToken) + 1;
         await this.#write(holder, stored?.revision, each);
       });
@@ -126,7 +134,10 @@ export class Tenure {
     }
   }
 
-  /** Renews the lease until the signal is aborted. `onLost` comes at the local deadline, even while a renewal hangs. */
+  /**
+   * Renews the lease until the signal is aborted. `onLost` is called at the local deadline, even if a renewal is
+   * hanging.
+   */
   async keep(signal: AbortSignal, onLost: (cause: string) => void): Promise<void> {
     const { environment, holder } = this.#context;
     let cancelDeadline = (): void => {};
@@ -152,7 +163,7 @@ export class Tenure {
     if (isTaken) onLost("another member has taken it");
   }
 
-  /** Lets a successor start at once. If this fails, the lease expires. */
+  /** Releases the lease, so that a successor can start immediately. If this fails, the lease simply expires. */
   async release(stopped: AbortSignal): Promise<void> {
     if (this.#token === 0) return;
     await this.#attempt("the lease cannot be released", stopped, (signal) =>
@@ -160,7 +171,10 @@ export class Tenure {
     );
   }
 
-  /** Returns false if the lease is no longer ours. A failed comparison may be due to our own unanswered write. */
+  /**
+   * Updates our record, and returns false if another holder has taken the lease. After a failed comparison it rereads
+   * the record, because the cause may be an earlier write of ours whose response was lost.
+   */
   async #rewrite(holder: string, signal: AbortSignal): Promise<boolean> {
     while (!(await this.#write(holder, this.#revision, signal))) {
       const stored = await this.#read(signal);
@@ -187,7 +201,7 @@ export class Tenure {
   ): Promise<boolean> {
     const { lease, name, environment } = this.#context;
     const [token, durationMs] = [this.#token, this.#durationMs];
-    // The time counts from before the write, because a contender may see the record before we get the answer.
+    // Measure validity from before the write, because a contender may see the record before we receive the response.
     const sentAtMs = environment.now();
     const written = await lease.write(name, { holder, token, durationMs }, revision, signal);
     signal.throwIfAborted();
@@ -197,7 +211,7 @@ export class Tenure {
     return true;
   }
 
-  /** Reports only the first fault of a series. */
+  /** Runs a store operation with a timeout. Of consecutive failures, only the first is reported. */
   async #attempt(
     what: string,
     signal: AbortSignal,

@@ -1,16 +1,17 @@
-// Paces the opens of one group, so that they do not time out behind each other in a small database pool.
+// Limits how many shards of one group open concurrently, so that the opens do not time out while they queue for a small
+// database pool.
 
 import type { Clock } from "../base/clock.js";
 import { Pace } from "./core/pace.js";
 
 const FIRST_PACE = 64;
 
-/** The opens that run, and those that wait for their turn. */
+/** Runs opens up to an adaptive concurrency limit, and queues the rest. */
 export class OpenQueue {
   readonly #clock: Pick<Clock, "now">;
   readonly #pace: Pace;
   readonly #waiting = new Map<number, () => void>();
-  /** The waiting shards that requests need. */
+  /** The queued shards that a request is waiting for. */
   readonly #urgent = new Set<number>();
 
   constructor(clock: Pick<Clock, "now">, timeoutMs: number) {
@@ -36,7 +37,10 @@ export class OpenQueue {
     this.#startNext();
   }
 
-  /** Urgent opens may exceed the pace, because the running ones may be waiting for them. */
+  /**
+   * Starts queued opens. Urgent ones may exceed the limit up to twofold, because the running opens may be waiting for
+   * them.
+   */
   #startNext(): void {
     const pace = this.#pace;
     for (const shard of this.#urgent) {

@@ -10,19 +10,22 @@ import { OpenQueue } from "./open-queue.js";
 import type { ShardFaults } from "./shard-faults.js";
 import { notHeld, ShardHandlers } from "./shard-handlers.js";
 
-/** What `open` gets beside the shard and its state. */
+/** The third argument of a shard's `open` function. */
 export interface OpenContext {
-  /** Aborted when `open` fails or takes longer than `timeoutMs`, when `close` has ended, or when the peer stops. */
+  /**
+   * Aborted when `open` fails or takes longer than `timeoutMs`, when the shard's `close` has completed, or when the
+   * peer stops.
+   */
   readonly signal: AbortSignal;
 }
 
-/** What `close` gets beside the state and the shard. */
+/** The third argument of a shard's `close` function. */
 export interface CloseContext {
   /** Why the shard closes. */
   readonly reason: CloseReason;
 }
 
-/** The application's functions. */
+/** The application's callbacks for opening, closing and merging a shard. */
 export interface ShardLifecycle<State> {
   open(
     shard: number,
@@ -37,7 +40,7 @@ export interface ShardLifecycle<State> {
 interface OpenShard<State> {
   readonly state: State;
   readonly handlers: ShardHandlers;
-  /** Aborts the signal of its `open`. */
+  /** Controls the signal that was passed to the shard's `open`. */
   readonly life: AbortController;
   merging?: Promise<void>;
 }
@@ -48,7 +51,7 @@ export class OpenShards<State> {
   readonly #environment: Environment;
   readonly #stopped: AbortSignal;
   readonly #faults: ShardFaults;
-  /** Aborted once running handlers are no longer waited for. */
+  /** Aborted when closing shards should stop waiting for their running handlers. */
   readonly #patience = new AbortController();
   readonly #queue: OpenQueue;
   readonly #shards = new Map<number, OpenShard<State>>();
@@ -70,7 +73,10 @@ export class OpenShards<State> {
     return this.#shards.size;
   }
 
-  /** Names the shard whose handler has hung for longest. Keys may be secrets. */
+  /**
+   * A warning about the shard whose handler has hung the longest. It names the shard but not the key, which may be a
+   * secret.
+   */
   get warning(): string | undefined {
     const all = Array.from(this.#shards, ([shard, { handlers }]) => ({
       shard,
@@ -82,18 +88,19 @@ export class OpenShards<State> {
     return `${problem}: make it end when its signal aborts, or restart this member`;
   }
 
-  /** Waits for its turn, calls `onStart`, and opens the shard. Rejects with the fault of `open`. */
+  /** Waits in the open queue, calls `onStart`, and opens the shard. Rejects with the error of `open`. */
   open(shard: number, handedOver: Uint8Array | undefined, onStart: () => void): Promise<void> {
     return this.#queue.run(shard, async () => {
       const life = new AbortController();
       onStart();
       try {
         await this.#inTime(async (inTime) => {
-          // A copy, because a failed `open` gets the same bytes again.
+          // Pass a copy, because a retry after a failed `open` must get the original bytes.
           const state = await this.#lifecycle.open(shard, handedOver?.slice(), {
             signal: life.signal,
           });
-          // Another copy may have served meanwhile, so the application must not save this one.
+          // If `open` finished after its timeout, another copy may have served requests since. Close this one as a
+          // conflict, so that the application does not save it.
           if (inTime.aborted) void this.#discard(shard, state, "conflict");
           else
             this.#shards.set(shard, {
@@ -109,12 +116,14 @@ export class OpenShards<State> {
     });
   }
 
-  /** A request waits for the shard. */
+  /** Prioritises a queued open, because a request is waiting for the shard. */
   hurry(shard: number): void {
     this.#queue.hurry(shard);
   }
 
-  /** Waits for running handlers, and resolves with the bytes for the next holder. Never rejects. */
+  /**
+   * Waits for the running handlers, closes the shard, and resolves with the state for the next holder. Never rejects.
+   */
   async close(shard: number, reason: CloseReason): Promise<Uint8Array | undefined> {
     const open = this.#shards.get(shard);
     if (open === undefined) return undefined;
@@ -136,7 +145,9 @@ export class OpenShards<State> {
     }
   }
 
-  /** Gives the winner of a conflict the loser's bytes, once its running handlers have ended. Never rejects. */
+  /**
+   * Waits for the winning copy's running handlers, and then calls `merge` with the losing copy's state. Never rejects.
+   */
   async merge(shard: number, lost: Uint8Array | undefined): Promise<void> {
     const open = this.#shards.get(shard);
     if (open === undefined) return;
@@ -162,12 +173,15 @@ export class OpenShards<State> {
     return open.handlers.run(request, lane, () => handler(open.state));
   }
 
-  /** From now on a shard closes without its running handlers. */
+  /** From this call on, shards close without waiting for their running handlers. */
   abandonHandlers(reason: unknown): void {
     this.#patience.abort(reason);
   }
 
-  /** Lets the application release its resources, without waiting for it. Calls back for each shard with bytes. */
+  /**
+   * Calls `close` for every open shard so that the application can release its resources, but does not wait for it.
+   * `onBytes` is called for each shard whose `close` returns state.
+   */
   stop(onBytes: (shard: number) => void): void {
     this.abandonHandlers(this.#stopped.reason);
     for (const [shard, { state, handlers, life }] of this.#shards) {

@@ -1,17 +1,20 @@
-// Lets a reloaded module replace the functions of a group, while the group's host keeps its claims. So the shards
-// stay at this member with their state, and a singleton does not move to a process that still has the old code.
+// Lets a hot-reloaded module replace the functions of a group, while the group's host keeps its claims. The shards thus
+// stay at this member with their state, and a singleton does not move to a process that still runs the old code.
 
 import type { HostedGroup } from "./shard-host.js";
 
-/** Stands between a host and the registrations of its group, and directs each call to the right one. */
+/**
+ * Sits between a host and the successive registrations of its group. It routes `open` to the latest registration, and
+ * `close` and `merge` to the one that opened the shard.
+ */
 export class ReplaceableGroup<State = unknown> {
-  /** What the host gets in place of a registration. */
+  /** The proxy that the host is given instead of a registration. */
   readonly hosted: HostedGroup<State>;
-  /** An ending host opens no more shards. */
+  /** Whether the host is ending. It then opens no more shards, so a new registration needs a new host. */
   isEnding = false;
   #latest: HostedGroup<State>;
   #closingCount = 0;
-  /** Only the code that has made a state can close it. */
+  /** The registration that opened each shard. Only the code that created a state can close it. */
   readonly #openers = new Map<number, HostedGroup<State>>();
 
   constructor(first: HostedGroup<State>) {
@@ -40,12 +43,15 @@ export class ReplaceableGroup<State = unknown> {
     };
   }
 
-  /** Whether a `close` is running, or a singleton's function is being waited for. */
+  /** Whether a `close` is running. For a singleton, that means waiting for its function to end. */
   get isClosing(): boolean {
     return this.#closingCount > 0;
   }
 
-  /** Returns false if the new registration needs a host of its own. The earlier one is replaced in either case. */
+  /**
+   * Replaces the latest registration. Returns false if the new one is incompatible with the host, and so needs a new
+   * host. The earlier registration is notified in either case.
+   */
   replace(next: HostedGroup<State>): boolean {
     const latest = this.#latest;
     latest.onReplaced?.();

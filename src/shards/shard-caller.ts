@@ -16,17 +16,16 @@ import { NOT_HELD, notHeld } from "./shard-handlers.js";
 /** How long a request can wait. */
 interface Deadline {
   readonly endsAtMs: number;
-  /** Its signal may end it earlier. */
+  /** Whether the request has a signal, which may abort it before the deadline. */
   readonly hasSignal: boolean;
 }
 
-/** The requests of this peer to one set of shards. */
 export class ShardCaller {
   readonly #groups: ShardGroups;
   readonly #group: GroupId;
   readonly #count: number;
   readonly #order: KeyOrder;
-  /** By shard: the claim that was last told of a waiting request, and that request's deadline. */
+  /** For each shard, the claim that was last notified of a waiting request, and the earliest deadline sent to it. */
   readonly #needs = new Map<number, Deadline & { readonly claim: string }>();
 
   constructor(groups: ShardGroups, group: GroupId, count: number) {
@@ -103,7 +102,7 @@ export class ShardCaller {
     };
   }
 
-  /** Tells the member that is about to open the shard how long a request can wait. */
+  /** Notifies the member that is about to open the shard that a request is waiting, and for how long it can wait. */
   #announceNeed(shard: number, { endsAtMs, hasSignal }: Deadline): void {
     const { requests, environment } = this.#groups.context;
     const opener = this.#openerOf(shard);
@@ -122,7 +121,10 @@ export class ShardCaller {
     void kept(requests.request(address, requests.prepare(NEED_REQUEST, need, {})));
   }
 
-  /** The sole claimant of a shard that is not open yet, or else a candidate that still listens. */
+  /**
+   * Returns the member that is expected to open the shard: its sole claimant or, if there is no claim, a candidate
+   * whose join is in the listening stage.
+   */
   #openerOf(shard: number): { address: string; claim: string } | undefined {
     const { directory } = this.#groups;
     const [only, other] = directory.claimsOf(this.#group, shard);
@@ -155,7 +157,10 @@ function isListening({ isAdmitted, reserveWeight }: Candidacy): boolean {
   return !isAdmitted && reserveWeight > 0;
 }
 
-/** A request that has only waited did not run, so it may be sent again. */
+/**
+ * Converts the error of a request that only waited and never ran into a NOT_OWNER refusal, so that it is retried.
+ * Rethrows other errors.
+ */
 function asRefusal(error: unknown): never {
   const code = thrownCode(error);
   const isRefused = error instanceof GossipError && error.handlerCode === NOT_HELD;

@@ -1,4 +1,5 @@
-// Reports the faults of one group. A fault usually hits many shards at once, so equal ones become one error.
+// Reports the errors of one group. An error usually affects many shards at once, so identical errors are combined into
+// one report.
 
 import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
@@ -14,13 +15,13 @@ interface Fault {
   readonly shards: number[];
 }
 
-/** The group as messages name it, such as `shards "carts"`. */
+/** Formats a group for use in messages, such as `shards "carts"`. */
 export function groupText(group: GroupId): string {
   const slash = group.indexOf("/");
   return `${group.slice(0, slash)} ${JSON.stringify(group.slice(slash + 1))}`;
 }
 
-/** The faults of one group that are not reported yet. */
+/** Collects a group's errors for a short time, and then reports them. */
 export class ShardFaults {
   readonly #group: GroupId;
   readonly #environment: Pick<Environment, "setTimer">;
@@ -55,7 +56,7 @@ export class ShardFaults {
     this.#faults.set(text, fault);
   }
 
-  /** Reports what waits, and later faults without a delay. */
+  /** Flushes the pending errors. Later errors are reported without the batching delay. */
   stop(): void {
     this.#isStopped = true;
     this.#flush();

@@ -1,4 +1,5 @@
-// All shards and singletons of one peer: their directory, the groups that it is a candidate for, and their end.
+// Manages all shards and singletons of one peer: the directory, the groups for which the peer is a candidate, and their
+// hand-over when it leaves.
 
 import * as v from "valibot";
 import { GossipError, stopped } from "../base/core/errors.js";
@@ -25,11 +26,11 @@ import { type ShardStats, statsOf } from "./shard-stats.js";
 
 const MAX_NAME_LENGTH = 128;
 const MAX_KEPT_LOSSES = 8;
-/** A replacement that has waited this long causes a warning. */
+/** A warning is logged if hot-reloaded code has waited this long for the replaced code to end. */
 const SLOW_REPLACEMENT_MS = 2_000;
 export const DEFAULT_TIMEOUT_MS = 30_000;
 
-/** The request by which a caller says that it waits for a shard. */
+/** The request with which a caller notifies a shard's future holder that it is waiting for the shard. */
 export const NEED_REQUEST = "gossip/shard-needed";
 const NEED_SCHEMA: StandardSchema<Need> = v.object({
   group: v.string(),
@@ -48,13 +49,13 @@ export interface Need {
 /** Options that {@link Peer.shards} and {@link Peer.singleton} share. */
 export interface HoldingOptions {
   /**
-   * The limit for each step of a move: `open`, the running handlers, `close`, the end of a singleton's function,
-   * and the wait for a successor. Default 30,000; 1 to 3,600,000.
+   * The timeout for each step of a move: `open`, the running handlers, `close`, the end of a singleton's function, and
+   * the wait for a successor. Default 30,000; 1 to 3,600,000.
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * Gets each fault: SHARD_FAILED, STATE_LOST, LEASE_FAILED, or INVALID_OPTION if members disagree on `count`.
-   * Faults also go to the peer's logger. With neither, they become process warnings.
+   * Called with each error: SHARD_FAILED, STATE_LOST, LEASE_FAILED, or INVALID_OPTION if members disagree on `count`.
+   * Errors also go to the peer's logger. Without `onError` and without a logger, they become process warnings.
    */
   readonly onError?: ((error: GossipError) => void) | undefined;
 }
@@ -63,41 +64,46 @@ export interface HoldingOptions {
 export interface GroupsContext extends FeatureContext {
   readonly registry: PeerRegistry;
   readonly requests: Requests;
-  /** Others cannot declare this peer failed after a shorter stall. */
+  /** A stall shorter than this cannot make other members declare this peer failed. */
   readonly stallMs: number;
   standing(): Standing;
 }
 
-/** The figures of shards and singletons in {@link Peer.stats}. */
+/** The statistics about shards and singletons in {@link Peer.stats}. */
 export interface ShardFigures {
-  /** Shards and singletons that are open at this peer. */
+  /** The number of shards and singletons that are open at this peer. */
   readonly shardsOpen: number;
-  /** Moves of shards and singletons that this peer has seen, anywhere in the cluster. */
+  /** The number of moves of shards and singletons that this peer has seen, anywhere in the cluster. */
   readonly shardMoves: number;
-  /** Errors that this peer's shards and singletons have reported. */
+  /** The number of errors that this peer's shards and singletons have reported. */
   readonly shardFaults: number;
-  /** Those of them, stores included, that reported lost state. */
+  /** The number of errors that reported lost state, including those of stores. */
   readonly stateLosses: number;
 }
 
 /** The shards and singletons of one peer. */
 export class ShardGroups implements Feature, Service {
-  /** Whatever a tick changes goes through the registry, which has the other services updated. */
+  /**
+   * A timeout of this service need not update the other services. Its changes all go through the registry, which
+   * updates them itself.
+   */
   readonly timesOutAlone = true;
-  /** Whether a registration replaces an earlier one of the same name, as a reloaded module needs. */
+  /**
+   * Whether registering a group replaces an earlier one of the same name instead of throwing. Hot reloading needs this.
+   */
   mayReplace = false;
   readonly context: GroupsContext;
   readonly directory: ShardDirectory;
-  /** Requests that wait for a holder, and a leave that waits for requests. */
+  /** Pending waits: of requests for a holder, and of a leave for pending requests. */
   readonly waits: Waits;
   readonly #failed: FailedMembers;
   readonly #hosts = new Map<GroupId, ShardHost>();
-  /** Each of these hosts takes its place in `#hosts` once the host that it replaces has ended. */
+  /** New hosts that are waiting for the host they replace to end. Each then moves to `#hosts`. */
   readonly #replacements = new Map<GroupId, ShardHost>();
   readonly #replaceables = new WeakMap<object, ReplaceableGroup>();
   readonly #stopped = new AbortController();
   #requestCount = 0;
-  /** The latest reports of lost state, each with its time of day. */
+  /** The latest reports of lost state, each with its wall-clock time. */
   readonly latestLosses: { readonly message: string; readonly at: number }[] = [];
   #losses = 0;
   #faults = 0;
@@ -173,7 +179,7 @@ export class ShardGroups implements Feature, Service {
   }
 
   /**
-   * Makes this peer a candidate.
+   * Registers this peer as a candidate for holding the group's shards.
    *
    * @throws GossipError INVALID_OPTION or STOPPED
    */
@@ -203,7 +209,7 @@ export class ShardGroups implements Feature, Service {
     return host as ShardHost<State>;
   }
 
-  /** Whether a new registration of the group waits for the end of the earlier one. */
+  /** Whether a new registration of the group is waiting for the earlier one to end. */
   isReplacing(group: GroupId): boolean {
     return this.#replacements.has(group);
   }
@@ -214,7 +220,8 @@ export class ShardGroups implements Feature, Service {
     const replaceable = this.#replaceables.get(host);
     if (replaceable !== undefined) replaceable.isEnding = true;
     await host.end();
-    // After the first confirmation every member has stopped sending here, and after the second it has our refusals.
+    // Confirm twice. After the first confirmation, every member has stopped sending shard requests here. After the
+    // second, every member has received our refusals of those that were in flight.
     const { registry, environment, leaveTimeoutMs } = this.context;
     await withTimeout(environment, leaveTimeoutMs, this.#stopped.signal, async (signal) => {
       await registry.confirmed({ signal }, { spares: ONCE_SUPPLIED });
@@ -236,7 +243,8 @@ export class ShardGroups implements Feature, Service {
    * @throws GossipError STOPPED
    */
   onRequestStart(): void {
-    // A handler that the leave waits for may still need a shard.
+    // Keep accepting requests while handlers are running, because a handler that the leave waits for may still need a
+    // shard.
     const { requests } = this.context;
     if ((this.#hasLeft && !requests.handlers.isWorking) || this.#stopped.signal.aborted)
       throw stopped();
@@ -248,23 +256,29 @@ export class ShardGroups implements Feature, Service {
     if (this.#hasLeft) this.waits.lookSoon();
   }
 
-  /** This peer's phase or health, or the member list, has changed. */
+  /** Called when this peer's phase or health, or the member list, has changed. */
   onStandingChanged(): void {
     for (const host of this.#hosts.values()) host.wake();
   }
 
-  /** Resolves once the shards that belong elsewhere have gone. */
+  /** Resolves when the shards that belong at other members have moved there, or have stopped making progress. */
   async handedOver(): Promise<void> {
     await Promise.all([...this.#hosts.values()].map((host) => host.handedOver()));
   }
 
-  /** The process is about to end, and waiting for a slow handler would lose the state of its whole shard. */
+  /**
+   * Stops waiting for running handlers. The process is about to exit, and waiting for a slow handler would lose the
+   * state of its whole shard.
+   */
   abandonHandlers(): void {
     const reason = new Error("the time for requests in a shutdown is over");
     for (const host of this.#hosts.values()) host.shards.abandonHandlers(reason);
   }
 
-  /** Internal groups go on, because the application may need them until it has ended. */
+  /**
+   * Hands over all of the application's shards and singletons. Internal groups keep running, because the application
+   * may need them until it has shut down.
+   */
   async endAll(): Promise<void> {
     for (const group of this.#replacements.keys()) this.#dropReplacement(group);
     await Promise.all(this.#publicHosts.map(([group, host]) => this.end(group, host)));
@@ -317,7 +331,10 @@ export class ShardGroups implements Feature, Service {
     return host;
   }
 
-  /** Reopens the shards with the new code. If that needs a new host, the new host waits until the earlier one has ended. */
+  /**
+   * Reopens the shards with the new code. If that needs a new host, the new host starts after the earlier one has
+   * ended.
+   */
   #replace(earlier: ShardHost, hosted: HostedGroup<unknown>): ShardHost {
     const { group } = hosted;
     this.context.logger.info({ replaced: group }, `replaced ${groupText(group)}`);
@@ -348,7 +365,10 @@ export class ShardGroups implements Feature, Service {
     this.#replacements.delete(group);
   }
 
-  /** Afterwards no request to a shard is on its way to this peer. Never rejects. */
+  /**
+   * Hands over all shards, and then waits for this peer's own shard requests. Afterwards no shard request is in flight
+   * to this peer. Never rejects.
+   */
   async #handOver(): Promise<void> {
     await this.endAll();
     this.#hasLeft = true;

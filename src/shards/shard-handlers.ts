@@ -1,4 +1,5 @@
-// The handlers that run on one open shard, and those that wait for their turn.
+// Runs the handlers of one open shard. With `oneAtATime`, requests are queued in lanes: one lane for each key, or one
+// for the whole shard.
 
 import { GossipError } from "../base/core/errors.js";
 import { LinkedQueue } from "../base/core/linked-queue.js";
@@ -7,12 +8,12 @@ import { isThenable } from "../base/traces.js";
 import { RunningRequest } from "../requests/handlers.js";
 import type { Environment } from "../transport/host/environment.js";
 
-/** A handler that holds a lane counts as hung after this time, if its caller has given up. */
+/** A handler that occupies a lane counts as hung after this time, if its request has been aborted. */
 const ABANDONED_MS = 3_000;
-/** Or after this time, if requests wait behind it. */
+/** A handler that occupies a lane also counts as hung after this time, if other requests are queued behind it. */
 const BLOCKING_MS = 10_000;
 
-/** The code by which a holder refuses a request that has waited, and has not run. */
+/** The error code with which a holder refuses a request that was queued and never ran, because the shard is closing. */
 export const NOT_HELD = "GOSSIP_SHARD_NOT_HELD";
 
 export function notHeld(): Error {
@@ -28,15 +29,15 @@ interface Job {
 
 interface Run {
   readonly startedAtMs: number;
-  /** The jobs behind it in its lane, if it has one. */
+  /** The jobs queued behind this one in its lane. Undefined if it runs without a lane. */
   readonly queue: LinkedQueue<Job> | undefined;
 }
 
-/** The handlers of one shard. Those of one lane run one at a time. */
+/** Runs one shard's handlers. Handlers in the same lane run one at a time. */
 export class ShardHandlers {
   readonly #clock: Pick<Environment, "now">;
   readonly #running = new Map<Job, Run>();
-  /** The jobs that wait, for each lane in which one runs. */
+  /** The queued jobs of each lane that has a running job. */
   readonly #lanes = new Map<string, LinkedQueue<Job>>();
   readonly #onIdle: (() => void)[] = [];
 
@@ -44,7 +45,7 @@ export class ShardHandlers {
     this.#clock = clock;
   }
 
-  /** How long the oldest hung handler has held its lane, or 0. */
+  /** How long the oldest hung handler has occupied its lane, or 0 if none is hung. */
   get hungMs(): number {
     for (const [{ request }, { startedAtMs, queue }] of this.#running) {
       const runMs = this.#clock.now() - startedAtMs;
@@ -58,7 +59,10 @@ export class ShardHandlers {
     return this.#running.size === 0;
   }
 
-  /** Makes no promise for a synchronous handler whose lane is free. */
+  /**
+   * Runs a handler, or queues it if its lane is busy. A synchronous handler on a free lane returns its result directly,
+   * without a promise.
+   */
   run(request: RunningRequest, lane: string | undefined, handler: () => unknown): unknown {
     const queue = lane === undefined ? undefined : this.#lanes.get(lane);
     if (queue !== undefined)
@@ -75,14 +79,17 @@ export class ShardHandlers {
     return new Promise((resolve) => this.#onIdle.push(resolve));
   }
 
-  /** Sends the waiting requests back to their callers, which try the shard's holder again. */
+  /** Refuses all queued requests. Their callers retry them at the shard's current holder. */
   refuseWaiting(): void {
     for (const queue of this.#lanes.values()) {
       for (let job = queue.shift(); job !== undefined; job = queue.shift()) job.reject(notHeld());
     }
   }
 
-  /** Their changes miss the hand-over, so their requests must not be acknowledged. */
+  /**
+   * Aborts and fails the running handlers. Their changes are not part of the hand-over, so their requests must not be
+   * acknowledged.
+   */
   abandon(): void {
     const error = new GossipError("SHARD_FAILED", "the shard closed before the handler finished");
     this.refuseWaiting();
@@ -110,7 +117,7 @@ export class ShardHandlers {
   }
 }
 
-/** A request that has waited gets its own async context, and does not run once its caller has given up. */
+/** Starts a queued job in a fresh async context, unless its request was aborted while it was queued. */
 function startQueued({ request, handler }: Job): unknown {
   request.signal.throwIfAborted();
   return inEmptyContext(handler);

@@ -1,5 +1,5 @@
-// Drives the claim protocol of one group for which this peer is a candidate: connects it to the time, the
-// application's functions and the hand-over of state.
+// Drives the claim protocol of one group for which this peer is a candidate. It connects the protocol to timers, to the
+// application's callbacks and to the transfer of state.
 
 import type { GossipError } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
@@ -26,18 +26,21 @@ import { groupText, ShardFaults } from "./shard-faults.js";
 import { StallWatch } from "./stall-watch.js";
 
 const FETCH_RETRY_MS = 100;
-/** What a waiting request leaves for the open and for its own run. */
+/** The part of a waiting request's timeout that is reserved for opening the shard and running the request. */
 const OPENING_MS = 2_000;
-/** A member that was replaced while it was blocked takes no shards for this long, and longer after each relapse. */
+/**
+ * A member whose shards were taken over while it was blocked takes no shards for this long, and for longer after each
+ * relapse.
+ */
 const QUIET_MS = 10_000;
 
-/** What the hosts of one peer share. */
+/** The dependencies that all of a peer's hosts share. */
 export interface HostContext extends FeatureContext {
   readonly registry: PeerRegistry;
   readonly directory: ShardDirectory;
   readonly failed: FailedMembers;
   readonly requests: Requests;
-  /** Others cannot declare this peer failed after a shorter stall. */
+  /** A stall shorter than this cannot make other members declare this peer failed. */
   readonly stallMs: number;
   standing(): Standing;
 }
@@ -46,14 +49,17 @@ export interface HostContext extends FeatureContext {
 export interface HostedGroup<State> extends ShardLifecycle<State> {
   readonly group: GroupId;
   readonly count: number;
-  /** Another feature owns the group: it retires the host in a leave, and counts the open shards. */
+  /**
+   * Whether another feature, such as a store, owns the group. That feature retires the host during a leave, and reports
+   * the open shards itself.
+   */
   readonly isInternal?: boolean;
   readonly placement?: Placement;
-  /** Decides which members must confirm its claims, in place of {@link ShardHost.confirm}. */
+  /** Replaces {@link ShardHost.confirm}, to control which members must confirm the group's claims. */
   readonly confirm?: (onDone: OnConfirmed, now: number) => () => void;
-  /** Whether it opens although this peer has not joined its cluster. */
+  /** Whether the group's shards may open although this peer has not joined its cluster. */
   readonly opensAlone?: () => boolean;
-  /** Whether it stays closed although this peer counts as joined. */
+  /** Whether the group's shards must stay closed although this peer has joined. */
   readonly staysClosed?: () => boolean;
   /** Called when the group is registered again under its name. */
   readonly onReplaced?: () => void;
@@ -62,7 +68,7 @@ export interface HostedGroup<State> extends ShardLifecycle<State> {
 
 /** This peer as a candidate for one group. */
 export class ShardHost<State = unknown> {
-  /** When {@link update} is due without an input. */
+  /** When {@link update} must next be called, if no input arrives before then. */
   nextAtMs = Number.POSITIVE_INFINITY;
   readonly isInternal: boolean;
   readonly faults: ShardFaults;
@@ -80,7 +86,7 @@ export class ShardHost<State = unknown> {
   #stalledAtMs = Number.NEGATIVE_INFINITY;
   readonly #aside = new StepAside();
   readonly #runFailures = new RunFailures();
-  /** Whether `close` may return bytes. */
+  /** Whether the shards may have state to hand over, that is, whether `close` may return bytes. */
   readonly #hasState: boolean;
   #countFault: string | undefined;
   #isStepDue = false;
@@ -147,7 +153,10 @@ export class ShardHost<State = unknown> {
     this.wake();
   }
 
-  /** Calls back once all members that matter to the group have this member's claims. Returns a way to cancel. */
+  /**
+   * Calls `onDone` when all members relevant to the group have received this member's claims. Returns a function that
+   * cancels the wait.
+   */
   confirm(onDone: OnConfirmed, now: number, skips?: (address: string) => boolean): () => void {
     const { registry, address: own } = this.#context;
     const placement = this.#placement;
@@ -172,49 +181,55 @@ export class ShardHost<State = unknown> {
     return fault && `${groupText(this.#group)}: ${fault}`;
   }
 
-  /** Whether work must wait until a stall is checked, or a conflict is settled. */
+  /** Whether the shard's work must wait, until the claims are revalidated after a stall or a conflict is resolved. */
   isPaused(shard: number, now = this.#context.environment.now()): boolean {
     return this.isStalled(now) || this.#claims.isPaused(shard);
   }
 
-  /** Whether this process has stood still, and has not checked its claims since. */
+  /** Whether this process has stalled, and has not revalidated its claims since. */
   isStalled(now: number): boolean {
     if (now !== this.#checkedAtMs && this.#noteStall(now)) this.wake();
     this.#checkedAtMs = now;
     return this.#claims.isStalled;
   }
 
-  /** Undefined if a handler may start at once. */
+  /**
+   * Returns a promise that resolves when the shard is not paused any more, or undefined if a handler may start
+   * immediately.
+   */
   whenUnpaused(shard: number): Promise<void> | undefined {
     return this.isPaused(shard) ? this.#until(() => !this.#claims.isPaused(shard)) : undefined;
   }
 
-  /** Takes no more shards, but keeps those that no other member takes. Resolves once the others have gone. */
+  /**
+   * Stops taking shards, and hands over those that another member can take. The rest stay here. Resolves when the
+   * hand-over is complete.
+   */
   retire(): Promise<void> {
     this.#isRetired = true;
     return this.handedOver();
   }
 
-  /** A request waits for a shard that is open nowhere, and times out after `withinMs`. */
+  /** Called when a request is waiting for a shard that is not open anywhere. The request times out after `withinMs`. */
   onNeeded(shard: number, withinMs: number): void {
     const leftMs = Math.max(withinMs / 2, withinMs - OPENING_MS);
     this.shards.hurry(shard);
     this.#input((now) => this.#claims.onNeeded(shard, now + leftMs));
   }
 
-  /** A run of a singleton's function has failed. After a long run, earlier failures do not count. */
+  /** Records that a run of a singleton's function has failed. If the run was long, earlier failures are forgotten. */
   onRunFailed(cause: unknown, startedAtMs: number, wasLong: boolean): void {
     this.#runFailures.add(thrownText(cause), startedAtMs, this.#context.environment.now());
     if (wasLong) this.#aside.onSuccess(0);
     else this.#input((now) => this.#aside.onFailure(0, startedAtMs, now));
   }
 
-  /** Tells all members why a singleton's function does not run, or that it does again. */
+  /** Announces to all members why a singleton's function is not running. Undefined clears the error. */
   setRunFault(fault: string | undefined): void {
     this.#input((now) => this.#claims.setRunFault(fault, now));
   }
 
-  /** Lets another candidate take over, if there is a sound one. */
+  /** Lets another candidate take over, if there is a healthy one. */
   stepAside(): void {
     this.#input((now) => this.#aside.begin(now));
   }
@@ -228,7 +243,7 @@ export class ShardHost<State = unknown> {
     this.wake();
   }
 
-  /** Asks for an update, which the changes of this turn then share. */
+  /** Schedules an update. Changes made before it runs are all handled by that one update. */
   wake(): void {
     this.#context.mesh.run(() => {
       this.#isStepDue = true;
@@ -239,7 +254,7 @@ export class ShardHost<State = unknown> {
     if (this.#isStepDue || this.#stalls.needsStep || now >= this.nextAtMs) this.#step(now);
   }
 
-  /** Answers the next holder's request for a piece of state; undefined refuses it. */
+  /** Answers the next holder's request for a piece of state. Resolves with undefined to refuse the request. */
   async give(
     from: string,
     request: PieceRequest,
@@ -262,7 +277,10 @@ export class ShardHost<State = unknown> {
     return answer;
   }
 
-  /** Resolves once the shards that belong elsewhere have gone, or have stopped going. */
+  /**
+   * Resolves when the shards that belong at other members have moved there, or when the hand-over stops making
+   * progress.
+   */
   async handedOver(): Promise<void> {
     this.#context.mesh.run((now) => this.#step(now));
     await this.#whileProgressing(() => !this.#claims.isHandingOver);
@@ -281,7 +299,8 @@ export class ShardHost<State = unknown> {
     this.#waits.stop();
     const cause = "the state is lost, because the peer stopped without a hand-over";
     const report = (shard: number): void => this.faults.add("STATE_LOST", cause, shard);
-    // A leaving process may exit before `close` has shown whether there were bytes.
+    // During a leave, report open shards as lost without waiting for `close`, because the process may exit before
+    // `close` shows whether they had state.
     const isLeaving = this.#ending !== undefined && this.#hasState;
     for (const { shard, stage, parcel } of this.#claims.stop()) {
       const mayHaveBytes = stage === "closing" ? this.#hasState : stage === "open" && isLeaving;
@@ -298,11 +317,14 @@ export class ShardHost<State = unknown> {
     await this.#whileProgressing(isEmpty);
     this.#claims.abandon();
     this.#context.mesh.run((now) => this.#step(now));
-    // Each `open` and `close` that is still running has a timeout of its own.
+    // This wait needs no timeout, because each running `open` and `close` has its own.
     await this.#until(isEmpty).catch(() => {});
   }
 
-  /** Waits for the condition, but gives up after `timeoutMs` in which no shard was closing and none has gone. */
+  /**
+   * Waits until `isDone`. Gives up after `timeoutMs` without progress, meaning that no shard was closing and none was
+   * released.
+   */
   async #whileProgressing(isDone: () => boolean): Promise<void> {
     const closes = this.#closes;
     while (!isDone()) {
@@ -312,13 +334,16 @@ export class ShardHost<State = unknown> {
       try {
         await this.#waits.until(hasProgressed, { timeoutMs: this.#timeoutMs }, () => "");
       } catch {
-        // The running handlers and `close` each have a timeout of their own.
+        // Keep waiting while a shard is closing, because its running handlers and `close` each have their own timeout.
         if (closes.started === closes.ended || this.#stopped.signal.aborted) return;
       }
     }
   }
 
-  /** A claim that others cannot see would break the promise, so a full registry ends the candidacy. */
+  /**
+   * Writes a claim or candidacy to the registry. If the registry is full, the candidacy ends, because a claim that
+   * other members cannot see would break the single-holder invariant.
+   */
   #announce(write: () => void): void {
     if (this.#stopped.signal.aborted) return;
     try {
@@ -360,7 +385,10 @@ export class ShardHost<State = unknown> {
     this.#waits.look();
   }
 
-  /** Any other claim is that of a member that is excluded, and must lose to this one. */
+  /**
+   * Returns the origin of a copy that opens empty. If the shard has another claim, it belongs to an excluded member and
+   * must lose, so `isMajority` is set in that case too.
+   */
   #originOf(shard: number, now: number): Origin {
     const { mesh, failed, directory } = this.#context;
     return {
@@ -408,7 +436,10 @@ export class ShardHost<State = unknown> {
     this.#input((now) => this.#claims.onClosed(shard, state, now));
   }
 
-  /** Only a refusal ends the attempts: after any other failure the holder may have given the shard to this claim. */
+  /**
+   * Fetches a shard's state, and retries until it succeeds or is refused. After any other failure, the holder may
+   * already have handed the shard to this claim.
+   */
   async #fetch(
     from: string,
     claim: { shard: number; claimId: number },
@@ -442,5 +473,7 @@ export class ShardHost<State = unknown> {
   }
 }
 
-/** A plain value, because an error would capture a stack for each shard that moves. */
+/**
+ * The abort reason of a fetch. It is a string, because an Error would capture a stack trace for each shard that moves.
+ */
 const FETCH_ENDED = "the fetch has ended";

@@ -1,4 +1,4 @@
-// What a peer can tell about all shards and singletons of its cluster.
+// Statistics about all shards and singletons in the cluster, as one peer sees them.
 
 import type { GroupView } from "./core/shard-directory.js";
 import { type GroupId, publicKindOf } from "./core/shard-entries.js";
@@ -9,13 +9,19 @@ export interface ShardHolder {
   readonly shard: number;
   /** The holder's address. */
   readonly address: string;
-  /** `failed`: `open` failed and is tried again. `moving`: the shard is closing, or waits for its next holder. */
+  /**
+   * The state of the shard at this holder. `failed`: `open` failed and is being retried. `moving`: the shard is
+   * closing, or is waiting for its next holder.
+   */
   readonly state: "opening" | "open" | "failed" | "moving";
-  /** Why `open` failed. For an open singleton: why its function does not run, or failed within the last seconds. */
+  /**
+   * Why `open` failed. For an open singleton: why its function is not running, or why it failed in the last few
+   * seconds.
+   */
   readonly fault?: string;
 }
 
-/** A shard or a singleton that opened at another member than before. */
+/** A move of a shard or singleton: it opened at a different member than before. */
 export interface ShardMove {
   /** The shard's number; 0 for a singleton. */
   readonly shard: number;
@@ -23,35 +29,41 @@ export interface ShardMove {
   readonly from: string;
   /** The address of the next holder. */
   readonly to: string;
-  /** When this peer saw it, in milliseconds since 1970. */
+  /** When this peer saw the move, in milliseconds since 1970. */
   readonly at: number;
 }
 
-/** One set of shards, or one singleton, as {@link Peer.shardStats} gives it. */
+/** The statistics of one set of shards or one singleton, as returned by {@link Peer.shardStats}. */
 export interface ShardStats {
-  /** Which call defined it. */
+  /** Whether it was created by `Peer.shards` or by `Peer.singleton`. */
   readonly kind: "shards" | "singleton";
-  /** Its name. */
+  /** The name of the set of shards, or of the singleton. */
   readonly name: string;
   /** The number of shards; 1 for a singleton. */
   readonly count: number;
-  /** The addresses of the members that can hold it, sorted. */
+  /** The sorted addresses of the members that can hold its shards or run the singleton. */
   readonly candidates: readonly string[];
-  /** Sorted by shard. A shard has no entry while nobody holds it, and two during a move or a conflict. */
+  /**
+   * The current holders, sorted by shard. A shard has no entry while no member holds it, and may have two during a move
+   * or a conflict.
+   */
   readonly holders: readonly ShardHolder[];
   /** The number of moves that this peer has seen. */
   readonly moves: number;
-  /** The latest 64 of them, oldest first. */
+  /** The latest 64 moves, oldest first. */
   readonly recentMoves: readonly ShardMove[];
 }
 
-/** The number of shards that work at no member. */
+/** Returns the number of shards that are not open and free of errors at any member. */
 export function stoppedShards({ count, holders }: ShardStats): number {
   const working = holders.filter(({ state, fault }) => state === "open" && fault === undefined);
   return count - new Set(working.map(({ shard }) => shard)).size;
 }
 
-/** `wallOffsetMs` converts the peer's monotonic time to the time of day. */
+/**
+ * Builds the statistics of a group, or returns undefined for an internal group. `wallOffsetMs` converts the peer's
+ * monotonic time to wall-clock time.
+ */
 export function statsOf(
   group: GroupId,
   view: GroupView,

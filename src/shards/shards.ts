@@ -1,4 +1,5 @@
-// What `peer.shards` returns: requests by key, and the handlers that get a shard's state.
+// The class that `peer.shards` returns. It sends requests by key, and registers the handlers that receive a shard's
+// state.
 
 import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
@@ -38,12 +39,15 @@ const MAX_CACHED_DEFINITIONS = 256;
 
 /** Options of {@link Peer.shards}. */
 export interface ShardsOptions<State> extends HoldingOptions {
-  /** The number of shards, 1 to 65,536, equal at all members. Choose about ten times the most members. */
+  /**
+   * The number of shards, from 1 to 65,536. It must be the same at all members. Choose about ten times the largest
+   * number of members that you expect.
+   */
   readonly count: number;
   /**
-   * Makes the state of a shard that this member now holds. `handedOver` is what the previous holder's `close`
-   * returned; it is undefined at first and after a crash. If it throws, it is called again after a growing pause.
-   * A member without `open` only sends requests.
+   * Creates the state of a shard that this member has acquired. `handedOver` is what the previous holder's `close`
+   * returned; it is undefined the first time, and after a crash. If `open` throws, it is retried with backoff. A member
+   * without `open` holds no shards, and only sends requests.
    */
   readonly open?:
     | ((
@@ -52,34 +56,43 @@ export interface ShardsOptions<State> extends HoldingOptions {
         context: OpenContext,
       ) => State | Promise<State>)
     | undefined;
-  /** Ends a shard after its running handlers. Returns up to 64 MiB for the next holder, or nothing. */
+  /**
+   * Called when a shard closes, after its running handlers have finished. It may return up to 64 MiB of state, which
+   * the next holder's `open` receives.
+   */
   readonly close?:
     | ((state: State, shard: number, context: CloseContext) => ClosedState | Promise<ClosedState>)
     | undefined;
   /**
-   * Runs at the copy that has won a conflict, while requests wait. `lost` is what the other copy's `close` returned,
-   * or undefined. A shard that loads from a database should load again here.
+   * Called at the winning copy after two members held the same shard. Requests wait while it runs. `lost` is what the
+   * losing copy's `close` returned, or undefined. A shard that loads its state from a database should reload it here.
    */
   readonly merge?:
     | ((state: State, lost: Uint8Array | undefined, shard: number) => unknown)
     | undefined;
-  /** Starts a handler only when the previous one of its key, or of its shard, has ended. Default: async handlers interleave. */
+  /**
+   * Serialises handlers by key or by shard: a handler starts only when the previous one for the same key, or the same
+   * shard, has finished. Default: async handlers interleave.
+   */
   readonly oneAtATime?: "key" | "shard" | undefined;
 }
 
-/** What `close` returns. */
+/** The result of a shard's `close`: the state for the next holder, or nothing. */
 // biome-ignore lint/suspicious/noConfusingVoidType: a function without a return statement must fit
 export type ClosedState = Uint8Array | undefined | void;
 
-/** What a shard's handler gets beside the state and the task. */
+/** The third argument of a shard's handler: the request's context, with its key and shard. */
 export interface ShardRequestContext extends RequestContext {
   /** The key of the request. */
   readonly key: string;
-  /** The shard of the key. */
+  /** The number of the shard that the key belongs to. */
   readonly shard: number;
 }
 
-/** Answers requests to a shard. The shard stays open until it has finished. */
+/**
+ * A function that answers requests to a shard, with access to the shard's state. The shard stays open until the handler
+ * has finished.
+ */
 export type ShardHandler<State, Task, Result> = (
   state: State,
   task: Task,
@@ -147,7 +160,7 @@ export class Shards<State = unknown> implements AsyncDisposable {
       });
   }
 
-  /** The shard of a key. It depends only on the key and on `count`. */
+  /** Returns the number of the shard that a key belongs to. It depends only on the key and on `count`. */
   shardOf(key: string): number {
     return keyHashIn(key) % this.count;
   }
@@ -158,10 +171,11 @@ export class Shards<State = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Answers requests of that name for the shards that are open here. Add handlers in the same turn as
-   * {@link Peer.shards}, before the first shard opens. Without `oneAtATime`, async handlers may interleave.
+   * Registers a handler for requests with this name to the shards that are open at this member. Register handlers
+   * synchronously after calling {@link Peer.shards}, so that they exist before the first shard opens. Without
+   * `oneAtATime`, async handlers may interleave.
    *
-   * @throws {@link GossipError} INVALID_OPTION, also without `open`.
+   * @throws {@link GossipError} INVALID_OPTION for invalid options, or if the set was created without `open`.
    */
   handle<
     Task extends StandardSchema | undefined = undefined,
@@ -212,11 +226,12 @@ export class Shards<State = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Sends a request to the shard of a key. It waits while the shard moves or has no holder, and runs at most
-   * once. One caller's requests to one key start in order. With `idempotent` it is also sent again if its holder crashes.
+   * Sends a request to the shard that a key belongs to, and resolves with the answer. The request waits while the shard
+   * is moving or has no holder. One caller's requests to the same key start in order. A request runs at most once,
+   * unless `idempotent` is set: then it is also retried if its holder crashes.
    *
-   * @throws {@link GossipError} NOT_OWNER if the shard did not open in time; INVALID_OPTION if the holders use
-   * another `count`; all else as {@link Peer.request}.
+   * @throws {@link GossipError} NOT_OWNER if the shard did not open in time; INVALID_OPTION if the holders use a
+   * different `count`; otherwise as {@link Peer.request}.
    */
   request<
     Result extends StandardSchema | undefined = undefined,
@@ -233,19 +248,25 @@ export class Shards<State = unknown> implements AsyncDisposable {
     );
   }
 
-  /** Hands this member's shards to the others, and removes its handlers. It can still send requests. Never rejects. */
+  /**
+   * Hands this member's shards over to other members, and removes its handlers. The object can still send requests
+   * afterwards. Never rejects.
+   */
   async stop(): Promise<void> {
     if (this.#host === undefined || this.#isReplaced) return;
     await this.#groups.end(this.#group, this.#host);
     for (const remove of this.#removals) remove();
   }
 
-  /** `await using` stops at the end of the block. */
+  /** Calls `stop`, so that a set declared with `await using` hands over its shards at the end of the block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }
 
-  /** Removes the handlers that the new code does not replace in this turn. */
+  /**
+   * Called when a hot reload registers this set again. In the next microtask, it removes the handlers that the new code
+   * has not replaced.
+   */
   #onReplaced(): void {
     this.#isReplaced = true;
     void Promise.resolve().then(() => {

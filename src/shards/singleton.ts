@@ -1,4 +1,5 @@
-// A function that runs at one member: a group of one shard without requests, and optionally a lease.
+// Singletons: a function that runs at one member. A singleton is implemented as a group with one shard and no requests,
+// optionally guarded by a lease.
 
 import { onAbort } from "../base/abort-listeners.js";
 import { knownOptions } from "../base/call-options.js";
@@ -18,32 +19,36 @@ import {
 import type { ShardHost } from "./shard-host.js";
 
 const RESTART_BACKOFF = { baseMs: 100, maxMs: 30_000 };
-/** A run that has lasted this long ends the report of the fault before it. */
+/** After a restart, the previous run's error is cleared when the new run has lasted this long. */
 const STEADY_MS = 5_000;
 
-/** What a singleton's function gets. */
+/** The argument of a singleton's function. */
 export interface SingletonContext {
-  /** Aborted when the function must end: the singleton moves or stops, or its lease is lost. */
+  /** Aborted when the function must end, because the singleton is moving or stopping, or has lost its lease. */
   readonly signal: AbortSignal;
   /** The fencing token: higher than that of every earlier run under the lease. 0 without a lease. */
   readonly token: number;
 }
 
 /**
- * The work of a singleton. If it throws, it starts again after a growing pause, and soon at another candidate. If it returns, the member keeps
- * the singleton, and the function runs again only after its signal has been aborted.
+ * The function that a singleton runs. If it throws, it is restarted with backoff, and if it keeps throwing, the
+ * singleton moves to another candidate. If it returns, this member keeps the singleton, and the function is not run
+ * again until after its signal has been aborted.
  */
 export type SingletonFunction = (context: SingletonContext) => unknown;
 
 /** Options of {@link Peer.singleton}. */
 export interface SingletonOptions extends HoldingOptions {
-  /** Keeps a second member from running the function in a network split. All candidates need the same store. */
+  /**
+   * A lease store that prevents a second member from running the function during a network split. All candidates must
+   * use the same store.
+   */
   readonly lease?: Lease | undefined;
 }
 
-/** This peer's candidacy for a singleton. */
+/** A handle for this peer's participation in a singleton, as returned by `Peer.singleton`. */
 export interface Singleton extends AsyncDisposable {
-  /** Whether the function has started here, and its signal is not aborted. */
+  /** Whether the function has started at this member, and its signal has not been aborted. */
   readonly isRunning: boolean;
   /** Ends the function if it runs here, and lets another candidate take over. Never rejects. */
   stop(): Promise<void>;
@@ -71,7 +76,8 @@ export function startSingleton(
   let runner: Runner | undefined;
   let isReplaced = false;
   const host: ShardHost<Runner> = groups.host<Runner>(group, 1, options, {
-    // These two call the lease and the listeners of the signal.
+    // Preserve the caller's async context, because `open` and `close` call application code: the lease store and the
+    // signal's listeners.
     open: keepContext((): Runner => {
       const parts = { name, work: run, lease, address, environment, timeoutMs, host };
       runner = new Runner({ ...parts, stopped: groups.stopped });
@@ -104,11 +110,14 @@ interface RunnerParts {
   readonly stopped: AbortSignal;
 }
 
-/** Runs the function, again and again, while this member holds the singleton. */
+/** Runs the function while this member holds the singleton, and restarts it after a failure or a lost lease. */
 class Runner {
   readonly #parts: RunnerParts;
   readonly #ending = new AbortController();
-  /** The same in all tenures, so that none waits for the record of the one before to expire. */
+  /**
+   * The lease's holder id. It is the same for all tenures of this runner, so that a new tenure need not wait for the
+   * previous one's record to expire.
+   */
   readonly #holder: string;
   readonly #ended: Promise<void>;
   #signal: AbortSignal | undefined;
@@ -144,7 +153,10 @@ class Runner {
     }
   }
 
-  /** The lease is renewed until the function has ended, so that a slow end does not overlap the successor. */
+  /**
+   * Runs the function one time. The lease is renewed until the function has ended, so that a function that is slow to
+   * end does not overlap with its successor.
+   */
   async #runOnce(tenure: Tenure | undefined): Promise<void> {
     const { work, host, stopped, environment, timeoutMs } = this.#parts;
     const { faults } = host;
@@ -162,7 +174,8 @@ class Runner {
       faults.add("LEASE_FAILED", `the lease is lost, because ${cause}`);
       run.abort(new GossipError("LEASE_FAILED", `the lease is lost, because ${cause}`));
     });
-    // A function that ignores its signal must not keep the lease, nor the singleton.
+    // If the function has not ended `timeoutMs` after its signal was aborted, stop renewing the lease and let another
+    // candidate take over.
     const ended = new AbortController();
     listeners.push(onAbort(stopped, () => ended.abort()));
     void aborted.then(async () => {

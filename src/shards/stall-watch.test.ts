@@ -11,7 +11,7 @@ function rig(others = ["other"]) {
   return { clock, live, watch };
 }
 
-test("a lone member sets no timer and sees no stall", () => {
+test("a lone member sets no timer and detects no stall", () => {
   const { watch } = rig([]);
   expect([watch.needsStep, watch.nextAtMs, watch.hasStalled(1e6)]).toEqual([
     false,
@@ -20,7 +20,7 @@ test("a lone member sets no timer and sees no stall", () => {
   ]);
 });
 
-test("a lone member's watch wakes when another member joins", () => {
+test("a lone member starts watching for stalls when another member joins", () => {
   const { live, watch } = rig([]);
   live.add("other");
   expect(watch.needsStep).toBe(true);
@@ -28,18 +28,18 @@ test("a lone member's watch wakes when another member joins", () => {
   expect([watch.needsStep, watch.nextAtMs, watch.hasStalled(2_000)]).toEqual([false, 1_200, true]);
 });
 
-test("a gap of one and a half periods is a stall", () => {
+test("a gap of 1.5 times stallMs between two steps counts as a stall", () => {
   const { watch } = rig();
   expect([watch.hasStalled(599), watch.hasStalled(600)]).toEqual([false, true]);
 });
 
-test("a sleep of the machine is a stall, although the monotonic clock stood still", () => {
+test("a suspension of the machine counts as a stall, although the monotonic clock did not advance", () => {
   const { clock, watch } = rig();
   clock.wallOffsetMs += 600;
   expect(watch.hasStalled(0)).toBe(true);
 });
 
-test("a stall counts even if the other members have gone meanwhile", () => {
+test("a stall is detected even if the other members were removed from the list during it", () => {
   const { live, watch } = rig();
   live.clear();
   expect(watch.hasStalled(600)).toBe(true);

@@ -1,16 +1,16 @@
-// Notices a stall of this process that is long enough for others to take its shards. Nobody can replace a member that
-// is alone, so such a member sleeps.
+// Detects a stall of this process that is long enough for other members to take over its shards. A lone member cannot
+// be replaced, so it runs no timer.
 
 import type { Clock } from "../base/clock.js";
 import { nextTickMs } from "../base/core/ticks.js";
 import type { Membership } from "../mesh/core/member-lookup.js";
 
-/** The gaps between the steps of one group of shards. */
+/** Measures the gaps between the update steps of one group of shards. */
 export class StallWatch {
   readonly #clock: Clock;
   readonly #membership: Membership;
   readonly #stallMs: number;
-  /** Undefined if this member was alone at the last step. */
+  /** The time of the last step. Undefined if this member was alone then. */
   #steppedAt: { now: number; wallMs: number } | undefined;
 
   constructor(clock: Clock, membership: Membership, stallMs: number) {
@@ -19,7 +19,7 @@ export class StallWatch {
     this.#stallMs = stallMs;
   }
 
-  /** Whether it has been asleep, and another member has joined. */
+  /** Whether the watch is idle because this member was alone, and another member has since joined. */
   get needsStep(): boolean {
     return this.#steppedAt === undefined && !this.#isAlone;
   }
@@ -33,7 +33,10 @@ export class StallWatch {
     this.#steppedAt = this.#isAlone ? undefined : { now, wallMs: this.#clock.wallClockMs() };
   }
 
-  /** Only the time of day shows that the machine has slept. */
+  /**
+   * Whether the gap since the last step is a stall. The wall clock is checked too, because the monotonic clock may not
+   * advance while the machine is suspended.
+   */
   hasStalled(now: number): boolean {
     const last = this.#steppedAt;
     if (last === undefined) return false;

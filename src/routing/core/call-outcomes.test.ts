@@ -8,16 +8,19 @@ test.each([
   ["++++++--", "ok", [0]],
   ["++++++---", "failed", [0, 8]],
   ["--------+++", "ok", [0, 10]],
-])("the calls %s give the outcome %s", (calls, result, changedBy) => {
-  const outcomes = new CallOutcomes();
-  const changes = [...calls].flatMap((call, index) =>
-    outcomes.add("a:1", call === "+" ? "ok" : "failed", index) ? index : [],
-  );
-  expect(changes).toEqual(changedBy);
-  expect([...outcomes.results(100)]).toEqual([["a:1", result]]);
-});
+])(
+  "the call sequence %s (+ is a success, - a failure) gives the verdict %s",
+  (calls, result, changedBy) => {
+    const outcomes = new CallOutcomes();
+    const changes = [...calls].flatMap((call, index) =>
+      outcomes.add("a:1", call === "+" ? "ok" : "failed", index) ? index : [],
+    );
+    expect(changes).toEqual(changedBy);
+    expect([...outcomes.results(100)]).toEqual([["a:1", result]]);
+  },
+);
 
-test("outcomes expire after the last call, and are removed with their member", () => {
+test("a member's call outcomes expire OUTCOME_KEPT_MS after the last call, or when the member is forgotten", () => {
   const outcomes = new CallOutcomes();
   for (const address of ["a:1", "b:1"]) outcomes.add(address, "failed", 5);
   outcomes.forget("b:1");

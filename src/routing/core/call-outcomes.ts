@@ -3,7 +3,7 @@
 import type { CallOutcome } from "../../membership/core/table/availability.js";
 import { OUTCOME_KEPT_MS } from "./routing-timing.js";
 
-/** The number of recent calls to a member that count. */
+/** The verdict on a member is based on this many of the latest calls to it. */
 const COUNTED_CALLS = 5;
 
 interface Calls {
@@ -11,7 +11,6 @@ interface Calls {
   readonly atMs: number;
 }
 
-/** The latest outcomes, by member. */
 export class CallOutcomes {
   readonly #calls = new Map<string, Calls>();
 
@@ -23,12 +22,12 @@ export class CallOutcomes {
     return before.length === 0 || majorityOf(before) !== majorityOf(outcomes);
   }
 
-  /** The member is dead: the next process at its address starts without a past. */
+  /** Discards the outcomes of a dead member, so that the next process at its address starts with no history. */
   forget(address: string): void {
     this.#calls.delete(address);
   }
 
-  /** The members that were called lately, each with the outcome of most of those calls. */
+  /** Yields each recently called member, with the majority outcome of the latest calls to it. */
   *results(now: number): Generator<readonly [string, CallOutcome]> {
     for (const address of this.#calls.keys()) {
       const outcomes = this.#recent(address, now);
@@ -43,7 +42,7 @@ export class CallOutcomes {
   }
 }
 
-/** `failed` where more than half failed. */
+/** Returns `failed` if more than half of the outcomes are failures, and `ok` otherwise. */
 export function majorityOf(outcomes: readonly CallOutcome[]): CallOutcome {
   const failed = outcomes.filter((outcome) => outcome === "failed").length;
   return 2 * failed > outcomes.length ? "failed" : "ok";

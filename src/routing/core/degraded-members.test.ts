@@ -20,11 +20,14 @@ test.each([
   ["--", true],
   ["--+", true],
   ["--++", false],
-])("callers that report '%s' degrade a member: %s", (signs, isDegraded) => {
-  expect(reportedBy([...signs].entries()).has(SICK)).toBe(isDegraded);
-});
+])(
+  "with the callers' reports '%s' (+ is ok, - is failed), whether the member is degraded is %s",
+  (signs, isDegraded) => {
+    expect(reportedBy([...signs].entries()).has(SICK)).toBe(isDegraded);
+  },
+);
 
-test("a caller has one vote, a member has none about itself, and each change is reported once", () => {
+test("each caller's report counts once, a member's report on itself is ignored, and each change of the result is returned once", () => {
   const degraded = new DegradedMembers();
   const failed = { [SICK]: "failed" } as const;
   for (const caller of ["a:1", "a:1", SICK]) expect(degraded.set(caller, failed)).toEqual([]);
@@ -34,7 +37,7 @@ test("a caller has one vote, a member has none about itself, and each change is 
   expect(["a:1", "b:1"].map((caller) => degraded.hasReportsOf(caller))).toEqual([false, true]);
 });
 
-test("the order in which reports come does not matter", () => {
+test("whether a member is degraded does not depend on the order in which reports arrive", () => {
   const signs = fc.array(fc.constantFrom("+", "-"), { minLength: 12, maxLength: 30 });
   fc.assert(
     fc.property(signs, (all) => {
@@ -54,22 +57,25 @@ test("a caller reports ok only to counter another caller's failure report", () =
 test.each([
   [950, true],
   [50, false],
-])("few callers need to report when %i of 1,000 fail and report first", (failing, isDegraded) => {
-  const degraded = new DegradedMembers();
-  const spoken = new Map<string, CallOutcome>();
-  for (let index = 0; index < 1_000; index += 1) {
-    const [caller, outcome] = [`caller:${index}`, index < failing ? "failed" : "ok"] as const;
-    if (!degraded.isWanted(caller, SICK, outcome)) continue;
-    degraded.set(caller, { [SICK]: outcome });
-    spoken.set(caller, outcome);
-  }
-  expect(degraded.has(SICK)).toBe(isDegraded);
-  expect(spoken.size).toBeLessThan(100);
-  for (const [caller, outcome] of spoken)
-    expect(degraded.isWanted(caller, SICK, outcome)).toBe(true);
-});
+])(
+  "when %i of 1,000 callers see failures and report first, fewer than 100 reports give the right verdict",
+  (failing, isDegraded) => {
+    const degraded = new DegradedMembers();
+    const spoken = new Map<string, CallOutcome>();
+    for (let index = 0; index < 1_000; index += 1) {
+      const [caller, outcome] = [`caller:${index}`, index < failing ? "failed" : "ok"] as const;
+      if (!degraded.isWanted(caller, SICK, outcome)) continue;
+      degraded.set(caller, { [SICK]: outcome });
+      spoken.set(caller, outcome);
+    }
+    expect(degraded.has(SICK)).toBe(isDegraded);
+    expect(spoken.size).toBeLessThan(100);
+    for (const [caller, outcome] of spoken)
+      expect(degraded.isWanted(caller, SICK, outcome)).toBe(true);
+  },
+);
 
-test("degraded members are excluded as long as they are at most half of all", () => {
+test("degraded members are excluded unless they are more than half of all members", () => {
   const [well, sick] = [{ health: "serving" }, { health: "degraded" }] as const;
   expect(withoutDegraded([well, sick])).toEqual([well]);
   expect(withoutDegraded([well, sick, sick])).toEqual([well, sick, sick]);

@@ -1,5 +1,6 @@
-// Which members are degraded: most of their callers find them failing. Callers write their reports into their own
-// records, so peers with the same table come to the same result, and a report ends with its caller.
+// Decides which members are degraded, meaning that most of their callers report them as failing. Each caller writes its
+// reports into its own membership record. Peers with the same member table therefore reach the same result, and a
+// report disappears when its caller dies.
 
 import { hashText } from "../../base/core/fingerprint.js";
 import type {
@@ -11,21 +12,24 @@ import { majorityOf } from "./call-outcomes.js";
 
 /** One caller alone cannot degrade a member, because the fault may be its own. */
 const MIN_CALLERS = 2;
-/** Only a sample of a member's callers counts, so that most of a thousand callers need not write anything. */
+/**
+ * Only a sample of this many callers counts for each member, so that with a thousand callers most need not publish a
+ * report.
+ */
 const SAMPLE_SIZE = 9;
 const SAMPLE_SEED = 0x27d4_eb2f;
 
 interface Report {
   readonly caller: string;
   readonly outcome: CallOutcome;
-  /** The lowest are in the sample. */
+  /** A hash of the caller and the called member. The reports with the lowest ranks form the sample. */
   readonly rank: number;
 }
 
 /** The reports of all live members. */
 export class DegradedMembers {
   readonly #byCaller = new Map<string, CallReports>();
-  /** By the member that was called, in the order of their ranks. */
+  /** The reports about each called member, sorted by rank. */
   readonly #byMember = new Map<string, readonly Report[]>();
 
   has(address: string): boolean {
@@ -53,13 +57,16 @@ export class DegradedMembers {
     return changed;
   }
 
-  /** Whether a caller's report would count. `ok` is reported only for a member that another caller finds failing. */
+  /**
+   * Whether a caller should publish its report, because the report could affect the result. `ok` is published only for
+   * a member that another caller reports as failing.
+   */
   isWanted(caller: string, address: string, outcome: CallOutcome): boolean {
     const reports = this.#byMember.get(address) ?? [];
     const others = reports.filter((report) => report.caller !== caller);
     if (outcome === "ok" && others.every((report) => report.outcome === "ok")) return false;
-    // A report stays when it falls out of the sample. Withdrawing it would withdraw those that answer it, and the cycle
-    // would start again.
+    // Keep a published report even if it has dropped out of the sample. Withdrawing it would also withdraw the `ok`
+    // reports that counter it, and the reports would oscillate.
     if (others.length < reports.length) return true;
     return rankOf(caller, address) < (others[SAMPLE_SIZE - 1]?.rank ?? Number.POSITIVE_INFINITY);
   }
@@ -74,8 +81,8 @@ export class DegradedMembers {
 }
 
 /**
- * The members that are not degraded, or all of them if more than half are. The fault then most likely lies in the calls
- * or in a shared dependency, and the rest would break under the load.
+ * Returns the members that are not degraded, or all members if more than half are degraded. In that case the cause is
+ * probably in the calls or in a shared dependency, and the remaining members would be overloaded.
  */
 export function withoutDegraded<Member extends { readonly health: MemberHealth }>(
   members: readonly Member[],

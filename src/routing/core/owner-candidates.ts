@@ -7,16 +7,19 @@ import { isTakingWork, workingMembers } from "./working-members.js";
 
 const MAX_WEIGHT = 1_000_000;
 
-/** The inputs beside the members. */
+/** The inputs for choosing candidates, other than the member list. */
 export interface CandidateRules {
   readonly isPicked: (member: Member) => boolean;
   /** No member owns a key while fewer than this many take work. */
   readonly minMembers: number;
-  /** A member of a release without `ownerId` and `ownsKeys` is live. It refuses requests unless we follow its rules. */
+  /**
+   * Whether a live member runs a release without `ownerId` and `ownsKeys`. Such a member refuses requests unless we
+   * compute owners by its rules.
+   */
   readonly hasOlderMember: boolean;
 }
 
-/** The candidates among the live members that can serve requests. */
+/** Returns the members that may own keys. `members` are the live members that support requests. */
 export function ownerCandidates(
   members: readonly Member[],
   { isPicked, minMembers, hasOlderMember }: CandidateRules,
@@ -30,7 +33,7 @@ export function ownerCandidates(
   return withoutDegraded(workingMembers(willing(members.filter(isPicked)))).map(candidateOf);
 }
 
-/** Whether enough members take work. Members that only look do not count beside applications. */
+/** Whether at least `minMembers` members take work. Observers do not count if the cluster has an application member. */
 export function hasMinMembers(members: readonly Member[], minMembers: number): boolean {
   return workingMembers(willing(members)).length >= minMembers;
 }
@@ -51,7 +54,10 @@ function candidateOf(member: Member): OwnerCandidate {
   return { address: member.address, id: member.ownerId, weight: weightOf(member) };
 }
 
-/** An application that is not ready still keeps the `auto` members out: requests wait for it rather than fail there. */
+/**
+ * Filters members by `ownsKeys`. Members with `auto` are excluded if any application member exists, even one that is
+ * not ready, so that requests wait for the application instead of failing at an observer.
+ */
 function willing(members: readonly Member[]): readonly Member[] {
   const hasApplication = members.some((each) => each.ownsKeys === undefined && weightOf(each) > 0);
   return members.filter(
@@ -59,7 +65,10 @@ function willing(members: readonly Member[]): readonly Member[] {
   );
 }
 
-/** The metadata `weight`, clamped; 1 if it is missing, negative or not a number. */
+/**
+ * Returns the member's `weight` metadata, clamped to the allowed range. Returns 1 if it is missing, negative or not a
+ * number.
+ */
 export function weightOf({ info }: Pick<Member, "info">): number {
   const weight = info.metadata?.["weight"];
   const number = typeof weight === "string" && weight.trim() !== "" ? Number(weight) : Number.NaN;

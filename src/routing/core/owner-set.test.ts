@@ -21,7 +21,7 @@ test("owners do not depend on the order of the members", () => {
   }
 });
 
-test("shares are even", () => {
+test("keys are spread evenly over members of equal weight", () => {
   const set = new OwnerSet(candidates(20));
   const counts = new Map<string, number>();
   for (const key of KEYS) {
@@ -32,7 +32,7 @@ test("shares are even", () => {
   expect(Math.max(...counts.values()) / (KEYS.length / 20)).toBeLessThan(1.12);
 });
 
-test("a member that joins or leaves moves only its own keys", () => {
+test("when a member joins or leaves, only the keys that it gains or loses change owner", () => {
   const members = candidates(20);
   const [all, without] = [new OwnerSet(members), new OwnerSet(members.slice(1))];
   expect(all.epoch).not.toBe(without.epoch);
@@ -70,7 +70,7 @@ test("every key has an owner for any positive weights, unless the set is empty",
   );
 });
 
-test("of two members with the same score the lower address owns the key", () => {
+test("if two members have the same score, the one with the lower address owns the key", () => {
   // These two addresses have the same hash.
   const addresses = ["10.0.1.253:7946", "10.1.99.40:7946"];
   for (const order of [addresses, addresses.toReversed()]) {

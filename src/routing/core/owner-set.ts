@@ -1,14 +1,15 @@
-// Key ownership by rendezvous hashing. Each member has a score for each key, and the highest score owns it.
-// Peers with the same members name the same owner, and a member that joins or leaves moves only its own keys.
+// Key ownership by rendezvous hashing. Each member has a score for each key, and the member with the highest score owns
+// the key. Peers with the same member list compute the same owner. When a member joins or leaves, only the keys that it
+// gains or loses move.
 
 import { hashText } from "../../base/core/fingerprint.js";
 
-/** One that may own keys. */
+/** A member that may own keys. */
 export interface OwnerCandidate {
   readonly address: string;
-  /** Hashed in place of the address, so that a member keeps its keys at another address. */
+  /** If set, it is hashed instead of the address, so that a member keeps its keys when its address changes. */
   readonly id?: string | undefined;
-  /** Twice the weight owns twice the keys; 1 for most, and nothing is owned with 0. */
+  /** The member's relative share of the keys, usually 1. Twice the weight owns twice as many keys, and 0 owns none. */
   readonly weight: number;
 }
 
@@ -16,12 +17,12 @@ const MEMBER_SEED = 0x9e37_79b9;
 export const KEY_SEED = 0x85eb_ca6b;
 const EPOCH_SEED = 0xc2b2_ae35;
 
-/** What of a key decides who owns it. */
+/** Returns the hash of a key, from which its owner is computed. */
 export function keyHashOf(key: string): number {
   return hashText(key, KEY_SEED);
 }
 
-/** Members among whom keys are shared out. It does not change. */
+/** An immutable set of members among which keys are distributed. */
 export class OwnerSet {
   readonly #members: readonly OwnerCandidate[];
   /** Computed on demand, because most sets of a changing cluster are replaced before they are read. */
@@ -34,7 +35,9 @@ export class OwnerSet {
     this.#isWeighted = this.#members.some(({ weight }) => weight !== 1);
   }
 
-  /** A hash of the set: the same at all that share the same keys out in the same way. */
+  /**
+   * A hash of the members, their weights and their ids. It is equal at all peers that distribute keys in the same way.
+   */
   get epoch(): string {
     if (this.#epoch !== undefined) return this.#epoch;
     let [high, low] = [0, 0];
@@ -47,7 +50,7 @@ export class OwnerSet {
     return this.#epoch;
   }
 
-  /** The address of who owns the key with that hash; undefined where there are no members. */
+  /** Returns the address of the owner of the key with this hash, or undefined if the set is empty. */
   ownerOf(keyHash: number): string | undefined {
     let best = -1;
     let bestScore = Number.NEGATIVE_INFINITY;
@@ -60,7 +63,7 @@ export class OwnerSet {
     return this.#members[best]?.address;
   }
 
-  /** All members, those first that own the key before the others. */
+  /** Returns the addresses of all members by descending score for the key, so the owner comes first. */
   ranked(keyHash: number): readonly string[] {
     const scores = this.#members.map((_member, index) => this.#score(index, keyHash));
     const order = scores.map((_score, index) => index);
@@ -82,13 +85,13 @@ export class OwnerSet {
     return -(this.#members[index]?.weight ?? 1) / Math.log((hash + 0.5) / 2 ** 32);
   }
 
-  /** Which of two with one score is first. */
+  /** Breaks a tie between equal scores: the lower address comes first. */
   #isBefore(a: number, b: number): boolean {
     return (this.#members[a]?.address ?? "") < (this.#members[b]?.address ?? "~");
   }
 }
 
-/** The finalizer of MurmurHash3: every bit of the result depends on every one of the input. */
+/** The finalizer of MurmurHash3: every bit of the result depends on every bit of the input. */
 function mixed(value: number): number {
   let hash = value >>> 0;
   hash = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);

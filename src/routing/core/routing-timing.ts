@@ -1,6 +1,6 @@
-// The durations of callers' reports; docs/guides/routing.md explains them.
+// The timing of call reports. docs/guides/routing.md explains it.
 
-/** How long a caller remembers its calls to a member after the last one. */
+/** How long a caller remembers the outcomes of its calls to a member, counted from the last call. */
 export const OUTCOME_KEPT_MS = 10_000;
 /** The minimum interval between changes of a caller's reports, since each change goes to every member. */
 export const REPORT_PERIOD_MS = 200;

@@ -1,20 +1,20 @@
-// Which members get work, by what they announce about themselves.
+// Decides which members are given work, based on the phase and health that they announce.
 
 import type { Availability } from "../../membership/core/table/availability.js";
 
-/** The reason that a worker announces while its application's thread is blocked. */
+/** The health reason that the detector's worker thread announces while the application's thread is blocked. */
 export const BLOCKED_REASON = "its event loop is blocked";
 /** The reason for the cordon that precedes a leave. */
 export const SHUTDOWN_REASON = "it shuts down";
 
-/** Whether a member announces that it takes work, whatever its callers report. */
+/** Whether a member announces that it takes work. Its callers' reports are not considered. */
 export function isTakingWork({ phase, health }: Availability): boolean {
   return phase === "ready" && health !== "not-serving";
 }
 
 /**
- * The members that take work. If most are out only for a blocked event loop, those work too: the whole cluster
- * is busy, and the rest would break under the load.
+ * Returns the members that take work. If members with a blocked event loop outnumber them, the blocked members are
+ * included too: the whole cluster is then busy, and the remaining members would be overloaded.
  */
 export function workingMembers<Member extends Availability>(
   members: readonly Member[],

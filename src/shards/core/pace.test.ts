@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Pace } from "./pace.js";
 
-test("more steps run at once while they end in time, and fewer when they queue", () => {
+test("the concurrency limit grows while steps complete in time, and shrinks to its minimum when they are late", () => {
   const pace = new Pace(30_000);
   const sizes = [500, 500, 10_000, 10_000, 10_000].map((durationMs) => {
     pace.learn(durationMs);

@@ -1,11 +1,14 @@
-// How many slow steps run at once. The number grows while steps end in time, and shrinks when they queue behind
-// each other, as for a small database pool.
+// An adaptive concurrency limit for slow steps, such as opening shards. The limit grows while steps complete in time.
+// It shrinks when they queue behind each other, as they do on a small database pool.
 
 const LEAST = 4;
-/** Quicker steps gain nothing from company, and each shard that moves is paused. */
+/**
+ * Steps faster than this do not raise the limit. They gain nothing from more concurrency, and every shard that is
+ * moving is paused.
+ */
 const QUICK_MS = 25;
 
-/** The pace of one kind of step. */
+/** The concurrency limit for one kind of step. */
 export class Pace {
   running = 0;
   size: number;
@@ -21,7 +24,7 @@ export class Pace {
     return this.running < this.size;
   }
 
-  /** Adapts to the duration of a step, up to `most` at once. */
+  /** Adjusts the limit after a step that took `durationMs`. `most` caps its growth. */
   learn(durationMs: number, most = Number.POSITIVE_INFINITY): void {
     this.#fastestMs = Math.min(this.#fastestMs, durationMs);
     const usualMs = Math.max(this.#timeoutMs / 8, 1.5 * this.#fastestMs);

@@ -1,11 +1,17 @@
-// Notices a singleton that keeps failing, although it looks sound during each run.
+// Detects a singleton that fails repeatedly, although it appears healthy during each run.
 
 const WINDOW_MS = 120_000;
-/** After shorter runs, the claim shows the fault nearly all the time. */
+/**
+ * Failures of shorter runs are not counted, because the singleton's claim then shows the error nearly all the time
+ * anyway.
+ */
 const MIN_RUN_MS = 1_000;
 const MAX_CAUSE_LENGTH = 200;
 
-/** The recent failures of one singleton at this member. They outlast its move to another. */
+/**
+ * The recent failures of one singleton at this member. They are kept even after the singleton has moved to another
+ * member.
+ */
 export class RunFailures {
   #failedAtMs: number[] = [];
   #cause = "";

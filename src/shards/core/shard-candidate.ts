@@ -1,4 +1,5 @@
-// One member's candidacy for one group: its admission, its confirmations, and the member that each shard should be at.
+// One member's candidacy for one group of shards. It handles the member's admission to the group, runs confirmation
+// rounds, and computes which member should hold each shard.
 
 import type { Registry } from "../../registry/core/registry.js";
 import { OwnerSet } from "../../routing/core/owner-set.js";
@@ -13,7 +14,6 @@ import {
 } from "./shard-entries.js";
 import { compareCopies } from "./shard-rank.js";
 
-/** The group, and the parts that its candidate works with. */
 export interface CandidateContext {
   readonly address: string;
   readonly group: GroupId;
@@ -21,40 +21,46 @@ export interface CandidateContext {
   readonly registry: Pick<Registry, "set" | "delete" | "confirm">;
   readonly directory: ShardView;
   readonly placement?: Placement | undefined;
-  /** Whether the application has a `merge`. */
+  /** Whether the application has provided a `merge` function. */
   readonly isMerging: boolean;
-  /** A confirmation has completed: `update` must be called soon. */
+  /** Called when a confirmation has completed, to request a call of `update`. */
   wake(): void;
-  /** This member holds nothing for as long as that member uses another count. */
+  /**
+   * Called when the member at `address` uses a different shard count that takes precedence. This member holds no shards
+   * while that lasts.
+   */
   onCountMismatch(address: string, count: number): void;
 }
 
-/** The member's state outside the group. */
+/** The state of this member that affects its candidacy. */
 export interface Standing {
-  /** Its member list is complete. */
+  /** Whether the member has joined, so that its member list is complete. */
   readonly isJoined: boolean;
-  /** It has not joined only because older members may still find its new cluster. */
+  /**
+   * Whether the member's join is incomplete only because it is waiting for members of an earlier cluster that may still
+   * find it.
+   */
   readonly isListening?: boolean;
-  /** It may open shards that nobody hands over. */
+  /** Whether the member may open shards that no other member hands over. */
   readonly mayTakeOver: boolean;
   readonly id?: string | undefined;
-  /** 0 while it takes no work. */
+  /** The member's share of the shards; 0 while it takes no work. */
   readonly weight: number;
-  /** Its application keeps failing in this group, so that others should take its work. */
+  /** Whether the member's application keeps failing in this group, so that other members should take its work. */
   readonly isBroken?: boolean;
 }
 
 /** The part of the claim protocol that concerns all shards of a group. */
 export class ShardCandidate {
   readonly #context: CandidateContext;
-  /** Confirmations run one at a time and are numbered, so that one serves all shards. */
+  /** Confirmations run one at a time in numbered rounds, so that a single round serves all shards that wait for one. */
   readonly #rounds = { needed: 0, started: 0, confirmed: 0 };
   #cancelRound = (): void => {};
   #admissionRound: number | undefined;
   #stallRound: number | undefined;
   #isAdmitted = false;
   #isOutvoted = false;
-  /** The candidacies from which the owners were built. */
+  /** The candidacies from which `#owners` was built. */
   #candidacies: readonly Candidacy[] = [];
   #owners = new OwnerSet([]);
   readonly #targets = new Map<number, string | undefined>();
@@ -68,7 +74,7 @@ export class ShardCandidate {
     return this.#isAdmitted && !this.#isOutvoted;
   }
 
-  /** A candidate with another count has precedence. */
+  /** Whether a candidate with a different shard count takes precedence over this member. */
   get isOutvoted(): boolean {
     return this.#isOutvoted;
   }
@@ -81,30 +87,37 @@ export class ShardCandidate {
     return this.#rounds.confirmed;
   }
 
-  /** Asks for a confirmation that starts after all writes of this update, and returns its number. */
+  /** Requests a confirmation round that starts after all writes of the current update, and returns its number. */
   nextRound(): number {
     this.#rounds.needed = this.#rounds.started + 1;
     return this.#rounds.needed;
   }
 
-  /** A second stall does not restart the check, or a busy process would never serve. */
+  /**
+   * Starts a confirmation round to revalidate our claims after a stall. A second stall does not restart it, or a busy
+   * process would never serve again.
+   */
   onStall(): void {
     this.#stallRound ??= this.nextRound();
   }
 
-  /** Returns true if the check after a stall has just completed. */
+  /** Returns true, and clears the stalled state, if the confirmation round after a stall has completed. */
   endStall(): boolean {
     if (this.#stallRound === undefined || this.#stallRound > this.#rounds.confirmed) return false;
     this.#stallRound = undefined;
     return true;
   }
 
-  /** Reads the other candidacies and publishes ours. It stays while we have claims, so that others can judge them. */
+  /**
+   * Reads the other members' candidacies and publishes ours. Ours stays published while we have claims, because other
+   * members need it to evaluate them.
+   */
   update(standing: Standing, hasClaims: boolean, now: number): void {
     const { count, isMerging, directory, group } = this.#context;
     const { isJoined, isListening = false, id, isBroken = false } = standing;
-    // A listening member is announced as a reserve, so that callers and a leaving holder know of it. Once another
-    // member has opened the group, waiting protects nothing.
+    // A member in the listening stage is announced with a reserve weight only, so that callers and a leaving holder
+    // know about it. It stops waiting as soon as another member has opened a shard of the group, because waiting then
+    // prevents nothing.
     const isWaiting = isListening && !directory.hasOpened(group);
     const isUncontested = this.#checkCounts();
     if (!hasClaims && (!(isJoined || isListening) || this.#isOutvoted)) {
@@ -138,7 +151,7 @@ export class ShardCandidate {
     this.#cancelRound();
   }
 
-  /** The member that should hold the shard; undefined if no candidate takes work. */
+  /** Returns the member that should hold the shard, or undefined if no candidate takes work. */
   targetOf(shard: number): string | undefined {
     const { directory, group, placement } = this.#context;
     const placed = placement?.targetOf(shard);
@@ -149,7 +162,8 @@ export class ShardCandidate {
       const holder = this.#ownerSet(addresses, ({ weight }) => weight).ownerOf(this.#hashOf(shard));
       if (holder !== undefined) return holder;
     } else {
-      // A broken member keeps the shards that it has opened, because they may not open anywhere else.
+      // A member whose application keeps failing still keeps the shards that it has opened, because they may fail to
+      // open anywhere else.
       const holder = directory.holderOf(group, shard) ?? "";
       if ((this.#candidates.get(holder)?.reserveWeight ?? 0) > 0) return holder;
     }
@@ -165,7 +179,10 @@ export class ShardCandidate {
     return this.#candidates.get(address)?.count === this.#context.count;
   }
 
-  /** Which of two holders closes. Where the ranks do not decide, the rule of release 0.2.0 does. */
+  /**
+   * Whether this member must close the shard in favour of a rival that also holds it. If the copies' ranks tie, the
+   * rule of release 0.2.0 applies: a stalled holder loses, and otherwise the hash decides.
+   */
   yieldsTo(rival: string, shard: number, wasStalled: boolean): boolean {
     const { directory, group, address } = this.#context;
     const isStalled = wasStalled || this.isStalled;
@@ -187,7 +204,7 @@ export class ShardCandidate {
     return this.#context.directory.candidatesOf(this.#context.group);
   }
 
-  /** The directory makes a new object for each change. */
+  /** Comparing by identity is enough, because the directory creates a new object for each change. */
   #haveCandidaciesChanged(): boolean {
     let index = 0;
     for (const candidacy of this.#candidates.values()) {
@@ -220,7 +237,10 @@ export class ShardCandidate {
     );
   }
 
-  /** Returns true if all candidates use our count. An admitted candidate has precedence, then the lower count. */
+  /**
+   * Updates `isOutvoted`, and returns true if all candidates use our shard count. When counts differ, an admitted
+   * candidate takes precedence, and then the lower count.
+   */
   #checkCounts(): boolean {
     const { count } = this.#context;
     const others = [...this.#candidates].filter(([, other]) => other.count !== count);

@@ -16,7 +16,7 @@ const GROUP = "shards/notes";
 const STATE = Uint8Array.of(1);
 const NEXT = { address: "next", id: 1 };
 
-/** A member that has claimed the shard, and waits for the confirmation. */
+/** Creates a member that has claimed the shard and is waiting for the confirmation. */
 function claimant(placement?) {
   const observers = new Map();
   const confirmations = [];
@@ -72,7 +72,7 @@ function holder() {
   return member;
 }
 
-/** A holder that has sent its whole state to the next one. */
+/** Creates a holder that has sent the shard's complete state to its successor. */
 function giver() {
   const member = holder();
   member.other("next", 1e6, { state: "wanted" });
@@ -92,7 +92,7 @@ test("a shard opens only after its claim is confirmed", () => {
 });
 
 test.each(["wanted", "opening", "open", "failed", "moving"])(
-  "a shard does not open empty beside a claim that is %s",
+  "a shard does not open empty while another member has a claim in the state %s",
   (state) => {
     const { other, open, confirm } = claimant();
     other("rival", 0, { state });
@@ -101,7 +101,7 @@ test.each(["wanted", "opening", "open", "failed", "moving"])(
   },
 );
 
-test("a confirmation from before a stall opens nothing", () => {
+test("a confirmation that started before a stall does not open the shard, but the next one does", () => {
   const { claims, open, confirm } = claimant();
   claims.onStall();
   confirm();
@@ -110,7 +110,7 @@ test("a confirmation from before a stall opens nothing", () => {
   expect(open).toHaveBeenCalled();
 });
 
-test("a copy that opens empty is newer than the last one, whatever the clock says", () => {
+test("a shard that opens empty gets a later origin time than its previous copy, even if the clock is behind", () => {
   const { other, own, confirm } = claimant();
   other("last", 0, { state: "open", origin: { atMs: 500, isMajority: false } });
   other("last", 0);
@@ -118,7 +118,7 @@ test("a copy that opens empty is newer than the last one, whatever the clock say
   expect(own().origin.atMs).toBeGreaterThan(500);
 });
 
-test("a holder closes only for the present claim of the target", () => {
+test("a holder refuses a hand-over unless the request is for the current claim of the shard's target", () => {
   const { claims, other } = holder();
   other("next", 0, { state: "wanted" });
   expect(claims.offer(0, NEXT, 0)).toBe("refused");
@@ -126,7 +126,7 @@ test("a holder closes only for the present claim of the target", () => {
   expect([claims.offer(0, NEXT, 0), claims.isOpen(0)]).toEqual(["refused", true]);
 });
 
-test("after a stall a holder neither serves nor hands over until it has checked its claim", () => {
+test("after a stall, a holder neither serves nor hands over its shard until its claim is confirmed again", () => {
   const { claims, other, confirm } = holder();
   claims.onStall();
   other("next", 1e6, { state: "wanted" });
@@ -135,7 +135,7 @@ test("after a stall a holder neither serves nor hands over until it has checked 
   expect([claims.isPaused(0), claims.offer(0, NEXT, 0)]).toEqual([false, "pending"]);
 });
 
-test("a holder pauses beside a better copy, and closes only once that claim is confirmed", () => {
+test("a holder pauses when it sees a higher-ranked rival copy, and closes only after a confirmation", () => {
   const { claims, other, close, confirm } = holder();
   other("next", 1e6, { state: "wanted" });
   other("rival", 1, { state: "open", origin: { atMs: 1, isMajority: false } });
@@ -155,7 +155,7 @@ test("a holder keeps its claim until its successor holds the shard", () => {
   expect([own(), onStateLost.mock.calls]).toEqual([undefined, []]);
 });
 
-test("state that was given to one claim goes to no other, and its loss is reported", () => {
+test("state that was handed to one claim is refused to any other, and is reported as lost if that claim disappears", () => {
   const { claims, other, onStateLost } = giver();
   other("third", 1e12, { state: "wanted" });
   expect(claims.offer(0, { address: "third", id: 1 }, 0)).toBe("refused");
@@ -169,7 +169,7 @@ const naming = (successor) => ({
   hasData: () => true,
 });
 
-test("a named successor needs no confirmation, unless it sees a third claim", () => {
+test("a successor named by the holder fetches the shard without a confirmation, unless it sees a third claim", () => {
   const member = claimant(naming("own"));
   member.other("third", 1, { state: "wanted" });
   member.other("holder", 1, { state: "open" });
@@ -178,7 +178,7 @@ test("a named successor needs no confirmation, unless it sees a third claim", ()
   expect(member.fetch).toHaveBeenCalledOnce();
 });
 
-test("the request of a named successor waits for its claim, while the shard stays open", () => {
+test("if a named successor's fetch arrives before its claim, the fetch stays pending and the shard stays open", () => {
   const { claims, confirm } = claimant(naming("next"));
   confirm();
   claims.onOpened(0, 0);
@@ -186,7 +186,7 @@ test("the request of a named successor waits for its claim, while the shard stay
   expect([claims.offer(0, NEXT, 0), claims.isOpen(0)]).toEqual(["pending", true]);
 });
 
-test("a giver whose claim still shows as open is no rival, but its next process is", () => {
+test("the previous holder's stale open claim is not a conflict, but the same claim from its restarted process is", () => {
   const { claims, other, confirm, close } = claimant();
   const claim = { state: "open", origin: { atMs: 50, isMajority: false } };
   other("giver", 0, claim);

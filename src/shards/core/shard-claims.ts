@@ -16,9 +16,12 @@ import type { ClaimRef, Parcel, Slot } from "./shard-slot.js";
 import type { ClaimsContext } from "./shard-slots.js";
 import { ShardSlots } from "./shard-slots.js";
 
-/** Bounds the memory of a mass move. */
+/** Limits the shard state in transit to this member, to bound memory when many shards move at once. */
 const MAX_MOVING_BYTES = 64 * 1_024 * 1_024;
-/** For a group that moves its data itself. Calls wait only for these, while the other shards still serve at their holders. */
+/**
+ * The maximum number of shards in transit to this member, for a group that moves its data itself. Only calls to these
+ * shards wait, while the other shards are still served by their current holders.
+ */
 const MAX_ARRIVING = 3;
 const MAX_FETCH_RETRY_MS = 1_000;
 const MAX_OPEN_RETRY_MS = 30_000;
@@ -29,13 +32,16 @@ export class ShardClaims {
   readonly #candidate: ShardCandidate;
   readonly #slots: ShardSlots;
   readonly #conflicts: ShardConflicts;
-  /** A fetch lasts as long as the holder's `close`. */
+  /** Limits concurrent fetches. A fetch can be slow, because it lasts as long as the holder's `close`. */
   readonly #pace: Pace;
   readonly #awaitingFetch = new Set<Slot>();
   #standing: Standing = { isJoined: false, mayTakeOver: false, weight: 0 };
   #isAllDirty = true;
   #seenRound = 0;
-  /** Set once this member withdraws: after that confirmation it knows every possible successor. */
+  /**
+   * The confirmation round requested when this member began to withdraw. After that round, it knows every possible
+   * successor.
+   */
   #endRound: number | undefined;
   #isAbandoning = false;
   #wasStalled = false;
@@ -57,7 +63,7 @@ export class ShardClaims {
     return this.#candidate.isStalled;
   }
 
-  /** Whether a shard is here that should be elsewhere. */
+  /** Whether this member has a shard that should move to another member. */
   get isHandingOver(): boolean {
     const { address, placement } = this.#context;
     for (const shard of this.#slots.all.keys()) {
@@ -82,18 +88,20 @@ export class ShardClaims {
 
   // Inputs. Each must be followed by `update`.
 
-  /** The directory has changed for one shard, or for all. */
+  /** Called when the directory has changed for one shard or, with undefined, for all shards. */
   onChanged(shard: number | undefined): void {
     if (shard === undefined) this.#isAllDirty = true;
     else if (shard < this.#context.count) this.#slots.dirty.add(shard);
   }
 
-  /** The process stood still for so long that others may have declared it failed. */
+  /** Called when the process was paused for so long that other members may have declared it failed. */
   onStall(): void {
     if (this.#slots.all.size > 0) this.#candidate.onStall();
   }
 
-  /** The application's code has been replaced. Each shard closes and opens again, under the same claim. */
+  /**
+   * Closes and reopens each shard under its existing claim. Used when a hot reload has replaced the application's code.
+   */
   reopen(): void {
     for (const slot of this.#slots.all.values()) {
       slot.isOutdated = true;
@@ -107,13 +115,16 @@ export class ShardClaims {
     this.#endRound ??= this.#candidate.nextRound();
   }
 
-  /** After `end`: waits no longer for successors. */
+  /** After `end`, stops waiting for successors and releases the remaining shards. */
   abandon(): void {
     this.#isAbandoning = true;
     this.#isAllDirty = true;
   }
 
-  /** Does nothing any more. Returns the shards whose state this member has, and has not given to another. */
+  /**
+   * Cancels all fetches and confirmations. Returns the shards whose state this member has and has not handed to another
+   * member.
+   */
   stop(): Slot[] {
     this.#candidate.stop();
     const slots = [...this.#slots.all.values()];
@@ -121,14 +132,20 @@ export class ShardClaims {
     return slots.filter(({ stage, taker }) => stage !== "wanted" && stage !== "fetching" && !taker);
   }
 
-  /** After `stop`, at a peer that keeps running: lets others take over. */
+  /**
+   * Deletes this member's claims and candidacy, so that other members can take over. Call it after `stop` if the peer
+   * keeps running.
+   */
   withdraw(now: number): void {
     for (const slot of this.#slots.all.values()) this.#slots.release(slot, now);
     this.#candidate.stop();
     this.#context.registry.delete(CANDIDATES_TABLE, this.#context.group, now);
   }
 
-  /** A request waits for the shard, which must not wait for a paused holder beyond `atMs`. */
+  /**
+   * Called when a request is waiting for the shard. If the last holder may only be paused, the takeover then waits for
+   * it no later than `atMs`.
+   */
   onNeeded(shard: number, atMs: number): void {
     const slot = this.#slots.all.get(shard);
     if (slot?.stage !== "wanted") return;
@@ -176,7 +193,10 @@ export class ShardClaims {
     this.#openWith(slot, state, now);
   }
 
-  /** The holder does not see this member as the next holder, or not yet. */
+  /**
+   * Called when the holder refused our fetch, because it does not (yet) see this member as the next holder. The fetch
+   * is retried with backoff.
+   */
   onFetchRefused(shard: number, now: number): void {
     const slot = this.#slots.of(shard);
     if (slot.stage === "fetching") this.#endFetch(slot);
@@ -185,7 +205,7 @@ export class ShardClaims {
     this.#slots.retryLater(slot, MAX_FETCH_RETRY_MS, now);
   }
 
-  /** A member asks for the state of a shard. The first request closes the shard. */
+  /** Handles another member's request for the state of a shard. The first valid request closes the shard. */
   offer(shard: number, to: ClaimRef, now: number): Parcel | "pending" | "refused" {
     const slot = this.#slots.all.get(shard);
     if (slot === undefined) return "refused";
@@ -195,7 +215,10 @@ export class ShardClaims {
     return (slot.stage === "closed" ? slot.parcel : undefined) ?? "refused";
   }
 
-  /** The last piece of the parcel that `offer` has just returned is about to be sent. */
+  /**
+   * Records the recipient of a shard's state. Call it just before sending the last chunk of the parcel that `offer`
+   * returned.
+   */
   onGiven(shard: number, to: ClaimRef): void {
     this.#slots.of(shard).taker = to;
   }
@@ -252,7 +275,7 @@ export class ShardClaims {
     }
   }
 
-  /** Our own writes mark their shards again, and iteration visits those too. */
+  /** Our own writes mark their shards as dirty again, and this loop also visits those newly added entries. */
   #reconcileDirty(now: number): void {
     for (const shard of this.#slots.dirty) {
       this.#slots.dirty.delete(shard);
@@ -262,7 +285,7 @@ export class ShardClaims {
 
   #reconcile(shard: number, now: number): void {
     const slot = this.#slots.all.get(shard);
-    // The giver's next process may use the same id.
+    // Forget the previous holder when its claim is gone, because after a restart it may reuse the same claim id.
     if (slot?.giver && this.#slots.claimOf(shard, slot.giver) === undefined) slot.giver = undefined;
     if (slot === undefined) {
       if (this.#isTarget(shard)) this.#slots.claim(shard, now);
@@ -308,7 +331,10 @@ export class ShardClaims {
     return placement?.successorOf(other[0], shard) === address;
   }
 
-  /** Opens a shard that nobody else claims, unless its last holder may only be paused. */
+  /**
+   * Opens a shard that no other member claims, with empty state. If its last holder may only be paused, it first waits
+   * for a grace period.
+   */
   #takeOver(slot: Slot, now: number): void {
     const { directory, group, graceEndMs, onStateLost } = this.#context;
     const { shard, neededAtMs = Number.POSITIVE_INFINITY } = slot;
@@ -322,7 +348,8 @@ export class ShardClaims {
       return;
     }
     if (slot.isInGrace === true) {
-      // The holder may be listed again, and its claims still on their way.
+      // Confirm once more after the grace period. The old holder may be listed again, and its claims may not have
+      // arrived yet.
       slot.isInGrace = false;
       slot.round = this.#candidate.nextRound();
       this.#slots.retryAtMs.delete(shard);
@@ -335,7 +362,10 @@ export class ShardClaims {
     this.#openWith(slot, undefined, now);
   }
 
-  /** A fetch goes on even if we are no longer the target: the holder may already count on us. */
+  /**
+   * Cancels a fetch if the source's claim is gone or we are abandoning. The fetch continues even if we have stopped
+   * being the target, because the holder may already have closed the shard for us.
+   */
   #reconcileFetching(slot: Slot): void {
     const isSourceThere =
       slot.source !== undefined && this.#slots.claimOf(slot.shard, slot.source) !== undefined;
@@ -370,7 +400,7 @@ export class ShardClaims {
     if (this.#conflicts.settleClosed(slot, this.#wasStalled, !this.#isAbandoning, now)) return;
     if (this.#hasNoSuccessor(shard))
       return slots.release(slot, now, "no other member took it over");
-    // The next holder has gone before it had the state.
+    // Reopen the shard here if the next holder disappeared before it fetched the state.
     const { address } = this.#context;
     const isOurs =
       (this.#candidate.targetOf(shard) ?? address) === address && this.#endRound === undefined;
@@ -396,14 +426,17 @@ export class ShardClaims {
     return this.#slots.claimOf(shard, by)?.state === "wanted";
   }
 
-  /** The request of a named successor may overtake its claim. */
+  /**
+   * Whether a fetch comes from the named successor, whose claim has not arrived yet. Its request can overtake its
+   * claim.
+   */
   #isExpected({ shard, stage }: Slot, to: ClaimRef): boolean {
     const { address, placement } = this.#context;
     const isNamed = placement?.successorOf(address, shard) === to.address;
     return isNamed && stage === "open" && this.#slots.claimOf(shard, to) === undefined;
   }
 
-  /** Whether a claim may have the state of this shard. */
+  /** Whether the claim `to` is entitled to receive the state of this shard. */
   #isNext(slot: Slot, to: ClaimRef): boolean {
     const { shard, taker } = slot;
     if (taker !== undefined) return taker.address === to.address && taker.id === to.id;

@@ -1,5 +1,6 @@
-// Settles a shard that is held twice. The loser closes, and keeps its bytes until the winner has taken them. The
-// winner stays open, but its requests wait until it has merged.
+// Resolves conflicts in which two members hold the same shard. The loser closes the shard, and keeps its serialised
+// state until the winner has fetched it. The winner keeps the shard open, but pauses its requests until it has merged
+// that state.
 
 import type { Claim } from "./shard-entries.js";
 import { isHeld, refText } from "./shard-entries.js";
@@ -8,7 +9,7 @@ import type { ClaimsContext, ShardSlots } from "./shard-slots.js";
 
 const KEPT_BY_RIVAL = "another member held it at the same time, and keeps its own state";
 
-/** The conflicts of one member in one group. */
+/** Resolves one member's conflicts in one group. */
 export class ShardConflicts {
   readonly #context: ClaimsContext;
   readonly #slots: ShardSlots;
@@ -18,7 +19,10 @@ export class ShardConflicts {
     this.#slots = slots;
   }
 
-  /** Looks at a shard that is open or has failed to open. Returns true if it has lost, and closes. */
+  /**
+   * Checks for a conflict on a shard that is open or has failed to open. Returns true if our copy has lost and is being
+   * closed.
+   */
   settleHeld(slot: Slot, wasStalled: boolean, now: number): boolean {
     const { candidate } = this.#slots;
     const rivals = this.#rivalsOf(slot);
@@ -38,7 +42,10 @@ export class ShardConflicts {
     return false;
   }
 
-  /** Looks at a shard that has closed. Returns false if it has no conflict, so that it moves or reopens as usual. */
+  /**
+   * Checks for a conflict on a closed shard. Returns false if there is none, so that the shard moves or reopens as
+   * usual.
+   */
   settleClosed(slot: Slot, wasStalled: boolean, mayWait: boolean, now: number): boolean {
     const slots = this.#slots;
     if (slot.reason !== "conflict") {
@@ -65,7 +72,7 @@ export class ShardConflicts {
     return true;
   }
 
-  /** Whether the claim that was given this lost copy has yet to say so. */
+  /** Whether the winner that fetched this losing copy still has to acknowledge that it has merged it. */
   isUnacknowledged({ shard, id }: Slot, taker: ClaimRef): boolean {
     const claim = this.#slots.claimOf(shard, taker);
     return (
@@ -97,7 +104,10 @@ export class ShardConflicts {
     }
   }
 
-  /** A rival that goes without giving its bytes may still have written to a database, so it is merged too. */
+  /**
+   * Starts merging the next losing rival. If a rival disappears without handing over its state, `merge` is still
+   * called, without bytes, because the rival may have written to a database.
+   */
   #mergeNext(slot: Slot): void {
     const { shard, merging } = slot;
     if (merging !== undefined) {
@@ -130,7 +140,10 @@ export class ShardConflicts {
       .map(([address, { id }]) => ({ address, id }));
   }
 
-  /** Only after a confirmation is a rival's claim real, and not a stale view of an earlier holder. */
+  /**
+   * Whether the conflict is real. Until a confirmation has completed, a rival's claim may be just a stale view of an
+   * earlier holder.
+   */
   #isCertain(slot: Slot, rivals: readonly ClaimRef[], wasStalled: boolean): boolean {
     if (rivals.length === 0) slot.rivalRound = undefined;
     if (rivals.length === 0 || wasStalled) return rivals.length > 0;

@@ -1,4 +1,5 @@
-// Every peer's view of all shards and singletons: the decoded entries of the registry, and the moves seen in them.
+// A peer's view of all shards and singletons in the cluster: the decoded registry entries, and the moves observed in
+// them.
 
 import type { Registry } from "../../registry/core/registry.js";
 import type { Origin } from "./shard-entries.js";
@@ -19,7 +20,7 @@ import { compareCopies } from "./shard-rank.js";
 const MAX_RECENT_MOVES = 64;
 const NOTHING = new Map<never, never>();
 
-/** A shard that opened at another member than before. */
+/** A record that a shard opened at a different member than before. */
 interface SeenMove {
   readonly shard: number;
   readonly from: string;
@@ -33,10 +34,10 @@ export interface LastCopy {
   readonly origin: Origin | undefined;
 }
 
-/** One group, for as long as any member has an entry for it. */
+/** The state of one group. It exists as long as any member has a registry entry for the group. */
 export interface GroupView {
   readonly candidates: Map<string, Candidacy>;
-  /** By shard and address; the latest change comes last. */
+  /** The claims by shard and then by address, with the most recently changed claim last. */
   readonly claims: Map<number, Map<string, Claim>>;
   readonly lastCopies: Map<number, LastCopy>;
   readonly recentMoves: SeenMove[];
@@ -46,7 +47,7 @@ export interface GroupView {
 /** Called after a change of a claim, or of a candidacy if `shard` is undefined. */
 type OnChange = (group: GroupId, shard: number | undefined) => void;
 
-/** Follows the registry from its start. */
+/** Observes the registry's shard tables. It must be created before they have any entries. */
 export class ShardDirectory {
   readonly #groups = new Map<GroupId, GroupView>();
   #moves = 0;
@@ -74,7 +75,7 @@ export class ShardDirectory {
     return this.#groups;
   }
 
-  /** The moves of all groups since this peer started. */
+  /** The number of moves in all groups since this peer started. */
   get moves(): number {
     return this.#moves;
   }
@@ -87,7 +88,10 @@ export class ShardDirectory {
     return this.#groups.get(group)?.claims.get(shard) ?? NOTHING;
   }
 
-  /** The member at which the shard is open. Of two it is the one that will win, or else the later one. */
+  /**
+   * Returns the member at which the shard is open. If there are two, it returns the one that will win the conflict or,
+   * on a tie, the one whose claim changed last.
+   */
   holderOf(group: GroupId, shard: number): string | undefined {
     let best: string | undefined;
     for (const [address, { state }] of this.claimsOf(group, shard)) {
@@ -116,7 +120,7 @@ export class ShardDirectory {
     return (this.#groups.get(group)?.lastCopies.size ?? 0) > 0;
   }
 
-  /** The count of the admitted candidates. If they disagree after a split, the lowest wins. */
+  /** Returns the shard count of the admitted candidates. If they disagree after a split, the lowest count wins. */
   countOf(group: GroupId): number | undefined {
     let lowest: number | undefined;
     for (const { count, isAdmitted } of this.candidatesOf(group).values()) {

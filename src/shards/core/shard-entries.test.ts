@@ -6,6 +6,6 @@ it("a claim with a non-ASCII fault text survives a round trip", () => {
   expect(decodeClaim(encodeClaim(claim))).toEqual(claim);
 });
 
-it("an entry of arbitrary bytes is ignored", () => {
+it("a claim made of arbitrary bytes decodes to undefined", () => {
   expect(decodeClaim(new Uint8Array(250_000).fill(200))).toBeUndefined();
 });

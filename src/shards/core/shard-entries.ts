@@ -11,58 +11,68 @@ export const CLAIMS_TABLE = "shard-claims";
 export const MAX_SHARD_COUNT = 65_536;
 const MAX_FAULT_LENGTH = 200;
 
-/** The kinds that applications define. A singleton is a group of one shard that stays with its holder. */
+/**
+ * The kinds of group that applications create. A singleton is a group with one shard, which is not moved for
+ * rebalancing.
+ */
 const PUBLIC_KINDS = ["shards", "singleton"] as const;
 type PublicKind = (typeof PUBLIC_KINDS)[number];
-/** The kind and the name of a group. A feature that builds on shards uses a kind of its own. */
+/** Identifies a group as "kind/name". A feature that is built on shards, such as stores, uses its own kind. */
 export type GroupId = `${string}/${string}`;
 
 /** What a candidate announces about itself. */
 export interface Candidacy {
   readonly count: number;
   readonly id?: string | undefined;
-  /** 0 while it takes no shards. */
+  /** The candidate's share of the shards; 0 while it takes none. */
   readonly weight: number;
-  /** It has found that no candidate uses another count, and may claim. */
+  /** Whether the candidate has confirmed that no other candidate uses a different count, and so may claim shards. */
   readonly isAdmitted: boolean;
-  /** It has woken from a stall, and has not checked its claims yet. */
+  /** Whether the candidate has resumed after a stall and has not yet revalidated its claims. */
   readonly isStalled: boolean;
-  /** While it steps aside or still listens: the weight that counts if no other candidate has one. */
+  /**
+   * The weight that applies only if no candidate has a regular `weight`. It is set while the candidate's application
+   * keeps failing, or while its join is in the listening stage.
+   */
   readonly reserveWeight: number;
-  /** It takes the loser's bytes after a conflict. */
+  /** Whether the candidate merges the loser's state after it wins a conflict. */
   readonly isMerging: boolean;
 }
 
 const CLAIM_STATES = ["wanted", "opening", "open", "failed", "moving"] as const;
 
 /**
- * - `wanted`: the member waits for the shard;
+ * The state of a claim:
+ * - `wanted`: the member is waiting for the shard;
  * - `opening`, `open`: it holds the shard;
- * - `failed`: it holds the shard, and retries an `open` that failed;
- * - `moving`: it closes the shard, or keeps its state for the next holder.
+ * - `failed`: it holds the shard, and is retrying an `open` that failed;
+ * - `moving`: it is closing the shard, or is keeping its state for the next holder.
  */
 export type ClaimState = (typeof CLAIM_STATES)[number];
 
-/** When and how a copy of a shard opened empty. */
+/** When and under which conditions a copy of a shard was first opened, with empty state. */
 export interface Origin {
-  /** The time of day, raised above that of the copy before. */
+  /** The wall-clock time, raised if necessary to be later than that of the previous copy. */
   readonly atMs: number;
-  /** Members had just failed, and more than half were left. */
+  /** Whether the copy opened just after members had failed, with more than half of the members remaining. */
   readonly isMajority: boolean;
 }
 
 /** A member's claim to one shard. */
 export interface Claim {
   readonly state: ClaimState;
-  /** Tells this claim from the member's earlier ones: the registry may skip the deletion between two. */
+  /**
+   * Distinguishes this claim from the member's earlier claims to the shard. It is needed because replication may skip
+   * the deletion between two claims.
+   */
   readonly id: number;
-  /** Why `open` failed, or why a singleton's function does not run. */
+  /** Why `open` failed, or why a singleton's function is not running. */
   readonly fault?: string | undefined;
   /** Absent while the shard is wanted, and in the claims of release 0.2.0. */
   readonly origin?: Origin | undefined;
-  /** The copy has lost a conflict, and waits for the winner to take it. */
+  /** Whether the copy has lost a conflict and is waiting for the winner to fetch its state. */
   readonly isLost?: boolean | undefined;
-  /** The lost claims that this one has taken, each as its {@link refText}. */
+  /** The losing claims whose state this holder has merged, each as its {@link refText}. */
   readonly merged?: readonly string[] | undefined;
 }
 
@@ -91,17 +101,23 @@ export function isGroupId(text: string): text is GroupId {
   return text.includes("/");
 }
 
-/** Undefined for the group of another feature, which reports its own figures. */
+/**
+ * Returns the group's kind if it is a public one. Returns undefined for the group of another feature, which reports its
+ * own statistics.
+ */
 export function publicKindOf(group: GroupId): PublicKind | undefined {
   return PUBLIC_KINDS.find((kind) => group.startsWith(`${kind}/`));
 }
 
-/** Decides the order of the candidates for a shard. */
+/** Returns the hash by which the candidates for a shard are ranked. */
 export function shardHashOf(group: GroupId, shard: number): number {
   return keyHashOf(`${group}/${shard}`);
 }
 
-/** New fields are appended, and no state is added: release 0.2.0 discards a claim with an unknown state. */
+/**
+ * For compatibility, append new fields at the end, and never add a claim state: release 0.2.0 discards a claim with an
+ * unknown state.
+ */
 export function encodeClaim({ state, id, fault, origin, isLost, merged = [] }: Claim): Uint8Array {
   const rank = origin && [
     origin.atMs,
@@ -112,7 +128,7 @@ export function encodeClaim({ state, id, fault, origin, isLost, merged = [] }: C
   return encodeFields([state, id, fault?.slice(0, MAX_FAULT_LENGTH) ?? 0, ...(rank ?? [])]);
 }
 
-/** Undefined for a malformed entry. */
+/** Returns undefined for a malformed entry. */
 export function decodeClaim(bytes: Uint8Array): Claim | undefined {
   const [word, id, fault, atMs, isMajority, isLost, ...merged] = decodeFields(bytes);
   const state = CLAIM_STATES.find((each) => each === word);
@@ -132,7 +148,7 @@ export function encodeCandidacy(candidacy: Candidacy): Uint8Array {
   return encodeFields([count, weight, isAdmitted, isStalled, id, reserveWeight, isMerging]);
 }
 
-/** Undefined for a malformed entry. */
+/** Returns undefined for a malformed entry. */
 export function decodeCandidacy(bytes: Uint8Array): Candidacy | undefined {
   const [count, weight, isAdmitted, isStalled, id, reserveWeight = 0, isMerging] =
     decodeFields(bytes);

@@ -11,10 +11,10 @@ test.each([
   ["a newer copy of the larger side", copy(2, { isMajority: true }), copy(1, { isMajority: true })],
   ["the larger side at equal age", copy(1, { isMajority: true }), copy(1)],
   ["an open copy over one that failed to open", copy(2), copy(1, { state: "failed" })],
-])("both holders prefer %s", (_, winner, loser) => {
+])("in a conflict, both holders prefer %s", (_, winner, loser) => {
   expect([compareCopies(winner, loser), compareCopies(loser, winner)]).toEqual([1, -1]);
 });
 
-test("equal ranks decide nothing", () => {
+test("two copies of equal rank compare as a tie", () => {
   expect(compareCopies(copy(1), copy(1))).toBe(0);
 });

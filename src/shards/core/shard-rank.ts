@@ -1,19 +1,20 @@
-// Which of two copies of a shard survives a conflict. A copy's rank is fixed when it opens empty, and travels with
-// it in every move, so both holders reach the same result.
+// Decides which of two copies of a shard survives a conflict. A copy's rank is fixed when it opens empty, and is
+// carried along in every move, so both holders reach the same result.
 
 import type { Candidacy, Claim } from "./shard-entries.js";
 
-/** One of two rivals. */
+/** One of the two copies in a conflict. */
 export interface Copy {
   readonly claim: Claim;
   readonly holder: Pick<Candidacy, "isStalled"> | undefined;
 }
 
 /**
- * Positive if `a` wins, negative if `b` wins, and 0 if their ranks do not decide.
+ * Returns a positive number if `a` wins, a negative number if `b` wins, and 0 for a tie.
  *
- * The newer copy opened empty beside the older one. It wins only if it rightly took over: the older holder stalled,
- * or was on the smaller side of a split. So a member that began alone loses to the cluster that it overlooked.
+ * The newer copy was opened empty while the older one still existed. It wins only if that takeover was justified: the
+ * older holder had stalled, or was on the smaller side of a split. A member that started alone therefore loses to the
+ * cluster that it failed to find.
  */
 export function compareCopies(a: Copy, b: Copy): number {
   const [first, second] = [a.claim.origin, b.claim.origin];

@@ -1,22 +1,22 @@
-// What a member keeps for each shard that it wants or holds.
+// The state that a member keeps for each shard that it wants or holds.
 
 import type { Origin } from "./shard-entries.js";
 
 /**
  * Why a shard closes:
  * - `move`: another member takes it over, with the bytes that `close` returns;
- * - `conflict`: another copy counts, so this one must not be saved;
- * - `stop`: this member stops, and no other can take it over.
+ * - `conflict`: another member's copy has won, so this copy must not be saved;
+ * - `stop`: this member is stopping, and no other member can take the shard over.
  */
 export type CloseReason = "move" | "conflict" | "stop";
 
-/** The state of a closed shard. `id` differs for each close. */
+/** The serialised state of a closed shard. Each close produces a new `id`. */
 export interface Parcel {
   readonly id: number;
   readonly state: Uint8Array | undefined;
 }
 
-/** One claim of another member. */
+/** Identifies a claim of another member. */
 export interface ClaimRef {
   readonly address: string;
   readonly id: number;
@@ -27,37 +27,46 @@ export interface Slot {
   readonly shard: number;
   readonly id: number;
   stage: "wanted" | "fetching" | "opening" | "open" | "failed" | "closing" | "closed";
-  /** The confirmation after which the claim counts. */
+  /** The confirmation round that must complete before this claim is valid. */
   round?: number;
-  /** The confirmation after which a rival's claim is real, and not a stale view of an earlier holder. */
+  /**
+   * The confirmation round that must complete before a rival's claim is treated as real. Until then it may be a stale
+   * view of an earlier holder.
+   */
   rivalRound?: number | undefined;
   parcel?: Parcel | undefined;
   reason?: CloseReason;
-  /** The holder that we fetch from, or that vanished while we did. */
+  /** The holder from which we are fetching the state. It stays set if that holder disappears during the fetch. */
   source?: (ClaimRef & { cancel(): void }) | undefined;
-  /** The claim that handed the shard to us, while it is listed. It never opens again, even if it still shows as open. */
+  /**
+   * The claim that handed the shard to us, for as long as the registry lists it. It is not a rival even if it still
+   * shows as open, because it never opens again.
+   */
   giver?: ClaimRef | undefined;
-  /** The claim that was sent the last piece. It may have opened the shard, so no other gets the parcel. */
+  /**
+   * The claim to which we sent the last piece of the state. Its member may have opened the shard, so no other claim may
+   * get the state.
+   */
   taker?: ClaimRef;
   retries: number;
   origin?: Origin | undefined;
   fault?: string | undefined;
-  /** Why a singleton's function does not run although its shard is open. */
+  /** Why a singleton's function is not running although its shard is open. */
   runFault?: string | undefined;
-  /** The copy has lost a conflict. */
+  /** Whether this copy has lost a conflict. */
   isLost?: boolean;
-  /** Requests wait, because a conflict is not settled yet. */
+  /** Whether requests must wait, because a conflict is not resolved yet. */
   isPaused?: boolean;
-  /** Code that has since been replaced opened it. */
+  /** Whether the shard was opened by code that a hot reload has since replaced. */
   isOutdated?: boolean;
-  /** The conflicts that this copy has to merge, by the {@link refText} of the rival's claim. */
+  /** The rival claims whose state this copy still has to merge, keyed by their {@link refText}. */
   unmerged?: Map<string, ClaimRef>;
   /** The rival's claim whose bytes are being fetched or merged. */
   merging?: (ClaimRef & { cancel(): void }) | undefined;
   merged?: readonly string[];
-  /** The last holder may only be paused, so this claim has waited for it. */
+  /** Whether this claim is waiting out a grace period, because the last holder may only be paused. */
   isInGrace?: boolean;
-  /** A request times out unless the shard opens from then on. */
+  /** The time at which the grace period must end, so that a waiting request does not time out. */
   neededAtMs?: number;
   fetchedAtMs?: number;
 }

@@ -1,4 +1,4 @@
-// The claims of one member in one group: their stages, and what the registry says of them.
+// Holds one member's claims in one group, moves them through their stages, and publishes them in the registry.
 
 import { backoffMs } from "../../base/core/random.js";
 import type { CandidateContext } from "./shard-candidate.js";
@@ -9,32 +9,38 @@ import type { ClaimRef, CloseReason, Parcel, Slot } from "./shard-slot.js";
 
 const FIRST_RETRY_MS = 25;
 
-/** The work that the protocol asks for. No method may call back before it returns. */
+/**
+ * The actions that the claim protocol requests from its host. All report their results asynchronously: none may call
+ * back into `ShardClaims` before it returns.
+ */
 export interface ClaimsContext extends CandidateContext {
-  /** The limit of each `open` and `close`. */
+  /** The timeout of each `open` and `close`. */
   readonly timeoutMs: number;
-  /** Ends with `onOpened` or `onOpenFailed`. */
+  /** Opens a shard, and then calls `onOpened` or `onOpenFailed`. */
   open(shard: number, state: Uint8Array | undefined): void;
-  /** Ends with `onClosed`. */
+  /** Closes a shard, and then calls `onClosed`. */
   close(shard: number, reason: CloseReason): void;
-  /** Ends with `onMerged`. */
+  /** Merges a losing copy's state, and then calls `onMerged`. */
   merge(shard: number, lost: Uint8Array | undefined): void;
-  /** Ends with `onFetched` or `onFetchRefused`, unless the returned function cancels it. */
+  /**
+   * Fetches a shard's state from its holder, and then calls `onFetched` or `onFetchRefused`. The returned function
+   * cancels the fetch.
+   */
   fetch(shard: number, from: string, claimId: number): () => void;
-  /** The origin of a copy that opens empty now. */
+  /** Returns the `Origin` for a copy that is about to open with empty state. */
   origin(now: number, shard: number): Origin;
-  /** Until when a member that has failed may still return with its state. */
+  /** Returns the time until which a failed member may still come back with its state. */
   graceEndMs(address: string, now: number): number;
   onStateLost(shard: number, cause: string): void;
 }
 
-/** The slots of one member in one group. */
+/** One member's claims (slots) in one group. */
 export class ShardSlots {
   readonly all = new Map<number, Slot>();
-  /** The shards that have to be looked at again. */
+  /** The shards that must be reconciled in the next update. */
   readonly dirty = new Set<number>();
   readonly retryAtMs = new Map<number, number>();
-  /** The shards that the next confirmation makes dirty. */
+  /** The shards to mark as dirty when the next confirmation round completes. */
   readonly awaitingRound = new Set<number>();
   readonly candidate: ShardCandidate;
   readonly #context: ClaimsContext;
@@ -59,7 +65,7 @@ export class ShardSlots {
   }
 
   open(slot: Slot, now: number): void {
-    // A retry keeps the fault visible.
+    // On a retry, leave the published claim as `failed`, so that the error stays visible.
     if (slot.stage === "failed") slot.stage = "opening";
     else this.enter(slot, "opening", now);
     slot.isOutdated = false;
@@ -67,7 +73,9 @@ export class ShardSlots {
     this.#context.open(slot.shard, slot.parcel?.state);
   }
 
-  /** A shard that failed to open passes on the parcel that it received. */
+  /**
+   * Closes a shard. One that failed to open skips the application's `close`, and passes on the state that it received.
+   */
   close(slot: Slot, reason: CloseReason, now: number): void {
     slot.reason = reason;
     slot.merging?.cancel();
@@ -108,7 +116,10 @@ export class ShardSlots {
     return { id: this.#lastId, state };
   }
 
-  /** If the round is still open, the next confirmation looks at the shard again. */
+  /**
+   * Whether the confirmation round has completed and no stall is pending. If the round is still pending, the shard is
+   * reconciled again after the next confirmation.
+   */
   isConfirmed({ shard }: Slot, round: number): boolean {
     if (round <= this.candidate.confirmedRound) return !this.candidate.isStalled;
     this.awaitingRound.add(shard);

@@ -11,7 +11,7 @@ test("a member steps aside after 3 s of failures without a success", () => {
   expect(aside.untilMs).toBe(38_000);
 });
 
-test("the time aside doubles with each relapse up to ten minutes, and starts anew after a calm", () => {
+test("the step-aside period doubles with each relapse, up to ten minutes, and resets after ten minutes without failures", () => {
   const aside = new StepAside();
   const seconds = [0, 0, 0, 0, 0, 0, 0, 600_000].map((calmMs) => {
     const now = Math.max(0, aside.untilMs) + calmMs;

@@ -1,18 +1,19 @@
-// Decides when a member whose application keeps failing lets other candidates take its work.
+// Decides when a member whose application keeps failing "steps aside", which lets other candidates take its work for a
+// while.
 
 import { Relapses } from "../../base/core/relapses.js";
 
-/** Failures must last this long, so that a short fault moves nothing. */
+/** How long failures must persist before the member steps aside, so that a brief error moves no shards. */
 const FAILING_MS = 3_000;
 const FIRST_ASIDE_MS = 30_000;
 const MAX_ASIDE_MS = 600_000;
 
-/** The failures of one group at this member. */
+/** Tracks this member's failures in one group. */
 export class StepAside {
-  /** Until when the member counts as broken. */
+  /** The time until which the member steps aside. */
   untilMs = Number.NEGATIVE_INFINITY;
   readonly #relapses = new Relapses({ baseMs: FIRST_ASIDE_MS, maxMs: MAX_ASIDE_MS });
-  /** By shard: when the first of its consecutive failed attempts began. */
+  /** For each shard, when the first of its consecutive failed attempts began. */
   readonly #failingSinceMs = new Map<number, number>();
 
   onFailure(shard: number, startedAtMs: number, now: number): void {
@@ -26,7 +27,10 @@ export class StepAside {
     this.#failingSinceMs.delete(shard);
   }
 
-  /** The time aside doubles, because each return may interrupt the work again. */
+  /**
+   * Starts stepping aside. The period doubles with each relapse, because each return of the member may interrupt the
+   * work again.
+   */
   begin(now: number, firstMs = FIRST_ASIDE_MS): void {
     if (now < this.untilMs) return;
     this.#relapses.onFault(now - this.untilMs, firstMs);

@@ -1,16 +1,16 @@
-// Tracks how long a simulation has been free of faults. Promises that assume a sound network and sound processes are
-// checked only then.
+// Tracks how long a simulation has been free of faults. Guarantees that assume a healthy network and healthy processes
+// are checked only after such a period.
 
 import type { FaultKind } from "../world/observers.js";
 import type { SimProcess } from "../world/processes.js";
 import type { Simulator } from "../world/simulator.js";
 
-/** Faults after which nothing has to settle. */
+/** Faults that do not restart the fault-free period, because the cluster needs no time to recover from them. */
 const HARMLESS: ReadonlySet<FaultKind> = new Set(["jump-clock"]);
-/** A backlog that counts as a stall. */
+/** A process with a longer CPU backlog than this counts as stalled. */
 const STALL_MS = 100;
 
-/** The disturbances of a simulation. */
+/** Records when the simulation was last disturbed by a fault or a repair. */
 export class Calm {
   readonly #sim: Simulator;
   #disturbedAtMs = 0;
@@ -27,7 +27,9 @@ export class Calm {
     this.count += 1;
   }
 
-  /** True if no fault is active, and none has occurred for `durationMs`. The state of `exempt` does not count. */
+  /**
+   * True if no fault is active, and none has occurred for `durationMs`. The state of the process `exempt` is ignored.
+   */
   isFor(durationMs: number, exempt?: SimProcess): boolean {
     const { network, processes, nowMs } = this.#sim;
     if (nowMs - this.#disturbedAtMs < durationMs || !network.isSound) return false;
