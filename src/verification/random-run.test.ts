@@ -1,5 +1,5 @@
-// Random runs of a broken core: they fail, are shrunk to the faults that matter, and the command of
-// what is left repeats exactly that.
+// Tests random runs against a deliberately broken core: a run fails, it is shrunk to the faults that matter, and the
+// printed command reproduces the shrunk run exactly.
 
 import { describe, expect, test, vi } from "vitest";
 import type * as DialQueueModule from "../membership/core/discovery/dial-queue.js";
@@ -7,7 +7,7 @@ import { type RandomRunResult, runRandom } from "./random-run.js";
 import { replayCommand, shrink } from "./shrink.js";
 import { storyOf } from "./story.js";
 
-// Never redials an address after one failed dial, so that partitions do not heal everywhere.
+// The injected bug: an address is never redialled after one failed dial, so some splits never heal.
 vi.mock("../membership/core/discovery/dial-queue.js", async (importOriginal) => {
   const sound = await importOriginal<typeof DialQueueModule>();
   return {
@@ -20,7 +20,7 @@ vi.mock("../membership/core/discovery/dial-queue.js", async (importOriginal) => 
   };
 });
 
-/** The first run that fails with faults of which some do not matter. */
+/** Finds the first seed whose run fails and has at least one fault that is irrelevant to the failure. */
 async function failedRun(): Promise<RandomRunResult> {
   for (let seed = 0; seed < 200; seed += 1) {
     const result = await runRandom({ seed, peers: 4 });
@@ -36,13 +36,13 @@ describe("a random run that fails", async () => {
   const smallest = await shrink(failed);
   const invariant = failed.violations[0]?.invariant;
 
-  test("is shrunk to some of its faults and peers, and fails in the same way", () => {
+  test("is shrunk to a subset of its faults and peers that breaks the same invariant", () => {
     expect(failed.faults).toEqual(expect.arrayContaining([...smallest.faults]));
     expect(smallest.violations[0]?.invariant).toBe(invariant);
     expect(smallest.peers).toBeLessThanOrEqual(failed.peers);
   });
 
-  test("needs each fault that is left", async () => {
+  test("stops breaking that invariant if any fault that remains after shrinking is removed", async () => {
     const { seed, peers, faults, faultsForMs } = smallest;
     for (const left of faults) {
       const fewer = faults.filter((fault) => fault !== left);
@@ -51,7 +51,7 @@ describe("a random run that fails", async () => {
     }
   });
 
-  test("fails again, to the last step, when its command is run", async () => {
+  test("is reproduced exactly, with the same trace hash, by its replay command", async () => {
     const command =
       /^gossip simulate --seed (\d+) --peers (\d+) --faults (none|[\d,]+)(?: --faults-for (\d+)ms)?$/;
     const flags = command.exec(replayCommand(smallest));

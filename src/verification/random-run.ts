@@ -1,5 +1,5 @@
-// One random run: a small cluster in a random world, a plan of faults, every checker, at the end
-// agreement, and then some acts in a calm world.
+// One random run: a small cluster with a random configuration goes through a plan of faults while all checkers watch.
+// The cluster must then converge, and finally handle a few more actions without faults.
 
 import type { FailureDetection } from "../peer/options/options.js";
 import { OUTCOME_KEPT_MS } from "../routing/core/routing-timing.js";
@@ -28,9 +28,9 @@ import { ShardApplications } from "./workloads/shard-applications.js";
 import { StoreApplications } from "./workloads/store-applications.js";
 import { playStoreRun, type StoreRunResult } from "./workloads/store-run.js";
 
-/** Shards would triple the cost of larger runs. */
+/** Larger runs have no shards, because shards would triple their cost. */
 const MOST_PEERS_WITH_SHARDS = 12;
-/** A store run costs about a second. */
+/** Only one seed in this many gets a store run, because a store run takes about a second. */
 const SEEDS_PER_STORE_RUN = 4;
 const OPERATOR_RUNS = { period: 8, firstSeed: 6 };
 
@@ -38,17 +38,20 @@ const OPERATOR_RUNS = { period: 8, firstSeed: 6 };
 export interface RandomRunOptions {
   readonly seed: number;
   readonly peers?: number | undefined;
-  /** Which protocol the peers speak; the command that repeats a run knows the drawn one only. */
+  /**
+   * Overrides the peers' failure detection protocol. The replay command cannot express this, and always uses the
+   * protocol drawn from the seed.
+   */
   readonly failureDetection?: FailureDetection | undefined;
-  /** The numbers of the plan's faults that happen; all of them by default. */
+  /** The numbers of the planned faults to inject. By default all are injected. */
   readonly faults?: readonly number[] | undefined;
-  /** The time, in milliseconds, from which on no fault begins. Default: when the run's faults end. */
+  /** No fault starts after this time, in milliseconds. Default: the end of the run's fault phase. */
   readonly faultsForMs?: number | undefined;
-  /** Whether its applications have shards, a singleton and a store. Default: in small runs. */
+  /** Whether the run's applications use shards, a singleton and a store. Default: only in small runs. */
   readonly hasShards?: boolean | undefined;
   /** Whether a store run follows, if the seed has one and nothing has failed. Default: no. */
   readonly hasStoreRun?: boolean | undefined;
-  /** The CPU time and bytes of each operation. Default: as measured. */
+  /** The simulated CPU time and bytes of each operation. Default: `MEASURED_COSTS`. */
   readonly costs?: Costs | undefined;
   /** An observer in addition to the checkers. */
   readonly observer?: StepObserver | undefined;
@@ -67,41 +70,44 @@ export interface RandomRunResult {
   readonly failureDetection: FailureDetection;
   /** How many faults the plan has; their numbers begin at 0. */
   readonly planned: number;
-  /** The faults of the plan that were to happen, by number. */
+  /** The numbers of the planned faults that were scheduled in this run. */
   readonly faults: readonly number[];
-  /** The time from which on no fault began, where that was given. */
+  /** The `faultsForMs` option, if it was given. */
   readonly faultsForMs: number | undefined;
   readonly fired: readonly PlannedKind[];
   readonly violations: readonly Violation[];
-  /** Undefined where the run came to its end. */
+  /** The exception that ended the run, or undefined if the run completed. */
   readonly thrown: ThrownInRun | undefined;
-  /** The story of the store run, if that has failed. */
+  /** The log of the store run, if the store run failed. */
   readonly storeStory?: readonly string[];
   /** Always empty: every violation is in `violations`. */
   readonly known: readonly string[];
-  /** Removals of members that ran and were reached by some, but not by most. */
+  /** The number of removals of running members that some peers could reach, but most could not. */
   readonly doubtfulRemovals: number;
   readonly traceHash: string;
   readonly steps: number;
 }
 
-/** How long all may take to agree once the faults have ended, in a run with short ping periods. */
+/**
+ * How long the peers may take to agree once the faults have ended. The limit is `AGREEMENT_PERIODS` ping periods if
+ * that is longer.
+ */
 const AGREEMENT_WITHIN_MS = 60_000;
 const AGREEMENT_PERIODS = 300;
-/** The quiet ping periods before the cost of a cluster at rest is checked. */
+/** The number of quiet ping periods to wait before the cost of the idle cluster is checked. */
 const SETTLE_PERIODS = 50;
 const SEED_NAME = "seeds.test";
 const SEED_PORT = 7_946;
 const PROBE_TIMEOUT_MS = 500;
 
-/** Runs once, and rethrows any exception. The same options give the same result, to the last step. */
+/** Performs one run, and rethrows any exception from it. The same options always give exactly the same result. */
 export async function runRandom(options: RandomRunOptions): Promise<RandomRunResult> {
   const result = await tryRandom(options);
   if (result.thrown !== undefined) throw result.thrown.error;
   return result;
 }
 
-/** The same, but an exception becomes part of the result. */
+/** Like `runRandom`, but returns an exception as part of the result instead of throwing it. */
 export async function tryRandom(options: RandomRunOptions): Promise<RandomRunResult> {
   const { seed, faultsForMs, observer } = options;
   const shape = drawShape(options);
@@ -154,14 +160,14 @@ function playStoreRunOf(seed: number): Promise<StoreRunResult> | undefined {
     : undefined;
 }
 
-/** What a run is like, and when its faults end. */
+/** A run's configuration, and the time at which its faults end. */
 interface RunTime {
   readonly shape: RunShape;
   readonly untilMs: number;
   readonly hasShards: boolean;
 }
 
-/** The world of one run. */
+/** The simulator, checkers and applications of one run. */
 class RandomWorld {
   readonly sim: Simulator;
   readonly checkers: CheckerSet;
@@ -172,7 +178,7 @@ class RandomWorld {
   readonly #seed: number;
   readonly #shape: RunShape;
   readonly #untilMs: number;
-  /** The peers that others are told of as seeds, by index, of each of the two clusters. */
+  /** The indexes of the seed processes, for the main cluster and for the second cluster. */
   readonly #seeds: readonly [readonly number[], readonly number[]];
 
   constructor(seed: number, { shape, untilMs, hasShards }: RunTime, costs: Costs) {
@@ -181,8 +187,8 @@ class RandomWorld {
     this.#untilMs = untilMs;
     const { peers, originals, strangers, pingPeriodMs } = shape;
     const ours = peers - strangers;
-    // The first and the last process know each other, and all others know both, so a peer that restarts without memory
-    // has a seed of either kind. A twin is never a seed.
+    // The seeds are the first and the last process. They know each other and all others know both, so a peer that
+    // restarts without state has both a native and a legacy seed if the run has legacy peers. A twin is never a seed.
     const last = originals > 0 ? peers + originals - 1 : ours - 1 - (shape.hasTwin ? 1 : 0);
     this.#seeds = [[0, last], [ours]];
     this.sim = this.#simulator(seed, costs);
@@ -213,7 +219,7 @@ class RandomWorld {
     this.sim.observe(this.#stores);
   }
 
-  /** As if they had run for long, all at once, or one after the other in any order. */
+  /** Starts the processes as the shape says: already converged, all at once, or at random times. */
   start(): void {
     const random = forkRandom(this.#seed, "start");
     const { startOverMs, startsConverged } = this.#shape;
@@ -230,7 +236,7 @@ class RandomWorld {
     }
   }
 
-  /** The time of the faults, and what has to come after it. */
+  /** Runs the fault phase, then the checks of recovery and convergence, and then the epilogue. */
   async play(): Promise<void> {
     const { checkers } = this;
     const { pingPeriodMs } = this.#shape;
@@ -240,16 +246,18 @@ class RandomWorld {
     if (this.#shape.isCrowded) return this.#checkOverloadEnds();
     if (this.#shards !== undefined) {
       await this.#shards.finishLeaves();
-      // A seed may have left meanwhile.
+      // A seed may have finished leaving during that wait, so restart the seeds again.
       this.#endFaults();
     }
     checkers.checkRecovery();
     const withinMs = Math.max(AGREEMENT_WITHIN_MS, AGREEMENT_PERIODS * pingPeriodMs);
     if (checkers.checkAgreement(withinMs) === undefined) return;
-    // Callers withdraw their reports this long after their last call.
+    // The applications' `report` calls stay in effect for `OUTCOME_KEPT_MS` after the last call, so wait for them to
+    // expire.
     const reportsMs = this.#applications === undefined ? 0 : OUTCOME_KEPT_MS;
     await this.#runFor(reportsMs + SETTLE_PERIODS * pingPeriodMs);
-    // A peer may have been removed meanwhile because a middlebox forgot its links. It comes back by itself.
+    // Check agreement again: during the wait, a peer may have been removed because a middlebox had forgotten its
+    // connections. It rejoins by itself.
     if (checkers.checkAgreement(withinMs) === undefined) return;
     checkers.checkAtRest();
     await this.#applications?.checkAtRest();
@@ -258,7 +266,10 @@ class RandomWorld {
     playEpilogue(this.stage, forkRandom(this.#seed, "epilogue"));
   }
 
-  /** Crowded machines are promised no short times, but must be at rest a minute after the last fault. */
+  /**
+   * No detection times are guaranteed on crowded machines, but the cluster must be idle again a minute after the last
+   * fault.
+   */
   #checkOverloadEnds(): void {
     const { sim, checkers } = this;
     checkers.expectOverloadEnds();
@@ -273,7 +284,9 @@ class RandomWorld {
     if (peer.host.cpuFactor !== slowness) this.sim.slow(peer, slowness);
   }
 
-  /** Applications go on meanwhile, where there are any. */
+  /**
+   * Advances virtual time. If the run has applications, it does so asynchronously, so that their promises can settle.
+   */
   async #runFor(durationMs: number): Promise<void> {
     if (this.#applications === undefined) this.sim.runFor(durationMs);
     else await this.sim.runForAsync(durationMs);

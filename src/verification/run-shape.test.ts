@@ -1,5 +1,5 @@
-// The shapes of random runs: every branch is drawn often enough, incompatible ones never meet, and a given value
-// changes nothing else.
+// Tests the shapes (random configurations) of runs: every variant is drawn often enough, incompatible variants are
+// never combined, and fixing one setting changes nothing else.
 
 import { describe, expect, test } from "vitest";
 import { drawShape, type RunShape } from "./run-shape.js";
@@ -12,8 +12,8 @@ function shareOf(isSo: (shape: RunShape) => boolean, among: readonly RunShape[] 
   return among.filter(isSo).length / among.length;
 }
 
-describe("of many runs", () => {
-  test("each has the same shape for the same seed", () => {
+describe("among the shapes of many random runs", () => {
+  test("the same seed always gives the same shape", () => {
     expect(drawShape({ seed: 7 })).toEqual(SHAPES[7]);
     expect(drawShape({ seed: 8 })).not.toEqual(SHAPES[7]);
   });
@@ -75,7 +75,7 @@ describe("of many runs", () => {
       least: 0.2,
       most: 0.3,
     },
-  ])("some have $what", ({ isSo, least, most }) => {
+  ])("the expected fraction has $what", ({ isSo, least, most }) => {
     expect(shareOf(isSo)).toBeGreaterThanOrEqual(least);
     expect(shareOf(isSo)).toBeLessThanOrEqual(most);
   });
@@ -86,7 +86,7 @@ describe("of many runs", () => {
     expect(missing).toEqual([]);
   });
 
-  test("low limits vary, and are consistent with each other", () => {
+  test("runs with low limits use several sizes, and their limits are consistent with each other", () => {
     const low = SHAPES.map(({ limits }) => limits).filter(
       ({ maxMessageBytes }) => maxMessageBytes !== undefined,
     );
@@ -98,7 +98,7 @@ describe("of many runs", () => {
   });
 });
 
-describe("no run has", () => {
+describe("no random run combines incompatible settings, such as", () => {
   const NEVER: readonly { what: string; isSo: (shape: RunShape) => boolean }[] = [
     {
       what: "originals beside another cluster, a twin, or very many",
@@ -133,13 +133,13 @@ describe("no run has", () => {
   });
 });
 
-test("runs that last days have few native peers, and the usual number of ping periods with faults", () => {
+test("runs that simulate days have at most five peers, use suspicion, and forget dead members before the faults end", () => {
   expect(SLOW.length).toBeGreaterThan(0);
   for (const { peers, failureDetection, deadRetentionMs = 0, ...shape } of SLOW) {
     expect(peers).toBeLessThanOrEqual(5);
     expect(failureDetection).toBe("suspicion");
     expect(shape.faultsEndMs).toBeGreaterThan(3 * 24 * 3_600_000);
-    // Some of the members are forgotten while the faults go on.
+    // The retention is shorter than the fault phase, so some dead members are forgotten while faults still occur.
     expect(deadRetentionMs).toBeGreaterThanOrEqual(10 * 60_000);
     expect(deadRetentionMs).toBeLessThan(shape.faultsEndMs);
   }
@@ -147,7 +147,7 @@ test("runs that last days have few native peers, and the usual number of ping pe
   expect(shareOf(({ deadRetentionMs }) => deadRetentionMs !== undefined, fast)).toBe(0);
 });
 
-describe("an explicit setting", () => {
+describe("an explicit setting of a run's shape", () => {
   const SOME = SHAPES.slice(0, 500);
 
   test("applies, and leaves the other random choices unchanged", () => {

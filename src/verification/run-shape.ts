@@ -1,5 +1,5 @@
-// What one random run is like, all drawn from its seed: how many peers, which protocol, which network,
-// which options, how they find each other and how they start. Faults are drawn apart.
+// The shape of a random run, drawn from its seed: the number of peers, their protocol, network and options, how they
+// find each other, and how they start. Faults are drawn separately.
 
 import { DEFAULT_LIMITS, type Limits } from "../base/core/limits.js";
 import { type Random, randomIndex } from "../base/core/random.js";
@@ -7,35 +7,35 @@ import type { FailureDetection } from "../peer/options/options.js";
 import type { NetworkOptions } from "../simulator/world/network.js";
 import { forkRandom } from "../simulator/world/random.js";
 
-/** What is not drawn but given. */
+/** The seed, and the settings that the caller fixes instead of having them drawn. */
 export interface GivenShape {
   readonly seed: number;
   readonly peers?: number | undefined;
   readonly failureDetection?: FailureDetection | undefined;
 }
 
-/** What one run is like. */
+/** The configuration of one random run. */
 export interface RunShape {
   readonly peers: number;
   readonly originals: number;
   readonly failureDetection: FailureDetection;
   readonly pingPeriodMs: number;
-  /** Up to when faults happen. */
+  /** The end of the fault phase. */
   readonly faultsEndMs: number;
   readonly network: NetworkOptions;
   readonly limits: Partial<Limits>;
   readonly deadRetentionMs: number | undefined;
-  /** Whether peers keep what they know on a disk. */
+  /** Whether the peers have a data directory in which they persist their state. */
   readonly hasDisk: boolean;
   /** Whether the seeds are given by a DNS name. */
   readonly usesDns: boolean;
-  /** Over how long the processes start, in any order; 0: together. */
+  /** The processes start at random times within this period. With 0, they all start together. */
   readonly startOverMs: number;
-  /** Whether each lists all from the start, as if they had run for long. */
+  /** Whether every peer lists all others from the start, as if the cluster had been running for a long time. */
   readonly startsConverged: boolean;
-  /** The number of peers, the last ones, that form another cluster which this one has no seed for. */
+  /** How many of the peers, counted from the last, form a second cluster. Neither cluster has a seed in the other. */
   readonly strangers: number;
-  /** Whether the last peer advertises the address of the one before it. */
+  /** Whether the last peer advertises the same address as the peer before it. */
   readonly hasTwin: boolean;
   /** Whether one of the peers lies for a while. */
   readonly hasLiar: boolean;
@@ -45,10 +45,13 @@ export interface RunShape {
   readonly isCrowded: boolean;
 }
 
-/** A ping period of most runs, and the time in which their faults happen. */
+/** The ping period and the length of the fault phase in most runs. */
 const FAST_PERIOD_MS = 200;
 const FAST_END_MS = 20_000;
-/** Of runs that take days of virtual time, for what only days show: sleeps, retention, clocks. */
+/**
+ * The ping period and the length of the fault phase in slow runs. These simulate days, to exercise long sleeps,
+ * retention and clock errors.
+ */
 const SLOW_PERIOD_MS = 200_000;
 const SLOW_END_MS = 75 * 3_600_000;
 const SLOW_SHARE = 1 / 80;
@@ -59,17 +62,27 @@ const MOST_ORIGINALS = 3;
 const MOST_BESIDE_ORIGINALS = 24;
 const STRANGERS_SHARE = 1 / 12;
 const TWIN_SHARE = 1 / 16;
-/** Two peers at one address keep refuting each other to all members. */
+/**
+ * The maximum cluster size with a twin. Two peers with one address keep refuting each other, and each refutation goes
+ * to all members.
+ */
 const MOST_BESIDE_TWIN = 10;
 const LIAR_SHARE = 1 / 4;
-/** With fewer peers, one liar is half of a member's watchers. */
+/**
+ * The minimum cluster size with a hostile member. In a smaller cluster, it would make up half of a member's watchers.
+ */
 const FEWEST_BESIDE_LIAR = 5;
 const MOST_BESIDE_LIAR = 60;
 const CONVERGED_SHARE = 1 / 8;
 const APPLICATIONS_SHARE = 7 / 8;
-/** Each asks all others now and then. */
+/**
+ * The maximum cluster size with applications, because each application sometimes sends a question to all other members.
+ */
 const MOST_WITH_APPLICATIONS = 24;
-/** Of the runs with only native membership. Applications would need more CPU than a crowded machine has. */
+/**
+ * The fraction of the runs with only native peers and no applications that use crowded machines. Applications would
+ * need more CPU than a crowded machine has.
+ */
 const CROWDED_SHARE = 1 / 2;
 
 /** Draws the shape of a run. */
@@ -108,7 +121,10 @@ function drawIf(random: Random, share: number): boolean {
   return random() < share;
 }
 
-/** Mostly few peers, which find the most bugs for the time. Sometimes too many for a full mesh. */
+/**
+ * Draws the cluster size. It is usually small, since small runs find the most bugs per unit of time, but sometimes too
+ * large for a full mesh.
+ */
 function drawSize(random: Random, protocol: FailureDetection, isSlow: boolean): number {
   const [draw, place] = [random(), random()];
   const between = (least: number, most: number) => least + Math.floor(place * (most - least + 1));
@@ -119,7 +135,10 @@ function drawSize(random: Random, protocol: FailureDetection, isSlow: boolean): 
   return draw < 0.9998 ? between(61, 200) : 400;
 }
 
-/** Originals merge whatever they hear of, so that other clusters and twins are not beside them. */
+/**
+ * Draws whether the run has legacy peers (originals), a second cluster or a twin. Legacy peers merge with every member
+ * that they learn of, so they are never combined with the other two.
+ */
 function drawGroups(random: Random, peers: number, protocol: FailureDetection) {
   const [kind, count] = [random(), random()];
   const isNative = protocol === "suspicion";
@@ -143,7 +162,10 @@ function drawLiar(seed: number, peers: number, groups: ReturnType<typeof drawGro
   return drawIf(forkRandom(seed, "has liar"), LIAR_SHARE);
 }
 
-/** Drawn from its own generator, as are the next two. */
+/**
+ * Uses its own random generator, so that it does not affect the run's other choices. So do `drawCrowded` and
+ * `drawApplications`.
+ */
 function drawConverged(seed: number, groups: ReturnType<typeof drawGroups>): boolean {
   const { originals, strangers, hasTwin } = groups;
   if (originals > 0 || strangers > 0 || hasTwin) return false;
@@ -163,7 +185,10 @@ function drawApplications(
   return drawIf(forkRandom(seed, "has applications"), APPLICATIONS_SHARE);
 }
 
-/** A slower line than that would be full for seconds by what one member may write of itself. */
+/**
+ * Draws the network's latency, TLS, loss and bandwidth. The bandwidth is at least 400 bytes per ms, because one
+ * member's maximum metadata would saturate a slower line for seconds.
+ */
 function drawNetwork(random: Random): NetworkOptions {
   const latency = { oneWayMs: 0.5 + 20 * random() * random(), jitterMs: 1 };
   const [tls, lossy, loss, narrow, width] = [random(), random(), random(), random(), random()];

@@ -1,15 +1,15 @@
-// Makes a failed run smaller: fewer faults, fewer peers, and a shorter time, for as long as what remains
-// breaks the same invariant, or throws at the same place; and names it by the command that repeats it.
+// Shrinks a failed run to fewer faults, fewer peers and a shorter time, as long as it still breaks the same invariant
+// or throws at the same place. Also formats the command that replays a run.
 
 import { thrownStack } from "../base/core/thrown.js";
 import { type RandomRunOptions, type RandomRunResult, tryRandom } from "./random-run.js";
 
-/** Maximum number of runs made to find a smaller one. */
+/** The maximum number of runs that shrinking may try. */
 const MOST_TRIES = 60;
-/** Maximum number of steps of all those runs, which is a few minutes' work. */
+/** The maximum total of simulation steps that shrinking may use, which is a few minutes of work. */
 const MOST_STEPS = 3_000_000;
 const FEWEST_PEERS = 2;
-/** A shorter time is tried in steps of a second. */
+/** Shortened fault phases are rounded up to whole seconds. */
 const STEP_MS = 1_000;
 
 /** The command that repeats a run. */
@@ -20,17 +20,19 @@ export function replayCommand(result: RandomRunResult): string {
   return `gossip simulate --seed ${seed} --peers ${peers} --faults ${faults}${shorter}`;
 }
 
-/** How a run failed: where it threw something, or which invariant it broke first; undefined where it did not. */
+/**
+ * Identifies how a run failed: the place where it threw, or the first invariant that it broke. Undefined if it passed.
+ */
 function failureOf({ thrown, violations }: RandomRunResult): string | undefined {
   if (thrown === undefined) return violations[0]?.invariant;
   const stack = thrownStack(thrown.error);
-  // The message may name peers, which differ in a smaller run.
+  // Use the top stack frame rather than the message, which may name peers that differ in a smaller run.
   return /^ +at .*$/m.exec(stack)?.[0] ?? stack;
 }
 
-/** The smallest run that was found to fail in the same way. */
+/** Returns the smallest run that could be found that fails in the same way. */
 export async function shrink(failed: RandomRunResult): Promise<RandomRunResult> {
-  // A store run depends on the seed alone.
+  // A store run depends only on its seed, so it cannot be shrunk.
   if (failed.storeStory !== undefined) return failed;
   const shrinking = new Shrinking(failed);
   await shrinking.dropFaults();
@@ -40,7 +42,7 @@ export async function shrink(failed: RandomRunResult): Promise<RandomRunResult> 
   return shrinking.smallest;
 }
 
-/** A series of ever smaller runs. */
+/** The state of one search for a smaller failing run. */
 class Shrinking {
   smallest: RandomRunResult;
   #tries = 0;
@@ -50,7 +52,7 @@ class Shrinking {
     this.smallest = failed;
   }
 
-  /** Leaves out halves of the faults, then quarters, and so on to single ones. */
+  /** Tries removing the faults in halves, then in quarters, and so on down to single faults. */
   async dropFaults(): Promise<void> {
     let size = Math.ceil(this.smallest.faults.length / 2);
     while (size >= 1) {
@@ -69,7 +71,7 @@ class Shrinking {
     }
   }
 
-  /** Ends the faults as early as still shows the failure. */
+  /** Tries to end the fault phase earlier, as long as the failure still occurs. */
   async dropTime(): Promise<void> {
     const { thrown, violations } = this.smallest;
     const failedAtMs = (thrown ?? violations[0])?.atMs ?? 0;
@@ -90,7 +92,10 @@ class Shrinking {
     return false;
   }
 
-  /** Makes a run that differs in this; true when it fails in the same way, and is the smallest then. */
+  /**
+   * Reruns the smallest run with the given changes. If it still fails in the same way, keeps it as the new smallest run
+   * and returns true.
+   */
   async #fails(different: Partial<RandomRunOptions>): Promise<boolean> {
     this.#tries += 1;
     if (this.#tries > MOST_TRIES || this.#steps > MOST_STEPS) return false;

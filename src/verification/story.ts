@@ -1,5 +1,5 @@
-// Tells a failed run as a story: what was done to whom, and what the peers that it is about told of each
-// other, up to the moment at which an invariant broke, or something was thrown.
+// Describes a failed run as a readable timeline (a story): the faults, and the membership events of the peers involved,
+// up to the moment at which an invariant broke or an exception was thrown.
 
 import type { PeerInfo } from "../base/core/record.js";
 import { thrownText } from "../base/core/thrown.js";
@@ -15,7 +15,7 @@ import { type RandomRunResult, tryRandom } from "./random-run.js";
 const MOST_LINES = 40;
 /** Maximum number of processes named in a line. The rest are only counted. */
 const NAMED = 6;
-/** Steps between two peers that lead somewhere. */
+/** The steps of a member's history that are significant enough to appear in a story. */
 const TOLD_STEPS: ReadonlySet<HistoryStep["type"]> = new Set([
   "link-broken",
   "indirect-result",
@@ -23,13 +23,13 @@ const TOLD_STEPS: ReadonlySet<HistoryStep["type"]> = new Set([
   "out-of-reach",
 ]);
 
-/** How a story ends. */
+/** The violation or exception with which a story ends. */
 interface Ending extends Concerned {
   readonly atMs: number;
   readonly text: string;
 }
 
-/** The story of a run that failed, line by line. The run is made once more for it. */
+/** Returns the lines of a failed run's story. It repeats the run to collect them. */
 export async function storyOf(failed: RandomRunResult): Promise<string[]> {
   if (failed.storeStory !== undefined) return [...failed.storeStory];
   const ending = endingOf(failed);
@@ -40,7 +40,7 @@ export async function storyOf(failed: RandomRunResult): Promise<string[]> {
   return narrator.lines();
 }
 
-/** An exception concerns no particular peer, so the story covers all of them. */
+/** Builds a story's last line. An exception names no particular peer, so its story covers all peers. */
 function endingOf({ thrown, violations: [violation] }: RandomRunResult): Ending | undefined {
   if (thrown !== undefined) {
     return { atMs: thrown.atMs, text: `THROWN: ${thrownText(thrown.error)}` };
@@ -49,7 +49,7 @@ function endingOf({ thrown, violations: [violation] }: RandomRunResult): Ending 
   return { ...violation, text: `BROKEN: ${violation.invariant}: ${violation.message}` };
 }
 
-/** Notes what matters to one ending. */
+/** Observes a run, and records the events that are relevant to its failure. */
 class Narrator implements StepObserver {
   readonly #ending: Ending;
   readonly #told: { readonly atMs: number; readonly text: string }[] = [];
@@ -97,7 +97,7 @@ class Narrator implements StepObserver {
     this.#note(peer.host.trueMs, `${peer.name} on ${address}: ${step.type} ${what}`);
   }
 
-  /** If the ending names no peer, the story covers all of them. */
+  /** Whether the failure involves this peer. If it names no peer, all peers are involved. */
   #isAbout(address: string): boolean {
     const { observer, subject } = this.#ending;
     if (observer === undefined && subject === undefined) return true;

@@ -7,15 +7,15 @@ import { type RandomRunResult, runRandom, tryRandom } from "./random-run.js";
 import { replayCommand, shrink } from "./shrink.js";
 import { storyOf } from "./story.js";
 
-/** Later crashes are none of the plan. */
+/** The end of the fault phase. Later crashes belong to the epilogue, not to the fault plan. */
 const FAULTS_END_MS = 20_000;
-/** Few faults and peers, and early: to shrink a run takes many. */
+/** The test uses a run with only a few, early faults, because shrinking repeats the run many times. */
 const FAULTS = 3;
 const EARLY_MS = 4_000;
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** Has each crash of a plan throw, with other words for each peer and time. */
+/** Makes each planned crash throw an error, with a message that differs for each peer and time. */
 function breakCrashes(): void {
   const { crash } = Simulator.prototype;
   vi.spyOn(Simulator.prototype, "crash").mockImplementation(function (this: Simulator, process) {
@@ -24,7 +24,7 @@ function breakCrashes(): void {
   });
 }
 
-/** The first run that throws, with some faults beside the crash. */
+/** Finds the first seed whose run throws, and has other faults besides the crash. */
 async function thrownRun(): Promise<RandomRunResult> {
   for (let seed = 0; seed < 10_000; seed += 1) {
     const early = drawFaultPlan(seed, { endMs: FAULTS_END_MS }).filter(

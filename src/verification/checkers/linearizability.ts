@@ -1,33 +1,41 @@
-// Looks for an order of concurrent calls that explains their results: the search of Wing and Gong (1993), with the
-// cache of Lowe (2017).
+// Checks linearizability: searches for an order of concurrent calls that explains their results. It uses the algorithm
+// of Wing and Gong (1993), with the cache of Lowe (2017).
 
-/** One call of a history. Its times only order it among the others. */
+/** One call in a history. `start` and `end` are only used to order it relative to other calls. */
 export interface Call<State> {
   readonly start: number;
   readonly end: number;
-  /** Its outcome is unknown: it takes effect before its end, or never. */
+  /** True if the call's outcome is unknown: it takes effect at some point before `end`, or never. */
   readonly isOptional: boolean;
-  /** If given, the call follows the earlier calls of this caller that are not optional. */
+  /** If set, the call must be ordered after the same caller's earlier calls, except optional ones. */
   readonly caller?: unknown;
-  /** Optional calls with the same `kind` and the same end can stand in for each other. */
+  /**
+   * Optional calls with the same `kind` and the same `end` are interchangeable, so the search tries only one of them.
+   */
   readonly kind?: string;
-  /** The states that it may leave behind. There is none if its result does not fit. */
+  /**
+   * Returns the states in which the call may leave the system. The list is empty if the call's result is impossible in
+   * `state`.
+   */
   step(state: State): readonly State[];
 }
 
-/** The longest order that explains its results, and the calls of which none can follow it. */
+/**
+ * Where the search got stuck: `order` is the longest valid order that it found, and `stuck` lists the candidates for
+ * the next call, none of which leads further.
+ */
 export interface DeadEnd<Made> {
   readonly order: readonly Made[];
   readonly stuck: readonly Made[];
 }
 
-/** The beginning of an order. Its sets have a bit for each call. */
+/** A prefix of a candidate order. `placed` and `spent` are bit sets with one bit for each call. */
 interface Prefix<State, Made> {
   readonly state: State;
-  /** The required calls in it. */
+  /** The required calls in this prefix. */
   readonly placed: bigint;
   readonly placedCount: number;
-  /** The optional calls that are in it, or for which it is too late. */
+  /** The optional calls that are in this prefix, or that ended too early to be placed after it. */
   readonly spent: bigint;
   readonly last?: { readonly call: Made; readonly before: Prefix<State, Made> };
 }
@@ -35,9 +43,9 @@ interface Prefix<State, Made> {
 interface Entry<Made> {
   readonly call: Made;
   readonly bit: bigint;
-  /** The required calls that must precede it. */
+  /** The required calls that must precede this call. */
   readonly needs: bigint;
-  /** The optional calls that cannot follow it. */
+  /** The optional calls that cannot be placed after this call. */
   readonly spends: bigint;
 }
 
@@ -50,7 +58,8 @@ export function findDeadEnd<State, Made extends Call<State>>(
   const requiredCount = calls.filter(({ isOptional }) => !isOptional).length;
   const cache = new Map<string, bigint[]>();
   let longest: Prefix<State, Made> = { state: initial, placed: 0n, placedCount: 0, spent: 0n };
-  // Each round allows one more optional call, so that the cache rules out the orders that waste them.
+  // Each round allows one more optional call. Prefixes with fewer optional calls are therefore cached first, and prune
+  // those that use optional calls needlessly.
   for (let round = [longest]; round.length > 0; ) {
     const nextRound: typeof round = [];
     for (let prefix = round.pop(); prefix !== undefined; prefix = round.pop()) {
@@ -120,7 +129,10 @@ function extend<State, Made extends Call<State>>(
   }));
 }
 
-/** A prefix is not new if another has reached its state with the same required calls, and has spent no others. */
+/**
+ * Adds a prefix to the cache. Returns false if a cached prefix reached the same state with the same required calls, and
+ * spent only a subset of this prefix's optional calls.
+ */
 function addIfNew(cache: Map<string, bigint[]>, prefix: Prefix<unknown, unknown>): boolean {
   const id = `${prefix.placed.toString(32)} ${JSON.stringify(prefix.state)}`;
   const known = cache.get(id) ?? [];

@@ -1,23 +1,25 @@
-// What a map promises, checked from the outside. Each write has a value of its own, and the checker knows which
-// value it replaced. It knows nothing of stamps.
+// A black-box checker for the guarantees of a map. Each write uses a unique value, and the checker knows which value it
+// replaced. It does not look at the map's internal stamps.
 
 /** What one process reads of the map. */
 export interface MapView {
-  /** Stands for the process: a restart is another one. */
+  /** Identifies the process instance. A restarted process gets a new object. */
   readonly holder: object;
   readonly address: string;
   readonly values: ReadonlyMap<string, string>;
 }
 
-/** The writes of one map. */
+/** Records the writes to one map, and checks what each process reads. */
 export class MapAccount {
   /** By process: the values that it has overwritten or deleted, or has seen replaced. */
   readonly #replaced = new Map<object, Set<string>>();
   readonly #lastRead = new Map<object, Map<string, string>>();
-  /** By key: the processes that have set it, or undefined once it has been deleted. */
+  /** For each key, the processes that have set it, or undefined if the key has ever been deleted. */
   readonly #setters = new Map<string, Set<object> | undefined>();
 
-  /** `before` is what the writer read just before. A `value` of undefined is a delete. */
+  /**
+   * Records a write. `before` is the value that the writer read just before it. A `value` of undefined means a delete.
+   */
   onWrite(
     holder: object,
     key: string,
@@ -30,7 +32,10 @@ export class MapAccount {
     else this.#setters.set(key, new Set([holder]));
   }
 
-  /** At any time: a process never reads a value again that was replaced there. */
+  /**
+   * Checks an invariant that holds at all times: a process never reads a value again after it has seen that value
+   * replaced. Returns the violations.
+   */
   returnsIn({ holder, address, values }: MapView): string[] {
     const replaced = this.#replacedAt(holder);
     for (const [key, value] of this.#lastRead.get(holder) ?? []) {
@@ -42,7 +47,10 @@ export class MapAccount {
       .map(([key, value]) => `${address} reads ${key} = ${value}, which it had seen replaced`);
   }
 
-  /** In a calm cluster: all read the same, and a key that was never deleted is there if one of its writers is. */
+  /**
+   * Checks a settled cluster, and returns the violations. All processes must read the same values, and a key that was
+   * never deleted must exist if one of its writers is still running.
+   */
   atRest(views: readonly MapView[]): string[] {
     const faults = views.flatMap((view) => this.returnsIn(view));
     const [first] = views;

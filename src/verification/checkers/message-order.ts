@@ -1,5 +1,5 @@
-// Checks the two orders of topics without retention: that of one publisher across its topics, and that a message or
-// request does not overtake its sender's subscriptions.
+// Checks two ordering guarantees of topics without retention. A publisher's messages stay in order across its topics,
+// and a message or request does not overtake its sender's earlier subscriptions.
 
 import type { Peer } from "../../peer/peer.js";
 import { SUBSCRIPTION_TABLES } from "../../registry/core/recent-subscriptions.js";
@@ -7,7 +7,7 @@ import type { Violate } from "../../simulator/checkers/violation.js";
 import type { Simulator } from "../../simulator/world/simulator.js";
 import type { TopicEvent } from "../../topics/subscription.js";
 
-/** How long a subscription is sent ahead at least. */
+/** A new subscription is sent ahead of its member's messages for at least this long. */
 const RECENT_MS = 30_000;
 
 interface Subscribed {
@@ -16,12 +16,12 @@ interface Subscribed {
   readonly atMs: number;
 }
 
-/** What one subscriber has read of each publisher, in any topic. */
+/** Checks that one subscriber reads each publisher's messages in order, across all topics. */
 export class PublisherOrder {
-  /** By boot of a publisher. */
+  /** The clock of the latest message from each process instance of a publisher. */
   readonly #clocks = new Map<string, number>();
 
-  /** Records an event. Returns what is wrong with it, if anything. */
+  /** Records an event. Returns a violation message if it is out of order. */
   onEvent(event: TopicEvent<unknown>): string | undefined {
     if (event.type === "gap") return undefined;
     const boot = event.id.slice(0, event.id.lastIndexOf("/"));
@@ -31,7 +31,10 @@ export class PublisherOrder {
   }
 }
 
-/** Subscriptions that were made just before a message or request, which names them. */
+/**
+ * Checks that a subscription made just before a message or request reaches the receiver first. The message or request
+ * carries the subscription's name.
+ */
 export class SubscriptionOrder {
   readonly #sim: Simulator;
   readonly #violate: Violate;
@@ -49,7 +52,7 @@ export class SubscriptionOrder {
     this.#subscribed.set(name, { address, generation: generation(), atMs: this.#sim.nowMs });
   }
 
-  /** A receiver or relay that removes a member forgets its subscriptions. */
+  /** Stops checking a member's subscriptions, because a receiver or relay that removes the member forgets them. */
   onRemoved(member: string): void {
     for (const [name, { address }] of this.#subscribed) {
       if (address === member) this.#subscribed.delete(name);

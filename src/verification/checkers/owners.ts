@@ -1,5 +1,5 @@
-// Checks ownership. In a calm cluster all peers name the same owner, which takes work. A request to an owner runs once,
-// at a member that owns the key then, and in the epoch that it was sent with.
+// Checks key ownership. In a settled cluster all peers agree on each key's owner, and that owner takes work. A request
+// to an owner runs at most once, at the member that owns the key at that time, and in the epoch that it was sent with.
 
 import type { Peer } from "../../peer/peer.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
@@ -29,7 +29,7 @@ export class OwnerAccount {
     this.#violate = violate;
   }
 
-  /** One epoch stands for one set of owners, at all peers and at all times. */
+  /** Checks that an epoch always maps to the same owners, at all peers and at all times. */
   onEpoch(peer: Pick<Peer, "address" | "epoch" | "owner">): void {
     const { address, epoch } = peer;
     const owners = KEYS.map((key) => peer.owner(key)?.address).join();
@@ -46,7 +46,7 @@ export class OwnerAccount {
     this.#claims.set(number, { epoch, owner });
   }
 
-  /** The handler of a member is given a request to the owner of a key. */
+  /** Called when a member's handler receives a request addressed to a key's owner. */
   onServed(number: number, peer: Pick<Peer, "address" | "epoch" | "owner">): void {
     const { address } = peer;
     const present = { epoch: peer.epoch, owner: peer.owner(keyOf(number))?.address };
@@ -66,7 +66,7 @@ export class OwnerAccount {
     this.#ranAt.set(number, address);
   }
 
-  /** All these peers name the same ready owner for each key. */
+  /** Checks that all the given peers agree on the owner of each key, and that the owner is ready. */
   checkAgreement(peers: readonly SimPeer[]): void {
     const [first, ...others] = peers;
     if (first === undefined) return;

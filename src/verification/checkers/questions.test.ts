@@ -16,7 +16,7 @@ function answered(value: string): QuestionReply {
   return { type: "answered", from: ASKED, value };
 }
 
-/** The violations for a question to one member. */
+/** Runs a scenario for a question to one member, and returns the violations. */
 function faultsOf(happens: (account: QuestionAccount) => void): string[] {
   const faults: string[] = [];
   const account = new QuestionAccount((message) => faults.push(message));
@@ -50,7 +50,7 @@ test.each<[string, (account: QuestionAccount) => void]>([
       account.checkEnded();
     },
   ],
-])("accepts: %s", (_, happens) => {
+])("the checker accepts a question when %s", (_, happens) => {
   expect(faultsOf(happens)).toEqual([]);
 });
 
@@ -98,6 +98,6 @@ test.each<[string, RegExp, (account: QuestionAccount) => void]>([
   ["nobody asked it", /nobody asked/, (account) => void account.onServed(2, ASKED)],
   ["it ends without a reply", /without a reply of 10\.0\.0\.2/, (account) => account.onEnded(1)],
   ["it never ends", /has not ended/, (account) => account.checkEnded()],
-])("rejects: %s", (_, expected, happens) => {
+])("the checker reports a violation for a question when %s", (_, expected, happens) => {
   expect(faultsOf(happens).join()).toMatch(expected);
 });

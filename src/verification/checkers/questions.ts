@@ -1,10 +1,10 @@
-// Checks questions: each asked member replies once, an answer is its handler's, a question runs at most once at each
-// member, and one that is reported as not run never runs.
+// Checks questions: each asked member replies once, each answer comes from that member's handler, a question runs at
+// most once at each member, and a question that is reported as not run never runs.
 
 import type { FailureReason } from "../../base/core/errors.js";
 import type { QuestionReply } from "../../requests/requests.js";
 
-/** The failure reasons which promise that nothing ran. */
+/** The failure reasons that guarantee that the handler did not run. */
 export const NOT_RUN: ReadonlySet<FailureReason> = new Set([
   "not-sent",
   "no-handler",
@@ -17,7 +17,9 @@ interface Asked {
   readonly asker: string;
   /** The members that have not replied. */
   readonly waiting: Set<string>;
-  /** The members where it ran, and those where it reportedly did not. */
+  /**
+   * `ran` has the members whose handler ran the question, and `notRun` the members at which it was reported as not run.
+   */
   readonly ran: Set<string>;
   readonly notRun: Set<string>;
 }
@@ -36,7 +38,7 @@ export class QuestionAccount {
     this.#asked.set(number, { asker, waiting, ran: new Set(), notRun: new Set() });
   }
 
-  /** A member's handler gets a question. Returns the answer that it must give. */
+  /** Called when a member's handler receives a question. Returns the answer that the handler must give. */
   onServed(number: number, address: string): string {
     const asked = this.#asked.get(number);
     if (asked === undefined) this.#violate(`${address} was asked what nobody asked`, address);
@@ -65,7 +67,7 @@ export class QuestionAccount {
     }
   }
 
-  /** No more replies come. */
+  /** Called when a question has ended. Checks that every asked member has replied. */
   onEnded(number: number): void {
     const { waiting, asker } = this.#asked.get(number) ?? {};
     if (asker === undefined || waiting === undefined || waiting.size === 0) return;

@@ -1,42 +1,46 @@
-// The promises of shards and singletons. Each is open at one member at a time, unless two members did not list each
-// other. A move keeps all state or reports its loss, and a copy that rightly took over wins its conflict.
+// Checks the guarantees of shards and singletons. Each is open at only one member at a time, unless two members did not
+// list each other as live. A move keeps all state or reports its loss. A copy that legitimately took over wins a later
+// conflict.
 
 /** A process that may hold shards. */
 export interface ShardMember {
   readonly address: string;
-  /** Whether it does not list the other, or has listed it again too briefly to know its claims. */
+  /** Whether this member does not list `other` as live, or has listed it again too recently to know its claims. */
   overlooks(other: ShardMember): boolean;
-  /** Whether it has declared the other failed, and lists more members than it has seen fail. */
+  /** Whether this member has declared `other` failed, and lists more live members than it has seen fail. */
   outnumbers(other: ShardMember): boolean;
 }
 
-/** The state of a shard, from an empty open through all its moves. */
+/** One lineage of a shard's state: it starts when the shard opens empty, and continues through each hand-over. */
 export interface Copy {
   readonly id: number;
   readonly name: string;
-  /** The members that have held it. The last one has it now. */
+  /** The members that have held this copy, in order. The last is its current holder. */
   readonly keepers: ShardMember[];
   isOpen: boolean;
-  /** The number of requests that it has served. */
+  /** The number of requests that this copy has served. */
   count: number;
-  /** The members that began before its first holder, and that this holder did not list. */
+  /**
+   * The members that had started before this copy's first holder, but that the holder did not list when it opened the
+   * copy.
+   */
   readonly overlooked: readonly ShardMember[];
-  /** The copies that have existed beside it. */
+  /** Other copies of the same shard that have existed at the same time as this copy. */
   readonly rivals: Set<Copy>;
-  /** The copy on the smaller side that this one took over from. */
+  /** The copy on the smaller side of a split that this copy took over from. */
   replaces?: Copy;
 }
 
-/** The opens, closes and requests of one run. Shards and singletons are named by text. */
+/** Records and checks the opens, closes and requests of one run. Shards and singletons are identified by name. */
 export class ShardAccount {
   readonly #violate: (message: string, address: string) => void;
   readonly #all: Copy[] = [];
-  /** The copies that are open, or on their way to the next holder. */
+  /** The copies that are open, or being handed over to their next holder. */
   readonly #live = new Set<Copy>();
-  /** In the order in which they began. */
+  /** The running members, in the order in which they started. */
   #running: ShardMember[] = [];
   readonly #served = new Set<number>();
-  /** State that did not arrive, by the member that closed the shard and has to report it. */
+  /** Hand-overs whose state did not arrive, keyed by the member that closed the shard and must report the loss. */
   readonly #losses = new Map<ShardMember, string>();
   readonly #reporters = new Set<ShardMember>();
 
@@ -99,11 +103,11 @@ export class ShardAccount {
   onEnd(member: ShardMember): void {
     this.#losses.delete(member);
     this.#running = this.#running.filter((other) => other !== member);
-    // A piece of a closed copy may still be on its way.
+    // Treat the member's copies as lost, including closed copies, whose state may not have been sent completely.
     for (const copy of this.#live) if (keeperOf(copy) === member) this.onClosed(copy, false);
   }
 
-  /** The members at which it is open. */
+  /** The members at which the named shard or singleton is open. */
   holdersOf(name: string): readonly ShardMember[] {
     return [...this.#live].filter((copy) => copy.name === name && copy.isOpen).map(keeperOf);
   }

@@ -5,7 +5,10 @@ import type { StoreRecord } from "../../store/core/model/store-record.js";
 import { compareVersions, lastChangeOf, sizeOf } from "../../store/core/model/store-record.js";
 import type { StoreCore } from "../../store/core/store-core.js";
 
-/** Holds between any two steps. Returns what is broken, if anything. */
+/**
+ * Checks the invariants of one core that must hold between any two steps. Returns a description of the first violation,
+ * if any.
+ */
 export function brokenInvariant({ copies, usage }: StoreCore): string | undefined {
   let [recordBytes, receiptBytes] = [0, 0];
   for (const { copy, isCurrent, listed } of copies.all.values()) {
@@ -27,7 +30,10 @@ export function brokenInvariant({ copies, usage }: StoreCore): string | undefine
   return `the copies have ${recordBytes + receiptBytes} bytes, and ${usage.recordBytes + usage.receiptBytes} are counted`;
 }
 
-/** Holds for connected cores once no call and no frame is under way. */
+/**
+ * Checks the invariants that must hold across connected cores when no call or frame is in flight. Returns a description
+ * of the first violation, if any.
+ */
 export function brokenInvariantAtRest(cores: readonly StoreCore[]): string | undefined {
   const locals = cores
     .flatMap(({ copies }) => [...copies.all.values()])

@@ -1,17 +1,21 @@
-// Invariants 3, 4 and 5 for topics: in a calm cluster, all peers hold the same of each log.
+// Checks the simulator's invariants 3, 4 and 5 for topics: in a settled cluster, all peers hold the same messages of
+// each log.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import { type HeldLog, hashOfLogs, keyOf } from "../../topics/core/log-table.js";
 import { BatchReader } from "../../topics/core/message-batch.js";
 import type { TopicLog } from "../../topics/core/topic-log.js";
 
-/** A peer, and its logs by their keys. */
+/** A peer's address and its logs, indexed by `keyOf`. */
 interface Holder {
   readonly address: string;
   readonly logs: ReadonlyMap<string, HeldLog>;
 }
 
-/** Invariant 5: says which peers lag behind a publisher among them. Expired heads are forgotten at different times. */
+/**
+ * Invariant 5: reports each peer whose copy of a log lags behind the log's publisher. Logs without messages are
+ * skipped, because peers forget expired heads at different times.
+ */
 export function laggingLogs(peers: readonly SimPeer[]): string[] {
   const holders = peers.map(holderOf);
   const written = holders.flatMap(({ logs }) =>
@@ -26,7 +30,7 @@ export function laggingLogs(peers: readonly SimPeer[]): string[] {
   );
 }
 
-/** Invariant 3: says where two peers hold different messages under one id, whichever way each came. */
+/** Invariant 3: reports each case in which two peers hold different messages under the same ID. */
 export function differingMessages(peers: readonly SimPeer[]): string[] {
   const [first, ...others] = peers.map(holderOf);
   if (first === undefined) return [];
@@ -39,7 +43,10 @@ export function differingMessages(peers: readonly SimPeer[]): string[] {
   );
 }
 
-/** Invariant 4: says which peers have equal hashes and different heads. They would never repair each other. */
+/**
+ * Invariant 4: reports peers whose logs have the same hash but different heads. Such peers would never repair each
+ * other.
+ */
 export function misleadingHashes(peers: readonly SimPeer[]): string[] {
   const seen = new Map<number, { readonly address: string; readonly heads: string }>();
   return peers.map(holderOf).flatMap(({ address, logs }) => {

@@ -1,5 +1,5 @@
-// An application asks all members at once: how long until each has answered, also with loss, and if one crashes at that
-// moment.
+// Measures how long a question to all members takes until each has answered: without faults, with packet loss, and when
+// a member crashes just as it is asked.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Budget } from "./budget.js";
@@ -15,7 +15,7 @@ const ONE_WAY_MS = 0.5;
 const WARM_UP_MS = 5_000;
 const QUESTIONS = 5;
 const CRASHES = 3;
-/** For members and links to settle after a crash. */
+/** How long to let members and links settle after a crash. */
 const PAUSE_MS = 5_000;
 /** The resolution of the measured times. */
 const STEP_MS = 1;
@@ -23,9 +23,9 @@ const QUESTION = "size";
 
 /** The outcome of one question. */
 interface Outcome {
-  /** When the last member answered or failed. */
+  /** The time until the last member had answered or failed. */
   readonly tookMs: number;
-  /** When each answered. */
+  /** The time that each answer took. */
   readonly answeredMs: readonly number[];
   readonly failed: readonly string[];
 }
@@ -33,12 +33,14 @@ interface Outcome {
 interface Result {
   readonly lossRate: number;
   readonly calm: readonly Outcome[];
-  /** The questions during which a member crashed, and whether only that member failed. */
+  /**
+   * The questions during which a member crashed. `isNamed` is true if that member, and no other, was reported as
+   * failed.
+   */
   readonly crashed: readonly (Outcome & { readonly isNamed: boolean })[];
   readonly numbers: RunNumbers;
 }
 
-/** The experiment. */
 export const ask: Experiment = {
   name: "ask",
   summary: "One peer asks all members; how long until each has answered?",
@@ -109,7 +111,7 @@ async function askAll(lossRate: number, seed: number, budget: Budget): Promise<R
   return { lossRate, calm, crashed, numbers };
 }
 
-/** Asks all members as an application would; undefined if the budget ran out. */
+/** Asks all members through the public API. Returns undefined if the CPU budget runs out. */
 async function askOnce(
   { sim }: Cluster,
   asker: SimPeer,

@@ -1,4 +1,5 @@
-// A cluster in which every peer subscribes to one topic, and what each of them got, when, and over how many hops.
+// A simulated cluster in which every peer subscribes to one topic. It records which messages each peer received, when,
+// and over how many hops.
 
 import { SubscriberAccount } from "../../simulator/checkers/subscribers.js";
 import type { SimProcess } from "../../simulator/world/processes.js";
@@ -24,11 +25,11 @@ export interface AudienceOptions {
 
 interface Sent {
   readonly atMs: number;
-  /** By the index of a host. */
+  /** The number of hops that the message took to reach each host, by host index. */
   readonly hops: Uint8Array;
 }
 
-/** A cluster at rest, as the experiments on topics use it. */
+/** Creates a converged, warmed-up cluster for the experiments on topics. */
 export function restingCluster({ seed, peers, lossRate = 0, budget }: AudienceOptions): Cluster {
   const network = { latency: { oneWayMs: ONE_WAY_MS, jitterMs: 0 }, lossRate };
   const cluster = new Cluster({ seed, peers, start: "converged", network });
@@ -39,14 +40,14 @@ export function restingCluster({ seed, peers, lossRate = 0, budget }: AudienceOp
 /** The subscribers of a cluster. They use the API as an application does. */
 export class Audience {
   readonly cluster: Cluster;
-  /** From the publication to each delivery. */
+  /** The time from publication to delivery, for each delivery. */
   readonly latenciesMs: number[] = [];
   /** The id of the latest message that each peer got. */
   readonly latest: Map<SimPeer, string> = new Map();
   lastHop = 0;
-  /** Messages that gaps reported. */
+  /** The number of messages that gaps reported as missed. */
   missed = 0;
-  /** Messages that came twice, out of order, or after a hole without a gap. */
+  /** The number of messages that arrived twice, out of order, or after a loss that no gap reported. */
   faults = 0;
   readonly #budget: Budget;
   readonly #sent = new Map<string, Sent>();
@@ -65,12 +66,12 @@ export class Audience {
     this.cluster.startCounting();
   }
 
-  /** The share of all deliveries that has been made. */
+  /** The fraction of the expected deliveries (every message to every peer) that have been made. */
   get delivered(): number {
     return this.latenciesMs.length / (this.#sent.size * this.cluster.sim.peers.length);
   }
 
-  /** How often a message came to a peer, on average; 1 where nothing came twice. */
+  /** How many copies of each message a peer received, on average. It is 1 if there were no duplicates. */
   get copies(): number {
     const { peers } = this.cluster.sim;
     const logs = peers.flatMap(({ topicLogs }) => [...topicLogs]);
@@ -93,7 +94,9 @@ export class Audience {
     return true;
   }
 
-  /** The same until every peer has every message. */
+  /**
+   * Advances time until every peer has every message, for at most `withinMs`. Returns false if the CPU budget ran out.
+   */
   deliver(withinMs: number): Promise<boolean> {
     return this.pass(withinMs, () => this.delivered >= 1);
   }

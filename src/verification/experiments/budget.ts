@@ -1,7 +1,7 @@
 // An experiment's budget, in CPU time so that other load on the machine matters little. The clock is passed in, since
 // nothing in the simulator reads one.
 
-/** A span of CPU time. */
+/** A budget of CPU time, which starts running when it is created. */
 export class Budget {
   readonly #nowMs: () => number;
   readonly #endMs: number;
@@ -11,12 +11,11 @@ export class Budget {
     this.#endMs = nowMs() + durationMs;
   }
 
-  /** True once it is used up. */
   get isSpent(): boolean {
     return this.#nowMs() >= this.#endMs;
   }
 
-  /** A share, from 0 to 1, of what is left, to be used from now on. */
+  /** Creates a budget that starts now, with a fraction (0 to 1) of this budget's remaining time. */
   share(share: number): Budget {
     return new Budget(this.#nowMs, Math.max(0, this.#endMs - this.#nowMs()) * share);
   }

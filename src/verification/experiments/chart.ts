@@ -4,7 +4,10 @@
 export interface Axis {
   readonly label: string;
   readonly isLogarithmic?: boolean | undefined;
-  /** Names instead of numbers: a point's number is then that of its name, and bars are drawn. */
+  /**
+   * Labels to show instead of numbers. A point's value on this axis is then an index into this list, and the chart is
+   * drawn with bars.
+   */
   readonly categories?: readonly string[] | undefined;
 }
 

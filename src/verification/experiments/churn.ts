@@ -1,5 +1,5 @@
-// Constant churn: one peer in a hundred goes and comes back each minute. Is any running member removed, and do the
-// queues stay short?
+// Constant churn: each minute, one peer in a hundred crashes or leaves, and later returns. Measures whether any running
+// member is removed, and whether the queues stay short.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Budget } from "./budget.js";
@@ -11,7 +11,10 @@ import { mean } from "./statistics.js";
 const SIZES = [5_000, 1_000, 250] as const;
 const SHARE_PER_MINUTE = 0.01;
 const AWAY_MS = 30_000;
-/** A returning peer does not count as present until the others can have noticed it. */
+/**
+ * For this long after a peer returns, its removal is not counted as a false positive, because the other peers may not
+ * have noticed its return.
+ */
 const RETURN_MS = 10_000;
 const SETTLE_MS = 5_000;
 const STEADY_MS = 10_000;
@@ -19,9 +22,12 @@ const VIRTUAL_MS = 180_000;
 /** Not a divisor of the ping period, so that periodic work is sampled at every phase. */
 const SAMPLE_MS = 170;
 
-/** Addresses to dial, rumors to send, probes under way and suspects, of one peer together. */
+/**
+ * One sample of queue lengths. A peer's length is the sum of its addresses to dial, rumors to send, pending probes and
+ * suspects.
+ */
 interface Queues {
-  /** Over all peers. */
+  /** The mean over all peers. */
   readonly mean: number;
   readonly longest: number;
 }
@@ -33,11 +39,10 @@ interface Result {
   readonly steady: readonly Queues[];
   readonly churning: readonly Queues[];
   readonly numbers: RunNumbers;
-  /** The longest queue at each time. */
+  /** Pairs of a time in seconds and the longest queue at that time. */
   readonly samples: readonly (readonly [number, number])[];
 }
 
-/** The experiment. */
 export const churn: Experiment = {
   name: "churn",
   summary: "Each minute one peer in a hundred crashes or leaves, and is back half a minute later.",
@@ -112,10 +117,13 @@ function sendAway({ sim, anomalous }: Cluster, peer: SimPeer, crashes: boolean):
   sim.after(AWAY_MS + RETURN_MS, () => anomalous.delete(peer));
 }
 
-/** Records the peers' queue lengths. Always returns false, so that the wait goes on. */
+/**
+ * Records the peers' queue lengths. It always returns false, so that it can serve as a wait condition that is never
+ * met.
+ */
 function sample({ sim }: Cluster, into: Queues[]): false {
   const lengths = sim.running.flatMap(({ native, isLeaving }) => {
-    // A leaving peer probes all its neighbours at once, regardless of churn.
+    // Skip a leaving peer: it probes all its neighbours at once, which would inflate the result regardless of churn.
     if (native === undefined || isLeaving) return [];
     const { candidates, rumors, probes, suspected } = native.sizes;
     return [candidates + rumors + probes + suspected];

@@ -1,4 +1,4 @@
-// A simulated cluster under an experiment: it is run within a budget, and its numbers are taken.
+// A simulated cluster for experiments. It runs within a CPU budget, and collects measurements.
 
 import type { RecordChange } from "../../legacy/core/legacy-table.js";
 import { forkRandom } from "../../simulator/world/random.js";
@@ -14,7 +14,7 @@ export interface Waited {
   readonly isReached: boolean;
   /** How much virtual time passed. */
   readonly tookMs: number;
-  /** What cut the wait short, if its condition was not reached. */
+  /** Which limit ended the wait, if its condition was not met. */
   readonly cut: "virtual time" | "CPU time" | undefined;
 }
 
@@ -29,10 +29,13 @@ export interface WaitOptions {
 /** Steps between two checks of the CPU budget. */
 const STEPS_PER_LOOK = 64;
 
-/** A cluster that is watched. */
+/** A simulated cluster that counts its traffic and its false removals. */
 export class Cluster {
   readonly sim: Simulator;
-  /** Members about which a removal is no false alarm, and whose own alarms are not healthy ones. */
+  /**
+   * The members that the experiment has made faulty. Removing one is not a false positive, and removals that they make
+   * do not count as `healthyFalsePositives`.
+   */
   readonly anomalous = new Set<SimPeer>();
   falsePositives = 0;
   healthyFalsePositives = 0;
@@ -52,7 +55,7 @@ export class Cluster {
     this.#listeners.push(listener);
   }
 
-  /** Messages, bytes, dials and CPU count from here. */
+  /** Restarts the measurement of messages, bytes, dials and CPU time. */
   startCounting(): void {
     this.#startMs = this.sim.nowMs;
     this.#before = totals(this.sim);
@@ -68,18 +71,18 @@ export class Cluster {
     return totals(this.sim).bytes - this.#before.bytes;
   }
 
-  /** Draws different peers. */
+  /** Picks `count` distinct peers at random. */
   draw(count: number, purpose: string, from: readonly SimPeer[] = this.sim.peers): SimPeer[] {
     return drawSome(from, count, forkRandom(this.sim.seed, purpose));
   }
 
-  /** Lets virtual time pass; false when the budget ended first. */
+  /** Advances virtual time. Returns false if the CPU budget ran out first. */
   pass(durationMs: number, budget: Budget): boolean {
     const waited = this.wait(() => false, { withinMs: durationMs, budget });
     return waited.cut !== "CPU time";
   }
 
-  /** Lets virtual time pass until `isReached`, or until a budget ends. */
+  /** Advances virtual time until `isReached` returns true, `withinMs` has passed, or the CPU budget runs out. */
   wait(isReached: () => boolean, { withinMs, budget, pollMs = 10 }: WaitOptions): Waited {
     const { sim } = this;
     const startMs = sim.nowMs;
@@ -100,7 +103,7 @@ export class Cluster {
     }
   }
 
-  /** The numbers since counting began. */
+  /** Returns the measurements since `startCounting`. */
   numbers(
     label: string,
     isFinished: boolean,
@@ -169,7 +172,7 @@ export class Removals {
     });
   }
 
-  /** When for the first time all observers had removed all subjects. */
+  /** The first time at which all observers had removed all subjects. */
   doneMs: number | undefined;
 
   /** True while all observers have removed all subjects. */
@@ -187,17 +190,17 @@ export class Removals {
     return removed / (this.#subjects.size * this.#observers);
   }
 
-  /** For each subject that was removed at all, when that was first. */
+  /** The time of the first removal, for each subject that any observer removed. */
   get firstMs(): number[] {
     return Array.from(this.#subjects.values()).flatMap(({ firstMs }) => firstMs ?? []);
   }
 
-  /** For each subject that all observers removed, when the last of them did. */
+  /** The time of the last observer's removal, for each subject that all observers removed. */
   get allMs(): number[] {
     return Array.from(this.#subjects.values()).flatMap(({ allMs }) => allMs ?? []);
   }
 
-  /** The most times that one observer saw one subject come back. */
+  /** The highest number of times that any one observer saw any one subject return after removing it. */
   get mostReturns(): number {
     return Math.max(0, ...Array.from(this.#subjects.values(), ({ mostReturns }) => mostReturns));
   }

@@ -16,7 +16,6 @@ const ONE_WITHIN_MS = 10_000;
 const MOST_SEEDS = 3;
 const SPLIT_SHARE = 0.5;
 
-/** The experiment. */
 export const coldStart: Experiment = {
   name: "cold-start",
   summary: "Peers start in any order, with any of the others as seeds: are they one cluster?",
@@ -63,9 +62,9 @@ export const coldStart: Experiment = {
 
 /** The outcome of one cold start. */
 interface ColdStart {
-  /** The time from the last start until each peer listed all; undefined if that took too long. */
+  /** The time from the last start until every peer listed every other. Undefined if that took too long. */
   readonly oneAfterMs: number | undefined;
-  /** Warnings about another cluster, although there is only one. */
+  /** The number of warnings about another cluster. All are false, since there is only one cluster. */
   readonly falselyWarned: number;
 }
 
@@ -105,7 +104,7 @@ function startCold(seed: number, budget: Budget): ColdStart | undefined {
   return { oneAfterMs: waited.isReached ? waited.tookMs : undefined, falselyWarned };
 }
 
-/** Clusters of twice the size or more are drawn a quarter as often. */
+/** Draws a cluster size from a power law: doubling a size makes clusters of at least that size a quarter as likely. */
 function drawSize(random: Random): number {
   const leastShare = (FEWEST_PEERS / (MOST_PEERS + 1)) ** 2;
   const share = 1 - random() * (1 - leastShare);

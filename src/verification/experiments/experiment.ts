@@ -1,16 +1,16 @@
-// What an experiment is: a named scenario with its parameters, the published figures it stands
-// beside, the goals, a budget, and the rows and charts that come of it.
+// The types that describe an experiment: a named scenario with its parameters, the published figures that it is
+// compared with, its goals and budget, and the rows and charts that it produces.
 
 import type { Budget } from "./budget.js";
 import type { Chart } from "./chart.js";
 
-/** How much of an experiment is run: a stated random part, a tenth, or all of it. */
+/** How much of an experiment to run: a small random sample (`part`), a tenth, or all of it. */
 export type Scale = "part" | "tenth" | "full";
 
 /** The unit of a figure. Durations are held in milliseconds, and amounts of data in bytes. */
 export type Unit = "ms" | "bytes" | "bytes/s" | "count" | "share";
 
-/** What a figure should be. */
+/** The target for a measured figure: an upper or a lower bound. */
 export type Goal = { readonly atMost: number } | { readonly atLeast: number };
 
 /** One line of the scoreboard. */
@@ -18,7 +18,7 @@ export interface Row {
   /** What was measured, with the size of the cluster. */
   readonly what: string;
   readonly unit: Unit;
-  /** The published figure: a number to compare with, or words where there is none. */
+  /** The published figure to compare with, or a description if no number was published. */
   readonly anchor?: number | string | undefined;
   readonly goal?: Goal | undefined;
   /** What we measured; undefined when it did not finish within the budget. */
@@ -29,31 +29,36 @@ export interface Row {
   readonly note: string;
 }
 
-/** What one simulated cluster did. */
+/** The measurements of one simulated cluster. */
 export interface RunNumbers {
   readonly label: string;
   readonly seed: number;
   readonly peers: number;
-  /** False when the budget ended it. */
+  /** False if the run was cut short by its budget. */
   readonly isFinished: boolean;
   readonly virtualMs: number;
-  /** The same on every machine for the same run, unless the CPU budget ended it. */
+  /**
+   * A hash of the run's events. The same run gives the same hash on every machine, unless the CPU budget cut it short.
+   */
   readonly traceHash: string;
   readonly perPeer: {
     readonly messages: number;
     readonly bytes: number;
     readonly dials: number;
     readonly cpuMs: number;
-    /** Open at the end. */
+    /** The connections that were open at the end of the run. */
     readonly connections: number;
   };
-  /** Removals of members that ran and were in no trouble, counted for each observer. */
+  /** The number of removals of running, healthy members. Each observer's removal counts separately. */
   readonly falsePositives: number;
-  /** Those of them by observers that were in no trouble either. */
+  /** The number of false positives whose observer was healthy too. */
   readonly healthyFalsePositives: number;
   /** How many different lengths of member lists were seen. */
   readonly listSizes: number;
-  /** What this scenario timed, in virtual milliseconds; undefined for what did not happen. */
+  /**
+   * The durations that the scenario measured, in virtual milliseconds. An entry is undefined if its event did not
+   * happen.
+   */
   readonly timesMs: Readonly<Record<string, number | undefined>>;
 }
 
@@ -64,29 +69,27 @@ export interface ExperimentResult {
   readonly charts: readonly Chart[];
 }
 
-/** What an experiment is run with. */
 interface ExperimentContext {
   /** The seed of all randomness. */
   readonly seed: number;
   readonly scale: Scale;
-  /** How much CPU time there is; the simulator itself reads no clock. */
+  /** The CPU time that the experiment may use. It is passed in because the simulator itself reads no real clock. */
   readonly budget: Budget;
-  /** Reports progress. */
   onProgress(done: number, total: number): void;
 }
 
 /** A named experiment. */
 export interface Experiment {
   readonly name: string;
-  /** What is done, in a sentence. */
+  /** A one-sentence description of the scenario. */
   readonly summary: string;
-  /** What it is compared with. */
+  /** The published result that the experiment is compared with. */
   readonly anchor: string;
   /** Every parameter that is not a default of the peer. */
   readonly parameters: Readonly<Record<string, string | number | readonly number[]>>;
   /**
-   * CPU time for the part that is run by default, in seconds; a tenth has ten times as much and the
-   * whole a hundred times. What is not done by then is reported as unfinished.
+   * The CPU budget in seconds at the default scale, `part`. The scale `tenth` gets ten times as much, and `full` a
+   * hundred times. Runs that do not complete within it are reported as unfinished.
    */
   readonly budgetSeconds: number;
   run(context: ExperimentContext): ExperimentResult | Promise<ExperimentResult>;

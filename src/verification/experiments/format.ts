@@ -1,4 +1,4 @@
-// Figures and rows as people read them.
+// Formats the figures and rows of the scoreboard for display.
 
 import type { Goal, Row, Unit } from "./experiment.js";
 
@@ -20,7 +20,7 @@ function formatFigure(value: number, unit: Unit): string {
   }
 }
 
-/** A row as text; what there is no figure for is a dash. */
+/** Formats each column of a row. A column without a value is shown as a dash. */
 export function formatRow(row: Row) {
   const { what, unit, anchor, goal, note } = row;
   return {
@@ -50,7 +50,7 @@ function formatGoal(goal: Goal, unit: Unit): string {
     : `≥ ${formatFigure(goal.atLeast, unit)}`;
 }
 
-/** `open` where too little was run to say. */
+/** Whether a row meets its goal: `yes`, `no`, or `open` if too little was run to decide. */
 function verdict({ ours, atLeast }: Row, goal: Goal): string {
   if (ours === undefined) {
     const isMissed = "atMost" in goal && atLeast !== undefined && atLeast > goal.atMost;

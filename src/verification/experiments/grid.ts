@@ -1,5 +1,5 @@
-// A random sample of a grid of runs, stratified by the number of members in trouble. The counts vary a hundredfold with
-// that number, so an unstratified sample would scatter.
+// Draws a random sample from a grid of runs, stratified by the number of faulty members. The measured counts vary a
+// hundredfold with that number, so an unstratified sample would have a high variance.
 
 import { type Random, randomIndex } from "../../base/core/random.js";
 import { forkRandom } from "../../simulator/world/random.js";
@@ -22,7 +22,7 @@ export function drawPart<T>(
   seed: number,
 ): T[] {
   const shuffled = strata.map((items, stratum) => {
-    // Its own generator, so that a larger part has all the runs of a smaller one.
+    // Use a separate generator for each stratum, so that a larger sample includes all the runs of a smaller one.
     const random = forkRandom(seed, `stratum ${stratum}`);
     return drawSome(items, perStratum, random);
   });
@@ -32,7 +32,7 @@ export function drawPart<T>(
   ).flat();
 }
 
-/** How many runs of a stratum a scale takes. */
+/** How many of a stratum's runs are sampled at the given scale. */
 export function runsPerStratum(scale: Scale, all: number, part: number): number {
   return { part, tenth: Math.ceil(all / 10), full: all }[scale];
 }

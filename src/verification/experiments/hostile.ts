@@ -1,5 +1,6 @@
-// One member lies in every way that the wire allows, one at a time. Measures for how much of the time honest members
-// are missing from each other's lists, and whether they still see each other's updates and crashes.
+// One hostile member sends false protocol frames, with one kind of lie in each run. Measures the fraction of time for
+// which honest members are missing from each other's lists, and whether they still see each other's updates and
+// crashes.
 
 import { forkRandom } from "../../simulator/world/random.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
@@ -28,7 +29,6 @@ interface Result {
   readonly numbers: RunNumbers;
 }
 
-/** The experiment. */
 export const hostile: Experiment = {
   name: "hostile",
   summary: "One member lies: how long do honest members miss each other?",
@@ -109,7 +109,7 @@ function timeOf({ isReached, tookMs }: Waited): number | undefined {
   return isReached ? tookMs : undefined;
 }
 
-/** The worst of all ways to lie, each by its name. */
+/** Builds the rows for one cluster size. Each row shows the worst result over all kinds of lie, and names that kind. */
 function rowsOf(size: number, results: readonly Result[]): Row[] {
   const unfinished = results.filter(({ isFinished }) => !isFinished).map(({ deceit }) => deceit);
   const finished = results.filter(({ isFinished }) => isFinished);

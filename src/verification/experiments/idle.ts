@@ -1,5 +1,5 @@
-// A cluster at rest: what a peer sends in a period, and what it costs two peers to find out that ten
-// records changed.
+// Measures an idle cluster: the bytes that a peer sends per ping period, and the cost for two peers to reconcile ten
+// changed records.
 
 import { DEFAULT_LIMITS } from "../../base/core/limits.js";
 import { startGeneration } from "../../base/core/own-record.js";
@@ -21,7 +21,10 @@ const SETTLE_PERIODS = 20;
 /** Shorter than `FAR_EXCHANGE_PERIODS`, so only some peers make a far exchange within it. */
 const COUNTED_PERIODS = 60;
 const CHANGED = 10;
-/** Within this time a peer does not yet give up on the members that the experiment keeps silent. */
+/**
+ * The time limit for the two peers to reconcile. It is too short for them to declare the other members, which the
+ * experiment keeps silent, as failed.
+ */
 const PAIR_MS = 1_500;
 const VERSION = 1_000_000_000;
 const PAIR_ONE_WAY_MS = 50;
@@ -35,13 +38,12 @@ interface Result {
 }
 
 interface PairResult {
-  /** Beyond the changed records themselves. */
+  /** The bytes exchanged, excluding the changed records themselves. */
   readonly bytes: number;
-  /** Beyond the one of the dial. */
+  /** The round trips needed, excluding the one for the dial. */
   readonly roundTrips: number;
 }
 
-/** The experiment. */
 export const idle: Experiment = {
   name: "idle",
   summary:
@@ -114,7 +116,9 @@ function endedEarly(afterMs: number, settled: boolean): string {
   return `${counted}: ${ended}, of ${COUNTED_PERIODS} periods`;
 }
 
-/** Two peers that hold all members, ten of them in different versions, meet. */
+/**
+ * Measures the first exchange between two peers that both list all members, but have different versions of ten records.
+ */
 function runPair(size: number, seed: number): PairResult | undefined {
   const network = { latency: { oneWayMs: PAIR_ONE_WAY_MS, jitterMs: 0 } };
   const sim = new Simulator({ seed, peers: size, start: "stopped", network });
@@ -124,7 +128,7 @@ function runPair(size: number, seed: number): PairResult | undefined {
   );
   const first = sim.peer(0);
   first.start({}, { nativeBase: new SharedMembers(older) });
-  // The neighbour that it links to first.
+  // Use the neighbour that the first peer dials first as the second peer.
   const [address = ""] = first.native?.neighbours.keys() ?? [];
   const second = sim.peerAt(address);
   if (second === undefined) return undefined;
@@ -141,7 +145,7 @@ function runPair(size: number, seed: number): PairResult | undefined {
   const codec = new NativeCodec(DEFAULT_LIMITS);
   const changed = newer.slice(-CHANGED);
   const changedBytes = changed.reduce((sum, record) => sum + encodedBytes(record, codec), 0);
-  // What the two sent to the silent ones never arrived.
+  // Count received bytes rather than sent bytes, which excludes what the two peers sent to the silent members.
   const received = first.host.counters.bytesReceived + second.host.counters.bytesReceived;
   // A dial takes one round trip.
   const roundTrips = Math.round(tookMs / (2 * PAIR_ONE_WAY_MS)) - 1;
@@ -152,7 +156,7 @@ function recordOf(address: string, name: string, version: number): SentRecord {
   return wholeRecord(firstRecord(address, { name }, startGeneration(EPOCH_MS), version));
 }
 
-/** A record by itself, in a message of ten of them. */
+/** The encoded size of one record, measured in a rumor frame of its own. */
 function encodedBytes(record: SentRecord, codec: NativeCodec): number {
   return codec.encode({ type: "rumors", records: [record], first: false, unconfirmed: false })
     .length;

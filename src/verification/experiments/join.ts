@@ -1,4 +1,4 @@
-// Many peers start at once with one seed: how long until all list all.
+// Many peers start at once with one seed. Measures the time until every peer lists every other.
 
 import type { Budget } from "./budget.js";
 import { Cluster, type Waited } from "./cluster.js";
@@ -22,7 +22,6 @@ interface Result {
   readonly samples: readonly (readonly [number, number])[];
 }
 
-/** The experiment. */
 export const join: Experiment = {
   name: "join",
   summary: "All peers start at once and know one seed; how long until all list all?",

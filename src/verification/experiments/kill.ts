@@ -1,5 +1,5 @@
-// One peer goes, or most of them at once, by a crash or with their machines: how long until the rest
-// agree, and whether what they say afterwards still reaches all of them.
+// Kills one peer, or most peers at once, by a process crash or by a vanished host. Measures how long the survivors take
+// to agree, and whether their later updates still reach all survivors.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Budget } from "./budget.js";
@@ -28,7 +28,7 @@ const DONE: Readonly<Record<Way, string>> = {
 
 interface Case {
   readonly way: Way;
-  /** The share of all peers; undefined for a single one. */
+  /** The fraction of the peers to kill. If undefined, a single peer is killed. */
   readonly share: number | undefined;
 }
 
@@ -46,7 +46,6 @@ const CASES: readonly Case[] = [
   ...SHARES.flatMap((share) => WAYS.map((way) => ({ way, share }))),
 ];
 
-/** The experiment. */
 export const kill: Experiment = {
   name: "kill",
   summary: "One peer goes, or half or 95 % of them at once; how long until the rest agree?",
@@ -97,7 +96,9 @@ export const kill: Experiment = {
   },
 };
 
-/** One peer of a small cluster, several times: the median of when all others have removed it. */
+/**
+ * Kills one peer of a small cluster in several runs, and reports the median time until all other peers have removed it.
+ */
 function singleRow(way: Way, seed: number, budget: Budget, runs: RunNumbers[]): Row[] {
   const tookMs: number[] = [];
   let came = "";
@@ -164,7 +165,10 @@ function killAndWait(
   return { removals, waited };
 }
 
-/** The mean share of the rest that updates reach; undefined when the budget ended it. */
+/**
+ * Makes a few updates, and returns the mean fraction of the survivors that each reached. Returns undefined if the CPU
+ * budget ran out before the first completed.
+ */
 function delivery(cluster: Cluster, budget: Budget): number | undefined {
   const shares: number[] = [];
   for (const owner of cluster.draw(UPDATES, "owners", cluster.sim.running)) {

@@ -1,10 +1,10 @@
-// Sizes in falling order: where a size does not finish within its share of the budget, the next is
-// tried, so that the size that did finish is known too.
+// Shares an experiment's CPU budget among its runs. Cluster sizes are tried from largest to smallest until one finishes
+// within its share, so that there is a result even if the largest is too expensive.
 
 import type { Budget } from "./budget.js";
 import type { Waited } from "./cluster.js";
 
-/** What the largest size may use of the budget; the smaller ones have what is left. */
+/** The fraction of the remaining budget that each size but the last may use. */
 const FIRST_SHARE = 0.4;
 
 /** Runs sizes until one finishes, and returns the result of each one tried. */
@@ -23,7 +23,7 @@ export function runLadder<T extends { readonly isFinished: boolean }>(
   return tried;
 }
 
-/** Runs cases one after the other, each with its part of what is left of the budget. */
+/** Runs the cases in sequence. Each gets a share of the remaining budget in proportion to its weight. */
 export function runCases<C, T>(
   cases: readonly C[],
   budget: Budget,

@@ -1,5 +1,5 @@
-// Lifeguard's interval grid: some members are in trouble repeatedly. How often is a healthy member removed because of
-// it?
+// The interval experiment of the Lifeguard paper: some members block repeatedly. Measures how often a healthy member is
+// removed as a result.
 
 import type { Budget } from "./budget.js";
 import type { Experiment, ExperimentResult, RunNumbers } from "./experiment.js";
@@ -20,7 +20,7 @@ const WARM_UP_MS = 15_000;
 const RUN_MS = 120_000;
 const PART_PER_STRATUM = 3;
 
-/** The paper's false positives by the number of members in trouble. */
+/** The false positives that the paper reports, for each number of blocked members in `CONCURRENT`. */
 const LIFEGUARD_BY_CONCURRENT = [18, 143, 110, 224, 573, 751, 842, 1_335, 1_196] as const;
 const SWIM_BY_CONCURRENT = [
   906, 5_972, 11_284, 23_147, 34_505, 45_489, 58_957, 77_079, 81_664,
@@ -28,7 +28,7 @@ const SWIM_BY_CONCURRENT = [
 const LIFEGUARD_FALSE_POSITIVES = 5_193;
 const SWIM_FALSE_POSITIVES = 339_002;
 const SWIM_HEALTHY_FALSE_POSITIVES = 1_326;
-/** Goals are for the whole grid, and for as much of it as was run. */
+/** The goal for the whole grid. It is scaled down to the fraction of the grid that was run. */
 const GOAL_FALSE_POSITIVES = 1_000;
 const LIFEGUARD_HEALTHY_FALSE_POSITIVES = 25;
 const LIFEGUARD_BYTES_PER_SECOND = 2_300;
@@ -45,7 +45,6 @@ interface CellResult {
   readonly numbers: RunNumbers;
 }
 
-/** The experiment. */
 export const lifeguardInterval: Experiment = {
   name: "lifeguard-interval",
   summary:
@@ -90,7 +89,7 @@ function cellsOf(concurrent: number, stratum: number): Cell[] {
   return cells;
 }
 
-/** Undefined if the budget ran out, because a partial run does not count. */
+/** Runs one cell of the grid. Returns undefined if the CPU budget runs out, because a partial run does not count. */
 function runCell(cell: Cell, seed: number, budget: Budget): CellResult | undefined {
   const { concurrent, anomalousMs, normalMs } = cell;
   const { cluster, anomalous } = troubledCluster(runSeed(seed, cell.number), MEMBERS, concurrent);

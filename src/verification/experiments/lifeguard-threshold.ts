@@ -1,4 +1,5 @@
-// Lifeguard's threshold grid: members that are in trouble once, and how soon it is noticed.
+// The threshold experiment of the Lifeguard paper: some members block once. Measures how soon the healthy members
+// detect them.
 
 import type { Budget } from "./budget.js";
 import type { Chart } from "./chart.js";
@@ -17,10 +18,13 @@ import {
 import { median, quantile } from "./statistics.js";
 
 const WARM_UP_MS = 15_000;
-/** A call that began while the member blocked may fail a little after. */
+/**
+ * How long to keep watching after the members unblock. A call that began while a member was blocked may fail a little
+ * later.
+ */
 const AFTER_MS = 5_000;
 const PART_PER_STRATUM = 3;
-/** The smaller cluster to try if no member is noticed by all of 128. */
+/** The size of a smaller cluster to try if, with 128 members, no blocked member is detected by all healthy members. */
 const SMALL_MEMBERS = 16;
 const SMALL_RUNS = 10;
 
@@ -38,7 +42,6 @@ interface CellResult {
   readonly anomalousMs: number;
 }
 
-/** The experiment. */
 export const lifeguardThreshold: Experiment = {
   name: "lifeguard-threshold",
   summary: "Some of 128 members block once; how soon do the healthy ones notice, first and all?",
@@ -170,14 +173,17 @@ function rowsOf(
   return rows;
 }
 
-/** For members that not all noticed: how long their trouble lasted after the first notice. */
+/**
+ * For runs in which no blocked member was detected by all: how long each member stayed blocked after it was first
+ * detected.
+ */
 function unnoticedMs(results: readonly CellResult[]): number[] {
   return results.flatMap(({ firstMs, allMs, anomalousMs }) =>
     allMs.length > 0 ? [] : firstMs.map((ms) => Math.max(0, anomalousMs - ms)),
   );
 }
 
-/** The median time of the last notice, minus that of the first. */
+/** The median time until all healthy members detect a blocked member, minus the median time until the first does. */
 function allAfterFirst(results: readonly CellResult[]): number | undefined {
   const all = median(results.flatMap(({ allMs }) => allMs));
   const first = median(results.flatMap(({ firstMs }) => firstMs));

@@ -1,19 +1,19 @@
-// What the two grids of the Lifeguard paper share: their parameters, and members that block.
+// The parameters and helpers that the two experiments of the Lifeguard paper share.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 
-/** Members of the cluster. */
+/** The cluster size. */
 export const MEMBERS = 128;
-/** Members in trouble at once. */
+/** The numbers of members that are blocked at the same time (C in the paper). */
 export const CONCURRENT = [1, 4, 8, 12, 16, 20, 24, 28, 32] as const;
-/** How long they are in trouble. */
+/** The durations for which members are blocked (D in the paper). */
 export const ANOMALOUS_MS = [128, 512, 2_048, 8_192, 16_384, 32_768] as const;
 /** Times that each combination is run. */
 export const REPETITIONS = 10;
 
-/** A cluster that has run for a while, of which some members were drawn to be in trouble. */
+/** Creates a converged cluster, and picks `concurrent` members at random to be blocked later. */
 export function troubledCluster(
   seed: number,
   members: number,
@@ -25,7 +25,7 @@ export function troubledCluster(
   return { cluster, anomalous };
 }
 
-/** The members block in lock-step: timers run, but each send and each receive waits. */
+/** Blocks the peers together for `durationMs`. Their timers still run, but each send and each receive waits. */
 export function blockFor(
   cluster: Cluster,
   peers: readonly SimPeer[],

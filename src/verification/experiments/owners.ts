@@ -1,4 +1,5 @@
-// Ownership while the list changes: for how long, and for how many keys, members name different owners.
+// Measures key ownership during membership changes: for how long, and for how many keys, members disagree about the
+// owner.
 
 import { keyHashOf, OwnerSet } from "../../routing/core/owner-set.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
@@ -21,16 +22,19 @@ const STEP_MS = 1;
 interface Disagreement {
   /** The largest share of keys for which two members named different owners. */
   readonly share: number;
-  /** The most owners named for one key. */
+  /** The highest number of different owners that were named for one key. */
   readonly owners: number;
-  /** The longest stretch of time with any such key. */
+  /** The longest continuous time during which members disagreed about any key. */
   readonly forMs: number;
 }
 
 /** The owner of each key; undefined if none is named. */
 type Owners = readonly (string | undefined)[];
 
-/** How one member names owners. Members with the same epoch agree, so each epoch is computed only once. */
+/**
+ * A method by which a member computes owners. Members with the same epoch agree, so the owners are computed only once
+ * for each epoch.
+ */
 type View = (peer: SimPeer) => { readonly epoch: string; ownerOf(key: string): string | undefined };
 
 const byPhase: View = ({ peer }) => ({
@@ -42,7 +46,7 @@ const byList: View = ({ peer }) => {
   return { epoch: set.epoch, ownerOf: (key) => set.ownerOf(keyHashOf(key)) };
 };
 
-/** What happens to a cluster at rest, one after the other. */
+/** The membership changes that are applied to a settled cluster, one after the other. */
 const EVENTS: Readonly<Record<string, (cluster: Cluster) => void>> = {
   "one crashes": ({ sim }) => sim.crash(someOwner(sim)),
   "one leaves": ({ sim }) => sim.leave(someOwner(sim)),
@@ -50,7 +54,6 @@ const EVENTS: Readonly<Record<string, (cluster: Cluster) => void>> = {
   "one is cordoned": ({ sim }) => void someOwner(sim).peer.cordon(),
 };
 
-/** The experiment. */
 export const owners: Experiment = {
   name: "owners",
   summary:
@@ -94,13 +97,16 @@ export const owners: Experiment = {
   },
 };
 
-/** Of a thousand members some own none of the keys, and their end would show nothing. The seed is never chosen. */
+/**
+ * Picks a member other than the seed that owns at least one key. In a cluster of a thousand, some members own none, and
+ * removing them would show nothing.
+ */
 function someOwner(sim: Cluster["sim"]): SimPeer {
   const owning = new Set(KEYS.map((key) => sim.peer(0).peer.owner(key)?.address));
   return sim.running.findLast(({ address }) => owning.has(address)) ?? sim.peer(1);
 }
 
-/** All but the newcomer run, and agree. */
+/** Creates a settled cluster in which every peer runs except the newcomer. */
 function calmCluster(seed: number, peers: number, budget: Budget): Cluster {
   const cluster = new Cluster({
     seed,
@@ -114,7 +120,7 @@ function calmCluster(seed: number, peers: number, budget: Budget): Cluster {
   return cluster;
 }
 
-/** All but those that are to join run, and agree. */
+/** Creates a settled cluster in which every peer runs except the last `JOINING`, which join later. */
 function startedCluster(seed: number, budget: Budget): Cluster {
   const cluster = new Cluster({
     seed,
@@ -128,17 +134,17 @@ function startedCluster(seed: number, budget: Budget): Cluster {
   return cluster;
 }
 
-/** The disagreement under each view from the moment of an event. */
+/** Triggers an event, and measures the disagreement that follows under each view. */
 function watched(
   { sim }: Cluster,
   views: readonly View[],
   budget: Budget,
   happen: () => void,
 ): (Disagreement | undefined)[] {
-  // No time has passed since the last event then, and the cluster is not at rest.
+  // Without budget, no virtual time has passed since the previous event, so the cluster has not settled.
   if (budget.isSpent) return [];
   const seen = views.map(() => ({ share: 0, owners: 0, forMs: 0, lastMs: 0 }));
-  // A member's owners change only after it gets an event.
+  // Cache each member's owners until its next membership event, since they cannot change before that.
   const named = views.map(() => new Map<SimPeer, Owners>());
   const byEpoch = new Map<string, Owners>();
   const ownersBy = ({ epoch, ownerOf }: ReturnType<View>): Owners => {
@@ -170,7 +176,7 @@ function watched(
   return budget.isSpent ? [] : seen;
 }
 
-/** The share of keys with several owners, and the most owners of one. */
+/** Returns the fraction of keys with more than one owner, and the highest number of owners of any key. */
 function differing(views: readonly Owners[]): [number, number] {
   let [several, most] = [0, 0];
   for (let key = 0; key < KEYS.length; key += 1) {

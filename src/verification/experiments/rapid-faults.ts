@@ -1,5 +1,5 @@
-// The three faults of the Rapid paper at 1,000 members: ten crash, ten hear nothing every other 20
-// seconds, ten lose most of what they send.
+// The three faults of the Rapid paper, each applied to ten of 1,000 members: they crash, they receive nothing during
+// every other 20-second period, or they lose most of what they send.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Budget } from "./budget.js";
@@ -35,7 +35,6 @@ interface Result {
   readonly samples: readonly (readonly [number, number])[];
 }
 
-/** The experiment. */
 export const rapidFaults: Experiment = {
   name: "rapid-faults",
   summary: "Ten of 1,000 members crash, hear nothing now and then, or lose most of what they send.",

@@ -3,7 +3,7 @@
 import type { Experiment, ExperimentResult, Scale } from "./experiment.js";
 import { budgetMs } from "./registry.js";
 
-/** An experiment that was run. */
+/** The results of one execution of an experiment, with its parameters. */
 export interface Report extends ExperimentResult {
   readonly experiment: string;
   readonly summary: string;
@@ -11,14 +11,13 @@ export interface Report extends ExperimentResult {
   readonly parameters: Experiment["parameters"];
   readonly seed: number;
   readonly scale: Scale;
-  /** The command that gives the same figures. */
+  /** The command that reproduces these figures. */
   readonly command: string;
   readonly budgetMs: number;
-  /** CPU time that it took. */
+  /** The CPU time that the experiment used. */
   readonly tookMs: number;
 }
 
-/** Puts a report together. */
 export function makeReport(
   experiment: Experiment,
   run: Pick<Report, "seed" | "scale" | "budgetMs" | "tookMs">,

@@ -3,9 +3,9 @@
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Cluster } from "./cluster.js";
 
-/** One update of one peer's info. */
+/** Makes one update of a peer's info, and tracks its spread. */
 export class Spread {
-  /** For each other peer that has it, how long after the update it got it. */
+  /** For each other peer that has received the update, how long that took. */
   readonly timesMs: number[] = [];
   readonly #others: number;
 
@@ -21,12 +21,12 @@ export class Spread {
     owner.peer.updateInfo({ name });
   }
 
-  /** True once all have it. */
+  /** True once all other peers have received the update. */
   get isDone(): boolean {
     return this.timesMs.length === this.#others;
   }
 
-  /** The share of the other peers that have it. */
+  /** The fraction of the other peers that have received the update. */
   get share(): number {
     return this.#others === 0 ? 1 : this.timesMs.length / this.#others;
   }

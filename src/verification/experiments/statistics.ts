@@ -1,4 +1,4 @@
-// Figures from samples: quantiles, and what a count in some runs says of a whole grid.
+// Statistics of samples: quantiles, means, and the extrapolation of a count from some runs to a whole grid.
 
 /** The smallest value that at least the share `q` of the values do not exceed. */
 export function quantile(values: readonly number[], q: number): number | undefined {
@@ -7,7 +7,6 @@ export function quantile(values: readonly number[], q: number): number | undefin
   return sorted[index];
 }
 
-/** The median. */
 export function median(values: readonly number[]): number | undefined {
   return quantile(values, 0.5);
 }
@@ -19,15 +18,15 @@ export function mean(values: readonly number[]): number | undefined {
 }
 
 /**
- * Scales a count from `runs` runs to `allRuns`. Of zero the rule of three says that, with 95 %
- * confidence, a run has on average fewer than 3 / `runs`; when all were run, zero is zero.
+ * Extrapolates a count from `runs` runs to `allRuns`. If the count is zero and only a sample was run, returns an upper
+ * bound by the rule of three: with 95 % confidence, the mean per run is below 3 / `runs`.
  */
 export function scaleCount(count: number, runs: number, allRuns: number): number {
   if (count === 0 && runs < allRuns) return (3 / runs) * allRuns;
   return (count / runs) * allRuns;
 }
 
-/** The share of all values that are no larger than each, as the points of a curve. */
+/** Returns up to 200 points of the values' cumulative distribution function. */
 export function cumulative(values: readonly number[]): (readonly [number, number])[] {
   const sorted = [...values].sort((a, b) => a - b);
   const steps = Math.min(200, sorted.length);

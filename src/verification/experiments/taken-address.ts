@@ -1,5 +1,5 @@
-// The address of a peer that has ended goes to a peer of another cluster, as happens with containers. Nobody named it
-// as a seed, so the clusters stay separate, and each peer that meets the other cluster warns once.
+// A stopped peer's address is reused by a peer of another cluster, as happens with containers. No peer has that address
+// as a seed, so the clusters must stay separate, and each peer that meets the other cluster must warn once.
 
 import { randomIndex } from "../../base/core/random.js";
 import { forkRandom } from "../../simulator/world/random.js";
@@ -15,7 +15,6 @@ const TAKEN_WITHIN_MS = 20_000;
 const MET_WITHIN_MS = 10_000;
 const WATCHED_MS = 60_000;
 
-/** The experiment. */
 export const takenAddress: Experiment = {
   name: "taken-address",
   summary:
@@ -55,16 +54,16 @@ export const takenAddress: Experiment = {
   },
 };
 
-/** The outcome of one taken address. */
+/** The outcome of one run. */
 interface Taken {
   readonly isMerged: boolean;
   /** Whether a peer of each cluster warned of the other. */
   readonly isTold: boolean;
-  /** Whether one process warned of one address more than once. */
+  /** Whether any process gave the same warning more than once. */
   readonly isRepeated: boolean;
 }
 
-/** Runs one takeover of an address; undefined if the budget ran out. */
+/** Runs one scenario of address reuse. Returns undefined if the CPU budget runs out. */
 function takeAddress(seed: number, budget: Budget): Taken | undefined {
   const random = forkRandom(seed, "taken-address");
   const drawSize = () => FEWEST_PEERS + randomIndex(MOST_PEERS - FEWEST_PEERS + 1, random);
@@ -93,7 +92,8 @@ function takeAddress(seed: number, budget: Budget): Taken | undefined {
   const restarted = random() < 0.5;
   if (restarted) {
     const side = random() < 0.5;
-    // Only after some peer has redialled the address: a peer that has forgotten it by then has nothing to warn of.
+    // Restart only after some peer has redialled the address. A peer that restarts earlier may forget the address, and
+    // then has nothing to warn about.
     sim.after(MET_WITHIN_MS + (random() * WATCHED_MS) / 2, () => {
       for (const peer of sim.peers)
         if (isTheirs(peer) === side && peer !== taken) sim.restart(peer);

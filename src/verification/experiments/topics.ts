@@ -1,4 +1,5 @@
-// Messages to everyone: how soon they arrive, how many copies that takes, and what loss, a split or a crash does.
+// Measures topic broadcasts: how soon messages arrive, how many copies are sent, and the effects of packet loss, a
+// split or a crash.
 
 import { Audience, ONE_WAY_MS, restingCluster } from "./audience.js";
 import type { Budget } from "./budget.js";
@@ -9,7 +10,10 @@ import { cumulative, quantile } from "./statistics.js";
 const PEERS = 1_000;
 const FEWER_PEERS = 200;
 const SPLIT_PEERS = 16;
-/** Single messages, and the time between two. The first is the first that the cluster has ever seen. */
+/**
+ * The number of messages in the single-message scenarios, and the pause between them. The first is also the first
+ * message that the cluster has ever seen.
+ */
 const MESSAGES = 5;
 const PAUSE_MS = 500;
 const SMALL_BYTES = 100;
@@ -33,7 +37,7 @@ interface Setting {
   readonly budget: Budget;
 }
 
-/** The most expensive comes last, so that a small budget leaves out only that one. */
+/** The scenarios by name. The most expensive comes last, so that a small budget omits only that one. */
 const SCENARIOS: Readonly<Record<string, (setting: Setting) => Promise<Measured>>> = {
   "1 KiB to 1,000 peers": (setting) => small(setting, 0, 10),
   "1 KiB to 1,000 peers, 25 % loss": (setting) => small(setting, 0.25, 20),
@@ -45,7 +49,6 @@ const SCENARIOS: Readonly<Record<string, (setting: Setting) => Promise<Measured>
   "20 of 1,000 peers publish 100 messages a second each": load,
 };
 
-/** The experiment. */
 export const topics: Experiment = {
   name: "topics",
   summary:

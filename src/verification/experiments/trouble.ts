@@ -1,5 +1,5 @@
-// What must remove nobody, or must not last: every link of a live peer reset at once, a firewall that
-// refuses dials to it on one side, and a network that is split for an hour.
+// Faults that must cause no removals, or from which the cluster must recover: all links of a live peer reset at once, a
+// firewall that refuses some peers' dials to it, and a network split that lasts an hour.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Budget } from "./budget.js";
@@ -16,10 +16,12 @@ const HEALING_MS = 60_000;
 
 type Trouble = "reset" | "firewall" | "split";
 const TROUBLES: readonly Trouble[] = ["reset", "firewall", "split"];
-/** Simulating an hour is expensive, even with few peers. */
+/**
+ * Each fault's share of the CPU budget. The split gets most, because simulating an hour is expensive even with few
+ * peers.
+ */
 const WEIGHTS: Readonly<Record<Trouble, number>> = { reset: 1, firewall: 1, split: 10 };
 
-/** The experiment. */
 export const trouble: Experiment = {
   name: "trouble",
   summary: "Links that break, a firewall on one side, and a split for an hour: who is lost by it?",
@@ -55,7 +57,7 @@ const WHAT: Readonly<Record<Exclude<Trouble, "split">, string>> = {
     "a firewall refuses dials to one live peer for half of the others, and its links are reset",
 };
 
-/** Counts the members that are removed anywhere. */
+/** Applies a link reset or a firewall to one peer, and counts the live members that any peer removes. */
 function watch(kind: Exclude<Trouble, "split">, seed: number, budget: Budget): Result {
   const cluster = new Cluster({ seed, peers: PEERS, start: "converged" });
   cluster.pass(WARM_UP_MS, budget);
@@ -93,7 +95,7 @@ function wallIn(cluster: Cluster, hit: SimPeer, budget: Budget): boolean {
   return cluster.pass(WATCHED_MS, budget);
 }
 
-/** The time from the network's healing until all agree on a list of all. */
+/** Splits the cluster for an hour, and measures the time from healing until every peer lists every other again. */
 function split(seed: number, budget: Budget): Result {
   const cluster = new Cluster({ seed, peers: SPLIT_PEERS, start: "converged" });
   const { sim } = cluster;

@@ -1,4 +1,5 @@
-// One peer changes its info: how long until all have it, at several sizes and with loss.
+// One peer changes its info. Measures the time until all peers have the change, at several cluster sizes and loss
+// rates.
 
 import type { Budget } from "./budget.js";
 import { Cluster, type Waited } from "./cluster.js";
@@ -8,13 +9,13 @@ import { Spread } from "./spread.js";
 import { cumulative, median, quantile } from "./statistics.js";
 
 const SIZES = [128, 1_000, 5_000] as const;
-/** How the budget is shared: by what the sizes cost to simulate. */
+/** Each cluster size's share of the CPU budget, according to its cost to simulate. */
 const WEIGHTS = { 128: 1, 1000: 2, 5000: 6 } as const;
 const LOSS_RATES = [0, 0.05, 0.25] as const;
 const ONE_WAY_MS = 0.5;
 const WARM_UP_MS = 15_000;
 const UPDATES = 5;
-/** For the rumors that are on their way when all know. */
+/** How long to keep running after all peers have the update, so that rumors still in flight are counted. */
 const TAIL_MS = 2_000;
 const VIRTUAL_MS = 60_000;
 
@@ -27,12 +28,15 @@ interface Result extends Case {
   /** Every peer's arrival times, for the updates that reached all. */
   readonly timesMs: readonly number[];
   readonly updates: number;
-  /** How far the first incomplete update got. */
+  /** A description of how far the first incomplete update got. */
   readonly came: string | undefined;
-  /** How long that update was followed. */
+  /** How long that incomplete update was observed. */
   readonly cameMs: number | undefined;
   readonly numbers: RunNumbers;
-  /** Rumors that a peer got for one update; undefined if the budget ran out before all had arrived. */
+  /**
+   * The mean number of rumors that a peer received per update. Undefined if the CPU budget ran out before all had
+   * arrived.
+   */
   readonly copies: number | undefined;
 }
 
@@ -40,7 +44,6 @@ const CASES: readonly Case[] = SIZES.flatMap((size) =>
   LOSS_RATES.map((lossRate) => ({ size, lossRate })),
 );
 
-/** The experiment. */
 export const update: Experiment = {
   name: "update",
   summary: "One peer changes its info; how long until all have it?",

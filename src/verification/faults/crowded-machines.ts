@@ -1,10 +1,14 @@
-// Peers that share three machines unevenly. The healthy members of the emptier ones can keep the fullest overloaded.
+// A scenario in which the peers are spread unevenly over three machines. Traffic from the healthy members on the less
+// loaded machines can keep the fullest machine overloaded.
 
 import type { FaultKindSpec } from "./fault.js";
 
-/** At a random run's ping period, a peer's slowness times the number of peers takes a quarter of the fullest CPU. */
+/**
+ * The CPU slowdown factor times the number of peers. At a random run's ping period, this value loads the fullest
+ * machine's CPU to a quarter.
+ */
 const TOTAL_SLOWNESS = 360;
-/** Beyond this, a few dials alone would take a probe's timeout. */
+/** The maximum CPU slowdown factor. Above it, a few dials alone would take as long as a probe's timeout. */
 const MOST_SLOWNESS = 15;
 
 /** Half of the peers are on machine 0, and a tenth on machine 2. */
@@ -13,12 +17,15 @@ export function machineOf(index: number): number {
   return index % 10 === 9 ? 2 : 1;
 }
 
-/** Slow CPUs stand for more members on each machine, and keep a run short. */
+/**
+ * The CPU slowdown factor for a cluster of this size. Slow CPUs simulate the load of more members per machine, while
+ * keeping the run short.
+ */
 export function crowdedSlowness(peers: number): number {
   return Math.max(1, Math.min(MOST_SLOWNESS, TOTAL_SLOWNESS / peers));
 }
 
-/** The fullest machine stands still. */
+/** A fault that pauses all peers on the fullest machine. */
 export const stalledMachine: FaultKindSpec = {
   weight: 1,
   fire({ sim }, { durationMs }) {

@@ -1,5 +1,5 @@
-// The lies of a hostile member: the protocol's own frames, with arbitrary content. Deceits are drawn alone or together,
-// and repeat their lie.
+// The lies that a hostile member can tell: well-formed protocol frames with false content. A run uses one deceit or
+// several, and each repeats its lie.
 
 import { type Random, randomIndex } from "../../base/core/random.js";
 import type { Frame } from "../../membership/core/links/frames.js";
@@ -7,11 +7,11 @@ import type { MemberRecord, RecordStatus } from "../../membership/core/table/mem
 import { MAX_COUNTER } from "../../membership/core/table/own-member.js";
 import type { HostileMember } from "./hostile-member.js";
 
-/** One way to deceive. */
+/** One kind of lie: frames to send, a rewrite of honest frames, or both. */
 export interface Deceit {
   /** Called repeatedly to send a lie. */
   says?(liar: HostileMember, random: Random): void;
-  /** Rewrites a frame that its honest half would send; undefined drops the frame. */
+  /** Rewrites a frame that the member's normal protocol code is about to send. Returning undefined drops the frame. */
   rewrites?(frame: Frame, random: Random): Frame | undefined;
 }
 
@@ -28,7 +28,7 @@ function pick<T>(items: readonly T[], random: Random): T | undefined {
   return items[randomIndex(items.length, random)];
 }
 
-/** A record that it holds of another member. */
+/** Picks a random record of another member from the liar's list. */
 function victimOf(liar: HostileMember, random: Random): MemberRecord | undefined {
   const { address } = liar.peer;
   const others = liar.records.filter((record) => record.address !== address);
@@ -77,7 +77,10 @@ const DECEITS = {
       liar.tells({ ...victim, version, name: `forged-${version}` });
     },
   },
-  /** Claims the highest acceptable counters, which their owner must then rise above. */
+  /**
+   * Raises a victim's version or incarnation to the highest acceptable value, or advances its generation. The victim
+   * must then refute with a higher value.
+   */
   counters: {
     says(liar, random) {
       const victim = victimOf(liar, random);
@@ -101,9 +104,9 @@ const DECEITS = {
       if (old !== undefined) liar.tells(old);
     },
   },
-  /** Members that do not exist. */
+  /** Announces members that do not exist. */
   invented: { says: (liar, random) => liar.tells(...invented(liar, random)) },
-  /** Tombstones of invented members, which displace real ones. */
+  /** Announces tombstones of invented members, to displace real tombstones. */
   tombstones: {
     says(liar, random) {
       liar.tells(...invented(liar, random).map((record) => dead(record, random)));
@@ -117,7 +120,7 @@ const DECEITS = {
       return { ...frame, result, late: randomIndex(10, random) };
     },
   },
-  /** Passes nothing on, and always claims that the two lists are equal. */
+  /** Forwards no rumors or records, and answers every probe by claiming that the two member lists are equal. */
   silence: {
     rewrites(frame) {
       if (frame.type === "rumors" || frame.type === "records") return undefined;
@@ -166,7 +169,7 @@ const DECEITS = {
       return { ...frame, comparison: { type: "busy", addresses } };
     },
   },
-  /** Opens extra links, each with a different clock. */
+  /** Opens extra links with false wall-clock times, and adds ten years to the clock in its normal hellos. */
   clocks: {
     says(liar, random) {
       const victim = victimOf(liar, random);
@@ -178,7 +181,7 @@ const DECEITS = {
     rewrites: (frame) =>
       frame.type === "hello" ? { ...frame, clock: frame.clock + 10 * YEAR_MS } : frame,
   },
-  /** Claims an endless stream of cluster ids to merge. */
+  /** Keeps announcing new cluster IDs, and claims that they are being merged. */
   clusters: {
     says(liar, random) {
       const { hello } = liar;
@@ -189,10 +192,8 @@ const DECEITS = {
   },
 } satisfies Record<string, Deceit>;
 
-/** The name of a deceit. */
 export type DeceitName = keyof typeof DECEITS;
 
-/** All names. */
 export const DECEIT_NAMES = Object.keys(DECEITS) as readonly DeceitName[];
 
 /** Makes a hostile member deceive in these ways for as long as its process runs. */

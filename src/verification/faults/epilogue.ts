@@ -1,20 +1,23 @@
-// The end of a random run. In a calm, converged cluster, a few acts happen that all peers must see in time. This shows
-// what the earlier faults have left behind.
+// The final phase of a random run. Once the cluster has converged, a few more actions, such as a crash or an update,
+// must be seen by all peers in time. This reveals lasting damage from the earlier faults.
 
 import { type Random, randomIndex } from "../../base/core/random.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Stage } from "./fault.js";
 
-/** The number of acts, and the ping periods between them. */
+/** The number of actions in the epilogue, and the number of ping periods between them. */
 const ACTS = 3;
 const PERIODS_BETWEEN = 60;
-/** Long enough for all the consequences of an act. */
+/** The minimum time between actions, long enough for all consequences of an action to play out. */
 const LEAST_BETWEEN_MS = 8_000;
-/** Long enough for dials to become overdue, and for the promised times to apply again. */
+/**
+ * The length of a pause, and of the interval after it. It is long enough for dials to become overdue, and for the
+ * detection time guarantees to apply again.
+ */
 const PAUSE_MS = 5_100;
 const REPEATED_PAUSE_SHARE = 1 / 5;
 
-/** Plays a few acts, one after the other. */
+/** Performs a few random actions, and lets the cluster settle after each. */
 export function playEpilogue(stage: Stage, random: Random): void {
   const { sim, pingPeriodMs } = stage;
   const betweenMs = Math.max(LEAST_BETWEEN_MS, PERIODS_BETWEEN * pingPeriodMs);
@@ -32,7 +35,10 @@ export function playEpilogue(stage: Stage, random: Random): void {
   }
 }
 
-/** A pause of two members must not delay the detection of the next one. */
+/**
+ * Pauses and resumes two members, then pauses one of them again. The first pause must not delay the detection of the
+ * second.
+ */
 function pauseTwice({ sim }: Stage, actor: SimPeer, running: readonly SimPeer[]): void {
   const pair = [actor, ...running.filter((peer) => peer !== actor).slice(-1)];
   for (const peer of pair) sim.pause(peer);

@@ -1,5 +1,5 @@
-// Random fault plans: a seed gives the same plan on any stage, all kinds occur, and each kind fires, reports that, and
-// ends on time.
+// Tests random fault plans: a seed always gives the same plan, every kind of fault occurs, and each kind fires, is
+// reported, and ends on time.
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../simulator/world/simulator.js";
@@ -18,7 +18,7 @@ const SEED_NAME = "seeds.test";
 const SEED_IPS = ["10.0.0.1", "10.0.0.2"];
 const SEEDS = 2_000;
 
-/** A cluster of `peers` peers, with another cluster beside it, and seeds by name. */
+/** Creates a cluster of `peers` peers, with a DNS name for its seeds and a seed list for a second cluster. */
 function stageOf(peers: number): Stage {
   const sim = new Simulator({
     seed: 1,
@@ -37,7 +37,7 @@ function stageOf(peers: number): Stage {
   };
 }
 
-/** The faults of a plan that fire, and the times of all their actions. */
+/** Applies a plan. Returns the kinds of the faults that fired, and the times of all their actions. */
 function happenings(stage: Stage, plan: readonly PlannedFault[], untilMs: number) {
   const fired: PlannedKind[] = [];
   const atMs: number[] = [];
@@ -55,7 +55,7 @@ function faultOf(kind: PlannedKind, more: Partial<PlannedFault> = {}): PlannedFa
   return { number: 0, kind, atMs: 1_000, durationMs: 1_500, ...shares, ...more };
 }
 
-describe("a plan", () => {
+describe("a fault plan", () => {
   const planOf = (seed: number) =>
     drawFaultPlan(seed, { endMs: END_MS, hasLiar: seed % 8 === 0, isCrowded: seed % 8 === 1 });
   const plans = Array.from({ length: SEEDS }, (_, seed) => planOf(seed));
@@ -65,7 +65,7 @@ describe("a plan", () => {
     expect(drawFaultPlan(8, { endMs: END_MS })).not.toEqual(plans[7]);
   });
 
-  test("has the same faults at the same places in a run of any length", () => {
+  test("has the same fault kinds, targets and strengths whatever the length of the run", () => {
     const kindsOf = (plan: readonly PlannedFault[]) =>
       plan.map(({ kind, place, reach, strength }) => ({ kind, place, reach, strength }));
     const long = drawFaultPlan(7, { endMs: 1_000 * END_MS });
@@ -82,7 +82,7 @@ describe("a plan", () => {
     expect(plan).toHaveLength(without.length + 1);
   });
 
-  test("has from two to fifteen faults, numbered from 0, each over before the end", () => {
+  test("has from two to fifteen faults, numbered from 0, that all end before the run does", () => {
     const lengths = new Set(plans.map(({ length }) => length));
     expect([Math.min(...lengths), Math.max(...lengths), lengths.size]).toEqual([2, 15, 14]);
     for (const plan of plans) {
@@ -164,14 +164,14 @@ describe("a fault without a target", () => {
     "leave",
     "narrow-line",
     "reset-links",
-  ])("is not reported: %s of a stopped peer", (kind) => {
+  ])("is not reported as fired: %s of a stopped peer", (kind) => {
     const stage = stageOf(6);
     stage.sim.crash(stage.sim.peer(1));
     expect(happenings(stage, [faultOf(kind)], 1_500).fired).toEqual([]);
   });
 
   test.each<PlannedKind>(["update", "metadata", "large-metadata", "update-burst"])(
-    "is not reported, and writes nothing: %s of a paused peer",
+    "is not reported as fired, and changes no member info: %s of a paused peer",
     (kind) => {
       const stage = stageOf(6);
       stage.sim.pause(stage.sim.peer(1));
@@ -182,8 +182,11 @@ describe("a fault without a target", () => {
     },
   );
 
-  test.each<PlannedKind>(["dns-lies", "taken-address"])("is not reported: %s", (kind) => {
-    const stage = { ...stageOf(6), otherSeeds: [], seedIps: [] };
-    expect(happenings(stage, [faultOf(kind)], 1_500).fired).toEqual([]);
-  });
+  test.each<PlannedKind>(["dns-lies", "taken-address"])(
+    "is not reported as fired: %s in a run without seed IP addresses or a second cluster",
+    (kind) => {
+      const stage = { ...stageOf(6), otherSeeds: [], seedIps: [] };
+      expect(happenings(stage, [faultOf(kind)], 1_500).fired).toEqual([]);
+    },
+  );
 });

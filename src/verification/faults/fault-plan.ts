@@ -1,6 +1,6 @@
-// A plan of random faults, drawn from a seed before the run, so that the run can be repeated with
-// some of them left out until only those remain that matter. Each run draws its faults from a random
-// part of the kinds (swarm testing), so that rare kinds meet each other often enough.
+// A plan of random faults, drawn from a seed before the run. A failing run can then be repeated with faults left out,
+// until only the relevant faults remain. Each run draws from a random subset of the fault kinds (swarm testing), so
+// that rare kinds occur together often enough.
 
 import { type Random, randomIndex } from "../../base/core/random.js";
 import { forkRandom } from "../../simulator/world/random.js";
@@ -16,7 +16,7 @@ export type { PlannedFault, Stage } from "./fault.js";
 
 /** The kinds that a run draws its faults from. */
 const DRAWN = { ...PROCESS_FAULTS, ...NETWORK_FAULTS, ...OPERATOR_ACTS } as const;
-/** Every kind of planned fault, by its name. The last two are drawn with the shape of a run. */
+/** Every kind of planned fault, by name. The last two are used only if the run's `PlanShape` asks for them. */
 const KINDS = {
   ...DRAWN,
   ...LONG_FAULTS,
@@ -32,28 +32,28 @@ const LONG_KINDS = Object.keys(LONG_FAULTS) as readonly PlannedKind[];
 /** All kinds of planned faults. */
 export const PLANNED_KINDS = Object.keys(KINDS) as readonly PlannedKind[];
 
-/** The share of the kinds that a run draws its faults from. */
+/** The probability that a kind is in the subset from which a run draws its faults. */
 const KIND_SHARE = 0.4;
 /** The minimum number of faults in a run. */
 const FEWEST = 2;
-/** The bound on the number of further faults. */
+/** A run has fewer than this many faults in addition to `FEWEST`. */
 const MORE = 12;
 /** The share of the runs that have a long fault. */
 const LONG_SHARE = 1 / 3;
-/** The shortest fault of a fast run. */
+/** The minimum duration of a fault. A very short run uses a hundredth of its length instead. */
 const SHORTEST_MS = 200;
 
-/** What a plan is drawn for. */
+/** The properties of a run that determine its fault plan. */
 export interface PlanShape {
   /** Every fault ends before this time. */
   readonly endMs: number;
-  /** Whether a member lies meanwhile. */
+  /** Whether the run includes a hostile member. */
   readonly hasLiar?: boolean | undefined;
-  /** Whether the peers share machines, of which one stands still. */
+  /** Whether the peers share machines. If so, the plan includes a stall of one machine. */
   readonly isCrowded?: boolean | undefined;
 }
 
-/** Draws a plan. */
+/** Draws a random fault plan. The same seed and shape always give the same plan. */
 export function drawFaultPlan(
   seed: number,
   { endMs, hasLiar, isCrowded }: PlanShape,
@@ -64,7 +64,8 @@ export function drawFaultPlan(
   const plan = Array.from({ length: count }, (_, number) => {
     return drawFault(number, kinds, endMs, random);
   });
-  // These come last and from their own generators, so that the other faults are the same without them.
+  // The optional faults are added last and use their own random generators, so that they do not change the other
+  // faults.
   if (hasLiar === true) {
     plan.push(drawFault(plan.length, ["hostile-member"], endMs, forkRandom(seed, "liar")));
   }
@@ -95,7 +96,7 @@ export function applyFaultPlan(
   }
 }
 
-/** The kinds of one run: some of them, and at least two. */
+/** Draws the random subset of fault kinds for one run. It has at least two entries. */
 function drawKinds(random: Random): PlannedKind[] {
   const drawn = DRAWN_KINDS.filter(() => random() < KIND_SHARE);
   while (drawn.length < FEWEST) {

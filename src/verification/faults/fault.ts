@@ -1,4 +1,4 @@
-// A planned fault, and what a kind of fault is: how often it is drawn, and how it happens.
+// The types of a planned fault and of a fault kind, and helpers that select the peers that a fault affects.
 
 import type { SimProcess } from "../../simulator/world/processes.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
@@ -6,31 +6,31 @@ import type { Simulator } from "../../simulator/world/simulator.js";
 
 /** One fault of a plan. Its peers are given as fractions, so that a plan fits any cluster size. */
 export interface PlannedFault {
-  /** Its place in the plan, by which it is named on the command line. */
+  /** The fault's index in the plan, by which the command line refers to it. */
   readonly number: number;
   readonly kind: string;
   readonly atMs: number;
   readonly durationMs: number;
-  /** Which peer it begins at, from 0 to 1. */
+  /** Selects the first affected peer, as a fraction from 0 to 1 of the peer list. */
   readonly place: number;
-  /** How many of the others are concerned too, from 0 to 1. */
+  /** The fraction of the other peers that are affected too, from 0 to 1. */
   readonly reach: number;
-  /** From 0 to 1: how strong it is, where that means something. */
+  /** The fault's intensity, from 0 to 1. Some kinds ignore it. */
   readonly strength: number;
 }
 
-/** What a run has that faults need to know of. */
+/** The simulation and run settings that faults act on. */
 export interface Stage {
   readonly sim: Simulator;
   /** The ping period of all peers. */
   readonly pingPeriodMs: number;
-  /** The time from which on no fault begins, or begins again. */
+  /** No fault starts or repeats after this time. */
   readonly untilMs: number;
   /** The seeds that peers of the other cluster start with; empty in most runs. */
   readonly otherSeeds: readonly string[];
-  /** The DNS name that some seeds are given by. */
+  /** The DNS name that some peers use as their seed. */
   readonly seedName: string;
-  /** The addresses that this name truly stands for. */
+  /** The addresses to which `seedName` correctly resolves. */
   readonly seedIps: readonly string[];
 }
 
@@ -42,7 +42,7 @@ export interface FaultKindSpec {
   fire(stage: Stage, fault: PlannedFault): boolean;
 }
 
-/** The peer that a fault begins at. */
+/** The first peer that a fault affects. */
 export function firstOf({ sim }: Stage, { place }: PlannedFault): SimPeer {
   return sim.peer(Math.min(sim.peers.length - 1, Math.floor(place * sim.peers.length)));
 }

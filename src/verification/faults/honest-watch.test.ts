@@ -1,10 +1,11 @@
-// The share of the time for which honest members are missing from honest lists.
+// Tests `HonestWatch`, which measures the fraction of time for which honest members are missing from each other's
+// lists.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../simulator/world/simulator.js";
 import { HonestWatch } from "./honest-watch.js";
 
-test("measures the time from removal to rejoin, for watched peers only", () => {
+test("counts the time for which a watched peer is missing from other watched peers' lists, and ignores unwatched peers", () => {
   const sim = new Simulator({ seed: 1, peers: 4, start: "converged" });
   const [a, b, c, d] = [sim.peer(0), sim.peer(1), sim.peer(2), sim.peer(3)];
   const watch = new HonestWatch(sim, [a, b, c]);
@@ -15,7 +16,7 @@ test("measures the time from removal to rejoin, for watched peers only", () => {
   expect(watch.lostShare).toBe(0);
   sim.crash(c);
   sim.runFor(20_000);
-  // Two of six pairs, for nearly half of the time; those of the crashed one itself are not missing.
+  // Two of the six pairs are missing for nearly half of the time. The crashed peer's own list does not count.
   expect(watch.lostShare).toBeGreaterThan(0.16);
   expect(watch.lostShare).toBeLessThan(1 / 6);
 });

@@ -1,14 +1,14 @@
-// How much of the time honest members are missing from each other's lists: what a hostile member costs a
-// cluster in which nothing else is wrong.
+// Measures the fraction of time for which honest members are missing from each other's lists. That is the damage that a
+// hostile member does to an otherwise healthy cluster.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Simulator } from "../../simulator/world/simulator.js";
 
-/** Watches the honest members of a cluster, all of whom run. */
+/** Watches the member lists of a cluster's honest members, which are all expected to keep running. */
 export class HonestWatch {
   readonly #sim: Simulator;
   readonly #honest: Set<SimPeer>;
-  /** When each missing pair went missing, by the addresses of observer and subject. */
+  /** When each missing member was removed, keyed by the addresses of the observer and the missing member. */
   readonly #missing = new Map<string, number>();
   readonly stop: () => void;
   readonly #startMs: number;
@@ -37,7 +37,10 @@ export class HonestWatch {
     });
   }
 
-  /** The share of the time for which one honest member was missing from the list of another, so far. */
+  /**
+   * The fraction of the time so far for which an honest member was missing from another's list, averaged over all
+   * pairs.
+   */
   get lostShare(): number {
     const { nowMs } = this.#sim;
     let lostMs = this.#lostMs;

@@ -1,4 +1,5 @@
-// A member that lies: it says whatever the wire allows, until its process starts anew as an honest one.
+// The fault that turns a member hostile: it sends well-formed but false frames until its process is restarted as an
+// honest member.
 
 import { randomIndex } from "../../base/core/random.js";
 import { forkRandom } from "../../simulator/world/random.js";
@@ -6,7 +7,7 @@ import { deceive, drawDeceits } from "./deceits.js";
 import { type FaultKindSpec, firstOf, type PlannedFault, type Stage } from "./fault.js";
 import { HostileMember } from "./hostile-member.js";
 
-/** The range of the interval between its lies, in milliseconds. */
+/** Bounds for the random interval between the hostile member's lies, in milliseconds. */
 const SHORTEST_MS = 20;
 const LONGEST_MS = 1_000;
 

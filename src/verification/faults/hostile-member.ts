@@ -1,5 +1,5 @@
-// A simulated peer that has turned hostile. It speaks the protocol perfectly, keeps its links and answers probes like
-// any other, and also sends whatever lies it is given.
+// A simulated peer that has turned hostile. Its normal protocol code (its honest half) keeps its links and answers
+// probes like any other member. This wrapper rewrites that code's frames, and injects false frames.
 
 import type { Frame, Hello } from "../../membership/core/links/frames.js";
 import { PROTOCOL_VERSION } from "../../membership/core/links/hello-validation.js";
@@ -14,22 +14,27 @@ export interface HostileClock {
   after(delayMs: number, run: () => void): void;
 }
 
-/** Its extra links are numbered from here, which its honest half never reaches. */
+/**
+ * The first ID for the extra links that the hostile member opens. The normal protocol code never reaches such high IDs.
+ */
 const FIRST_EXTRA_LINK = 2 ** 40;
 const LINK_TIMEOUT_MS = 2_000;
 
-/** A hostile member with an honest member's place in the cluster, until its process ends. */
+/** Takes over a running peer and makes it hostile, until its process ends. */
 export class HostileMember {
   readonly peer: SimPeer;
   readonly #clock: HostileClock;
   readonly #core: Node;
-  /** The remote address of each link; "" for one opened before it turned hostile, which its next frame reveals. */
+  /**
+   * The remote address of each link. It is "" for a link that was opened before the peer turned hostile, and whose
+   * hello was therefore not seen.
+   */
   readonly #links = new Map<number, string>();
   readonly #said: NodeEffect[] = [];
   #nextExtraLink = FIRST_EXTRA_LINK;
-  /** Rewrites each frame that its honest half would send. */
+  /** Rewrites each frame that the normal protocol code sends. Returning undefined drops the frame. */
   rewrite: (frame: Frame, to: string | undefined) => Frame | undefined = (frame) => frame;
-  /** Records that it has saved, to replay them once they are out of date. */
+  /** Saved member records, to be replayed once they are stale. */
   readonly heard: MemberRecord[] = [];
 
   constructor(clock: HostileClock, peer: SimPeer) {
@@ -55,17 +60,17 @@ export class HostileMember {
     return this.peer.isRunning && this.peer.native === this.#core;
   }
 
-  /** The addresses that it has links to. */
+  /** The addresses to which this member has links. */
   get linked(): string[] {
     return [...new Set(this.#links.values())];
   }
 
-  /** Its honest half's own record. */
+  /** This member's genuine record. */
   get own(): MemberRecord {
     return this.#core.own;
   }
 
-  /** The hello that its honest half would send. */
+  /** The hello that this member would send if it were honest. */
   get hello(): Hello {
     const { address, own, clusterIds } = this.#core;
     return {
@@ -84,7 +89,7 @@ export class HostileMember {
     };
   }
 
-  /** All that its honest half holds. */
+  /** All member records that this member holds. */
   get records(): readonly MemberRecord[] {
     return this.#core.records();
   }
@@ -97,13 +102,13 @@ export class HostileMember {
     this.#utter();
   }
 
-  /** Sends records as if most watchers had agreed on them. */
+  /** Sends records as confirmed rumors, as if most watchers had agreed on them. */
   tells(...records: readonly MemberRecord[]): void {
     const words = { records: records.map(wholeRecord), first: true, unconfirmed: false };
     this.says({ type: "rumors", ...words });
   }
 
-  /** Opens one more link, with that hello in place of its own. */
+  /** Opens an extra link, and sends the given hello instead of the genuine one. */
   links(address: string, hello: Hello): void {
     const linkId = this.#nextExtraLink;
     this.#nextExtraLink += 1;
@@ -113,7 +118,7 @@ export class HostileMember {
     this.#utter();
   }
 
-  /** Its own record of a member. */
+  /** Returns this member's record of the given peer. */
   record({ address }: SimPeer): MemberRecord {
     const record = this.records.find((held) => held.address === address);
     if (record === undefined) throw new Error(`${address} is not known`);
@@ -130,9 +135,9 @@ export class HostileMember {
     this.#clock.after(periodMs, again);
   }
 
-  /** Makes the driver collect the queued effects, which it does on the peer's next input. */
+  /** Makes the driver collect the queued effects, by feeding the peer an input. */
   #utter(): void {
-    // Adding its own address as a seed is such an input, and changes nothing.
+    // Adding the peer's own address as a seed is an input that changes nothing.
     this.peer.peer.addSeed(this.peer.address).catch(() => {});
   }
 

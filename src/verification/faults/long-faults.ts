@@ -1,5 +1,5 @@
-// Faults that repeat or last until the end of a run's faults. They show whether the defences against flapping keep a
-// healthy member out.
+// Faults that repeat or last until the end of a run's fault phase. They show whether the defences against flapping
+// wrongly keep a healthy member out.
 
 import {
   type FaultKindSpec,
@@ -10,13 +10,13 @@ import {
   type Stage,
 } from "./fault.js";
 
-/** The share of each round for which its fault lasts. */
+/** The fraction of each round of a repeated fault during which the fault is active. */
 const FAULTY_SHARE = 0.7;
-/** The range of the largest packet that passes a size-limited path. */
+/** The range from which a size-limited path's maximum packet size is drawn. */
 const SMALLEST_PACKET_BYTES = 500;
 const LARGEST_PACKET_BYTES = 1_400;
 
-/** Begins and ends a fault two to four times. The last round ends with the planned fault. */
+/** Starts and ends a fault two to four times, spread over the planned fault's duration. */
 function repeat(stage: Stage, fault: PlannedFault, begin: () => void, end: () => void): void {
   const { sim, untilMs } = stage;
   const rounds = 2 + Math.floor(3 * fault.strength);
@@ -27,7 +27,7 @@ function repeat(stage: Stage, fault: PlannedFault, begin: () => void, end: () =>
   }
 }
 
-/** By their names in plans. */
+/** The long faults, by the names that plans use. */
 export const LONG_FAULTS = {
   "repeated-split": {
     weight: 2,

@@ -9,19 +9,22 @@ import {
   type Stage,
 } from "./fault.js";
 
-/** A narrow line, in bytes a millisecond: from a modem's 56 kbit/s to 8 Mbit/s. */
+/** The range of a throttled link's bandwidth, in bytes per millisecond: from a modem's 56 kbit/s to 8 Mbit/s. */
 const NARROWEST = 7;
 const WIDEST = 1_000;
 
-/** The most ping periods for which an islet is first fully isolated. */
+/** In the `islet` fault, a peer may first be fully isolated for up to this many ping periods. */
 const ISLET_ALONE_PERIODS = 12;
 
-/** Healing ends all rules at once. It does not matter that a later rule may end early. */
+/**
+ * Heals the network when the fault's duration is over. This also ends any overlapping network fault early, which is
+ * harmless.
+ */
 function healLater({ sim }: Stage, { durationMs }: PlannedFault): void {
   sim.after(durationMs, () => sim.heal());
 }
 
-/** By their names in plans. */
+/** The network faults, by the names that plans use. */
 export const NETWORK_FAULTS = {
   partition: {
     weight: 2,
@@ -44,7 +47,10 @@ export const NETWORK_FAULTS = {
       return others.length > 0;
     },
   },
-  /** A few cannot reach one member, which all others reach. */
+  /**
+   * Cuts the paths between one member and a few others, in one or both directions. All remaining members still reach
+   * it.
+   */
   "path-cut": {
     weight: 2,
     fire(stage, fault) {
@@ -57,7 +63,10 @@ export const NETWORK_FAULTS = {
       return few.length > 0;
     },
   },
-  /** One peer reaches only a few others. It still gets answers, at once or after a time without any. */
+  /**
+   * One peer can reach only a few other peers, so it still gets some answers. Half of the time it is fully isolated
+   * first.
+   */
   islet: {
     weight: 3,
     fire(stage, fault) {
@@ -86,7 +95,10 @@ export const NETWORK_FAULTS = {
       return others.length > 0;
     },
   },
-  /** A firewall comes up before one member: for a few, its port is closed, and their links are reset. */
+  /**
+   * A firewall appears in front of one member: it refuses dials from a few peers, and all the member's connections are
+   * reset.
+   */
   firewall: {
     weight: 2,
     fire(stage, fault) {
@@ -137,7 +149,10 @@ export const NETWORK_FAULTS = {
       return peer.isRunning;
     },
   },
-  /** The seeds' name resolves to nothing, to one of them, to the asking peer, or to a stranger. */
+  /**
+   * The seeds' DNS name resolves wrongly: to nothing, to only one seed, to one peer's own address, or to addresses
+   * outside the cluster.
+   */
   "dns-lies": {
     weight: 1,
     fire(stage, fault) {

@@ -13,17 +13,17 @@ import {
 
 /** The keys of metadata that updates write. */
 const METADATA_KEYS = ["role", "zone", "load"];
-/** The key whose value is bytes instead of text. */
+/** The metadata key whose value is written as bytes instead of text. */
 const BYTES_KEY = "load";
-/** How close to the limit of a peer's metadata a large update comes. */
+/** The fraction of the metadata size limit that a large update uses. */
 const LARGE_SHARE = 0.98;
 /** The usual total size of a group's large metadata. Much more makes the run very slow. */
 const LARGE_BYTES = 131_072;
 const MANY_AND_LARGE = 0.95;
-/** Most updates of one burst. */
+/** The maximum number of updates in one burst. */
 const BURST = 40;
 
-/** True while its application can write, which it cannot while the process is paused. */
+/** Whether the peer's application can update its info: it is running, not leaving and not paused. */
 function mayWrite(peer: SimPeer): boolean {
   return isThere(peer) && !peer.host.isPaused;
 }
@@ -38,12 +38,15 @@ function leave(stage: Stage, peer: SimPeer): boolean {
   return wasThere;
 }
 
-/** Starts the peer unless it is running. A process that is still leaving is not waited for. */
+/**
+ * Starts the peer unless it is running. If its process is still leaving, it is restarted without waiting for the leave
+ * to complete.
+ */
 function startUnlessRunning({ sim }: Stage, peer: SimPeer): void {
   if (!peer.isRunning || peer.isLeaving) sim.restart(peer);
 }
 
-/** Text that a compressor does not make shorter than three quarters. */
+/** Generates random text that compresses to no less than three quarters of its length. */
 function incompressible(length: number, seed: number): string {
   const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
   let state = (seed * 2_654_435_761) >>> 0;
@@ -60,7 +63,7 @@ function takeAddress({ sim, otherSeeds }: Stage, { number }: PlannedFault, peer:
   sim.restart(peer, { name: `stranger-${number}`, seeds: otherSeeds, disk: "lost" });
 }
 
-/** By their names in plans. */
+/** The actions of applications and operators, by the names that plans use. */
 export const OPERATOR_ACTS = {
   update: {
     weight: 4,
@@ -71,7 +74,7 @@ export const OPERATOR_ACTS = {
       return true;
     },
   },
-  /** Three writes at once, and one later: each adds keys, changes some and deletes some. */
+  /** Three metadata updates at once, and a fourth later. Each adds, changes and deletes keys. */
   metadata: {
     weight: 3,
     fire(stage, fault) {
@@ -92,7 +95,7 @@ export const OPERATOR_ACTS = {
       return true;
     },
   },
-  /** Several peers write as much metadata as they may. */
+  /** Several peers write large metadata, up to nearly the size limit. */
   "large-metadata": {
     weight: 1,
     fire(stage, fault) {
@@ -104,7 +107,7 @@ export const OPERATOR_ACTS = {
         const totalBytes = fault.strength > MANY_AND_LARGE ? Number.POSITIVE_INFINITY : LARGE_BYTES;
         const bytes = Math.min(LARGE_SHARE * maxMetadataBytes, totalBytes / group.length);
         const valueBytes = Math.max(0, Math.floor(bytes / keys) - 8);
-        // Of random letters, so that compression takes nothing off.
+        // Use random letters, so that compression saves little.
         const metadataOf = Array.from({ length: keys }, (_, key) => [
           `key-${key}`,
           incompressible(valueBytes, fault.number * 1_000 + key + peer.index * 7),
@@ -114,7 +117,7 @@ export const OPERATOR_ACTS = {
       return group.length > 0;
     },
   },
-  /** Many updates within a few periods. */
+  /** One peer makes many updates within a few ping periods. */
   "update-burst": {
     weight: 1,
     fire(stage, fault) {
@@ -142,7 +145,8 @@ export const OPERATOR_ACTS = {
     },
   },
   /**
-   * A group leaves within half a period, as when a service is scaled down. Half of the time it returns, in reverse order.
+   * A group leaves within half a ping period, as when a service is scaled down. In half of the cases its peers restart
+   * later, in reverse order.
    */
   "leave-together": {
     weight: 2,
@@ -159,7 +163,7 @@ export const OPERATOR_ACTS = {
       return group.length > 1;
     },
   },
-  /** Peers leave and restart one after the other, as many as there is time for. */
+  /** Peers leave and restart one after the other, as many as fit in the fault's duration. */
   "rolling-restart": {
     weight: 1,
     fire(stage, fault) {
@@ -174,7 +178,7 @@ export const OPERATOR_ACTS = {
       return peers.length > 1;
     },
   },
-  /** All leave, and are started again in any order. */
+  /** All peers leave, and are restarted in random order. */
   "cold-start": {
     weight: 1,
     fire(stage, fault) {
@@ -189,8 +193,8 @@ export const OPERATOR_ACTS = {
     },
   },
   /**
-   * The address of a crashed peer goes to a peer of another cluster. Never a seed's address: naming a seed means wanting
-   * to merge with whatever is there.
+   * A peer of another cluster reuses the address of a crashed peer. A seed's address is never reused, because a peer is
+   * meant to merge with whatever cluster answers at its seed.
    */
   "taken-address": {
     weight: 3,

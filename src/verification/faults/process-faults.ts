@@ -4,16 +4,16 @@ import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import { type FaultKindSpec, firstOf, groupOf, type PlannedFault, type Stage } from "./fault.js";
 
 const HOUR_MS = 3_600_000;
-/** A rack that is lost with more than this strength never comes back. */
+/** If a `lost-rack` fault's strength is above this value, its machines never come back. */
 const LOST_FOR_GOOD = 0.4;
 
-/** Starts a process where none runs, half of the time under another name. */
+/** Restarts the peer unless it is running. In half of the cases it gets a new name. */
 function startAgain({ sim }: Stage, { strength, number }: PlannedFault, peer: SimPeer): void {
   if (peer.isRunning) return;
   sim.restart(peer, strength < 0.5 ? {} : { name: `${peer.name}-${number}` });
 }
 
-/** By their names in plans. */
+/** The process and machine faults, by the names that plans use. */
 export const PROCESS_FAULTS = {
   crash: {
     weight: 3,
@@ -35,7 +35,7 @@ export const PROCESS_FAULTS = {
       return wasRunning;
     },
   },
-  /** A rack, or a whole room, goes dark at once, and its machines come back one after the other, or never. */
+  /** A group of machines loses power at once. They come back one after the other, or never. */
   "lost-rack": {
     weight: 2,
     fire(stage, fault) {
@@ -67,7 +67,8 @@ export const PROCESS_FAULTS = {
       const { sim, otherSeeds } = stage;
       const other = sim.peer((peer.index + 1) % sim.peers.length);
       const wasRunning = peer.isRunning;
-      // Where there is another cluster, the disk of one of its peers with seeds of ours would make them one.
+      // If the run has a second cluster, only lose the disk. A disk from one of its peers, combined with our seeds,
+      // would merge the two clusters.
       const disks = otherSeeds.length > 0 ? (["lost"] as const) : (["lost", "old", other] as const);
       const disk = disks[Math.floor(fault.strength * disks.length)];
       sim.crash(peer);
@@ -87,7 +88,10 @@ export const PROCESS_FAULTS = {
       return true;
     },
   },
-  /** The lid of a laptop; of two in three, the monotonic clock does not count the time. */
+  /**
+   * The machine is suspended, like a closed laptop. In two cases out of three, its monotonic clock stops during the
+   * sleep.
+   */
   sleep: {
     weight: 2,
     fire(stage, fault) {
@@ -119,7 +123,7 @@ export const PROCESS_FAULTS = {
       return true;
     },
   },
-  /** An hour either way: what a wrong time zone or a battery does. */
+  /** The wall clock jumps by up to an hour in either direction, as after a wrong time zone or a flat clock battery. */
   "clock-jump": {
     weight: 1,
     fire(stage, fault) {
@@ -128,7 +132,10 @@ export const PROCESS_FAULTS = {
       return peer.isRunning;
     },
   },
-  /** Up to three days either way, and a restart, since that is when most clocks are read. */
+  /**
+   * The wall clock is wrong by up to three days for a while. The peer usually restarts too, because the wall clock
+   * matters most at startup.
+   */
   "wrong-clock": {
     weight: 3,
     fire(stage, fault) {
@@ -152,7 +159,7 @@ export const PROCESS_FAULTS = {
       return peer.isRunning;
     },
   },
-  /** All of a group start at once. */
+  /** All peers of a group restart at the same moment. */
   stampede: {
     weight: 1,
     fire(stage, fault) {

@@ -1,5 +1,5 @@
-// The applications of a random run. Each process publishes, subscribes, asks, answers and works on its keys amid all
-// faults, and reports any broken promise.
+// The applications of a random run. Amid all faults, each process publishes, subscribes, asks, answers and handles
+// requests for its keys, and reports any violated guarantee.
 
 import { GossipError } from "../../base/core/errors.js";
 import { type Random, randomIndex } from "../../base/core/random.js";
@@ -21,10 +21,10 @@ import { RequestBursts } from "./request-bursts.js";
 import { SharedState } from "./shared-state.js";
 import type { WorkloadContext } from "./workload-context.js";
 
-/** All processes subscribe to the first one. */
+/** The topics in use. Every process subscribes to the first topic. */
 const TOPICS = ["news", "prices", "logs", "rest"] as const;
 const QUESTION = "echo";
-/** The request that is sent to the owner of a key. */
+/** The name of the request that is sent to the owner of a key. */
 const TASK = "work on a key";
 /** A run has this many application actions, plus a random number below `MORE_ACTS`. */
 const FEWEST_ACTS = 5;
@@ -32,7 +32,10 @@ const MORE_ACTS = 30;
 const MOST_AT_ONCE = 12;
 /** The size of long messages, which are sent in pieces. */
 const LONG_BYTES = 60_000;
-/** Long messages are not published on slower networks, where probes would wait behind them for seconds. */
+/**
+ * Long messages are published only on networks with at least this bandwidth. On a slower network, probes would wait
+ * behind them for seconds.
+ */
 const WIDE_BYTES_PER_MS = 10_000;
 const QUESTION_TIMEOUT_MS = 3_000;
 /** The longest time that a slow handler or reader takes per item. */
@@ -59,12 +62,12 @@ interface Place {
   readonly account: SubscriberAccount;
 }
 
-/** One process, and what its application holds. */
+/** The application state of one process. */
 interface Application {
   readonly sim: SimPeer;
-  /** The account of the topic that all subscribe to. */
+  /** Checks the events of this process's subscription to the first topic. */
   readonly account: SubscriberAccount;
-  /** Removes its handler; undefined while it has none. */
+  /** Removes the process's question handler. Undefined while the handler is not registered. */
   removal: HandlerRemoval | undefined;
   place: Place | undefined;
   isOver: boolean;
@@ -79,7 +82,6 @@ export class Applications implements StepObserver {
   readonly #chat: ChatRooms;
   readonly #state: SharedState;
   readonly #bursts: RequestBursts;
-  /** By the peer of each process. */
   readonly #applications = new Map<SimPeer, Application>();
   readonly #audiences = new Audiences();
   #asked = 0;
@@ -140,7 +142,9 @@ export class Applications implements StepObserver {
     this.#applications.delete(peer);
   }
 
-  /** In a calm cluster, each process's message must reach all others, and its question must be answered by all. */
+  /**
+   * Checks a settled cluster: each process's message must reach all other processes, and all must answer its question.
+   */
   async checkAtRest(): Promise<void> {
     const { sim, violate } = this.#context;
     const present = this.#present;
@@ -159,7 +163,7 @@ export class Applications implements StepObserver {
     }
     this.#owners.checkAgreement(peers);
     this.#state.beginRest(peers);
-    // This also takes longer than any question.
+    // This check runs for longer than any question's timeout, so all questions must have ended afterwards.
     await this.#chat.checkAtRest(peers);
     this.#questions.checkEnded();
     await this.#state.checkAtRest(() => this.#present.map((each) => each.sim));
@@ -169,7 +173,7 @@ export class Applications implements StepObserver {
     return [...this.#applications.values()].filter((each) => isPresent(each.sim));
   }
 
-  /** Whether some peer rejected a publisher for lack of room, as its stats show. */
+  /** Whether any peer has rejected a publisher because of its limit on publishers. Delivery is then not guaranteed. */
   get #isBeyondLimit(): boolean {
     return [...this.#applications.keys()].some(({ peer }) => {
       return peer.stats().rejected["too-many-publishers"] > 0;
@@ -300,7 +304,7 @@ export class Applications implements StepObserver {
     this.#asked += 1;
     const number = this.#asked;
     this.#questions.onAsked(number, address, members);
-    // Only some, because all processes ask at rest.
+    // Check subscription order for only every third question, because all processes ask at once in the final check.
     if (number % 3 === 0) this.#order.subscribe(peer, `question-${number}`);
     const giving = new AbortController();
     if (givesUpInMs !== undefined) sim.after(givesUpInMs, () => giving.abort());
@@ -315,7 +319,7 @@ export class Applications implements StepObserver {
     } catch (error) {
       if (!asker.isOver && !giving.signal.aborted) throw error;
     }
-    // The asker's process has ended, or it cancelled the question.
+    // Expect no more replies, in case the asker's process has ended or it has cancelled the question.
     this.#questions.onGivenUp(number);
   }
 
@@ -330,7 +334,10 @@ export class Applications implements StepObserver {
     }
   }
 
-  /** Asks by an epoch that may be old by then; now and then it asks a member that is not the owner. */
+  /**
+   * Sends a request with an epoch that may be stale when it arrives. Sometimes it deliberately addresses a member that
+   * is not the owner.
+   */
   async #askByEpoch({ sim: { peer } }: Application): Promise<void> {
     this.#asked += 1;
     const [number, key, epoch] = [this.#asked, keyOf(this.#asked), peer.epoch];
@@ -345,7 +352,7 @@ export class Applications implements StepObserver {
     });
   }
 
-  /** Several processes report calls to this member, most of them failed. */
+  /** Makes several processes call `report` about this member, mostly with the outcome `failed`. */
   #reportCalls({ sim: { advertised } }: Application): void {
     for (const { sim: caller } of this.#present.slice(0, MOST_AT_ONCE)) {
       caller.peer.report(advertised, this.#context.random() < 0.7 ? "failed" : "ok");
@@ -358,7 +365,7 @@ export class Applications implements StepObserver {
     try {
       await peer.askLinks(address, { timeoutMs: QUESTION_TIMEOUT_MS });
     } catch (error) {
-      // It may be dead, too far away, or an original.
+      // The member may be dead, unreachable, or a legacy peer.
       if (!(error instanceof GossipError)) throw error;
     }
   }

@@ -1,5 +1,5 @@
-// A chat server in each process of a random run: rooms without retention, and a retained history. It reports where
-// a subscriber was not given what topics promise.
+// A chat server in each process of a random run, with rooms on topics without retention and a retained history. It
+// reports a violation if a subscriber does not receive what topics guarantee.
 
 import { randomIndex } from "../../base/core/random.js";
 import type { StandardSchema } from "../../base/values/standard-schema.js";
@@ -14,18 +14,20 @@ const ROOMS = ["room.a", "room.b"] as const;
 const HISTORY = "history";
 const RETAIN = { messages: 3, forMs: 600_000 };
 const MOST_AT_ONCE = 12;
-/** Longer than peers keep messages for repairs, so that only the retention is left. */
+/** Longer than peers keep messages for repairs, so that afterwards only the retained messages remain. */
 const EXPIRY_MS = 11_000;
 const WAIT = { timeoutMs: 30_000 };
 const LOOK_MS = 500;
-/** Shorter than any way through the network. */
+/** Shorter than any network delay, so that messages are still in flight after this time. */
 const IN_FLIGHT_MS = 0.4;
 
-/** What one process was given. */
+/** The messages that one process has received. */
 interface Server {
-  /** By room: the account of a subscriber that may be slow. */
+  /** For each room, the checker of a subscriber that may read slowly. */
   readonly accounts: ReadonlyMap<string, SubscriberAccount>;
-  /** The ids that a prompt subscriber got; undefined once even that has overflowed. */
+  /**
+   * The IDs that a second, fast subscriber has received. Undefined once even that subscriber's queue has overflowed.
+   */
   ids: Set<string> | undefined;
 }
 
@@ -41,7 +43,10 @@ export class ChatRooms {
     this.#context = context;
   }
 
-  /** A process reads one room, or all by a pattern. Some take time to validate a message, and to handle it. */
+  /**
+   * Subscribes a process to one room, or to all rooms by a pattern. Some processes are slow to validate and handle each
+   * message.
+   */
   onStart(process: SimPeer): void {
     const { random, work } = this.#context;
     const room = ROOMS[randomIndex(ROOMS.length + 1, random)];
@@ -60,8 +65,9 @@ export class ChatRooms {
   }
 
   /**
-   * Sends a burst with headers, partly to the other room. After a `flush`, each subscriber that got the first message
-   * must have all of that room. At rest, which `onSent` marks, every subscriber must.
+   * Sends a burst of messages with headers, mostly to one room and partly to the other. After a `flush`, each
+   * subscriber that received the first message must have all messages of that room. In a settled cluster, where the
+   * caller passes `onSent`, every subscriber must have them.
    */
   async talk(process: SimPeer, onSent?: () => void): Promise<boolean> {
     const { random, violate, audienceOf } = this.#context;
@@ -106,8 +112,8 @@ export class ChatRooms {
   }
 
   /**
-   * In a calm cluster, a room reaches its subscribers, also if the links break under its messages. All peers keep the
-   * history that its publisher asks for.
+   * Checks a settled cluster. A room's messages must reach its subscribers, even if the links break while they are in
+   * flight. All peers must retain the history that its publisher asked for.
    */
   async checkAtRest(processes: readonly SimPeer[]): Promise<void> {
     const { sim, violate } = this.#context;

@@ -1,13 +1,13 @@
-// The keys of an operator's run, and the rules that they must obey.
+// The store keys that an operator run writes, and the checks of their values.
 
 import type { Store } from "../../store/store.js";
 import { BrokenPromise, type StoreCluster } from "./store-cluster.js";
 import { HOUR_MS } from "./store-incidents.js";
 
 const KEYS = Array.from({ length: 24 }, (_, index) => `key-${index}`);
-/** Longer than a run, and shorter than the error of a wrong clock. */
+/** The lifetime of each key. It is longer than a run, but shorter than the error of a clock that is set wrong. */
 export const LIFETIME_MS = 6 * HOUR_MS;
-/** A holder gathers its reports for a second. */
+/** How long to wait for a loss report, since a holder batches its reports for a second. */
 const REPORT_MS = 1_500;
 const GUESSING_MS = 600_000;
 
@@ -23,7 +23,7 @@ export class OperatorKeys {
     this.#cluster = cluster;
   }
 
-  /** Sets or deletes that share of the keys. */
+  /** Sets or deletes about the given fraction of the keys. */
   async write(share: number): Promise<void> {
     const cluster = this.#cluster;
     const store = someStoreOf(cluster);
@@ -43,7 +43,9 @@ export class OperatorKeys {
     if (fault !== undefined) throw new BrokenPromise(fault);
   }
 
-  /** A key may be lost or outdated only if the number of reports has risen above `reportsBefore`. */
+  /**
+   * Checks that all keys have their latest values, unless a loss has been reported since the count was `reportsBefore`.
+   */
   async expectExactOrReported(reportsBefore: number): Promise<void> {
     const fault = await this.#firstFault();
     if (fault === undefined) return;
@@ -52,12 +54,15 @@ export class OperatorKeys {
       throw new BrokenPromise(`${fault}, and nobody has reported that`);
   }
 
-  /** The keys that were not deleted since then. */
+  /** Returns the keys that have not been deleted since `sinceMs`. */
   undeletedSince(sinceMs: number): string[] {
     return KEYS.filter((key) => (this.#deletedAtMs.get(key) ?? 0) < sinceMs);
   }
 
-  /** From ten minutes after an old copy first served, no report excuses the loss of a write to these keys. */
+  /**
+   * Checks the keys written at least ten minutes after an outdated copy first served. Those writes must survive, even
+   * if a loss was reported.
+   */
   async expectLateWrites(keys: readonly string[], servedAtMs: number): Promise<void> {
     const late = keys.filter(
       (key) => (this.#writtenAtMs.get(key) ?? 0) >= servedAtMs + GUESSING_MS,
@@ -66,7 +71,7 @@ export class OperatorKeys {
     if (fault) throw new BrokenPromise(`a late write was undone: ${fault}`);
   }
 
-  /** A key survives a planned stop wherever it would have survived a kill. */
+  /** Checks that every key that survives a kill also survives a planned stop. */
   async expectNoLess(afterStop: StoreCluster, afterKill: StoreCluster): Promise<void> {
     const [stopped, killed] = [await readAll(afterStop), await readAll(afterKill)];
     for (const [key, value] of this.#values) {

@@ -1,4 +1,4 @@
-// The maps of an operator's run, and what they promise about their files.
+// The maps that an operator run writes, and the checks of their persistence guarantees.
 
 import { type Random, randomIndex } from "../../base/core/random.js";
 import { FILE_NAME, JOURNAL_NAME } from "../../maps/map-loader.js";
@@ -13,7 +13,10 @@ const KEYS = ["lasting", "expiring"].flatMap((map) =>
 );
 /** A write is on a working disk after this time. */
 const SAVED_MS = 1_100;
-/** Damage among the last bytes of a journal can look like the trace of a crash. */
+/**
+ * Damage is not injected into this many last bytes of a file, where it could be mistaken for a write that a crash cut
+ * short.
+ */
 const SPARED_BYTES = 40;
 
 /** The latest write of each key, in a map with a lifetime and in one without. */
@@ -28,13 +31,13 @@ export class OperatorMaps {
     this.#random = forkRandom(cluster.sim.seed, "operator's maps");
   }
 
-  /** Sets or deletes that share of the keys, and waits until a kill would keep them. */
+  /** Sets or deletes about the given fraction of the keys, and waits until the writes are on disk. */
   async write(share: number): Promise<void> {
     await this.#write(this.#cluster.sim.running, share);
     await this.#cluster.run(SAVED_MS);
   }
 
-  /** Leaves the save to the planned stop of these members. */
+  /** Writes some keys without waiting for the disk, so that the planned stop of these members has to save them. */
   async writeUnsaved(leavers: readonly SimPeer[]): Promise<void> {
     await this.#write(leavers, 0.1);
   }
@@ -43,12 +46,15 @@ export class OperatorMaps {
     await this.#expectAll((key) => this.#values.get(key));
   }
 
-  /** Whatever the disks have lost, all members come to read the same. */
+  /** Checks that all members converge on the same values, whatever their disks have lost. */
   async expectAgreement(): Promise<void> {
     await this.#expectAll((key) => read(this.#cluster.sim.running[0], key));
   }
 
-  /** A planned stop keeps every write. On a full disk, it keeps those that a kill would. */
+  /**
+   * Checks that a planned stop kept every write. On a full disk, it must keep at least the writes that a kill would
+   * keep.
+   */
   expectKeptByStop(peer: SimPeer, afterStop: StoreCluster, afterKill: StoreCluster): void {
     for (const [key, value] of this.#values) {
       const isOwed = !peer.files.isFull || read(afterKill.sim.running[0], key) === value;
@@ -62,7 +68,10 @@ export class OperatorMaps {
     if (peer.files.files.delete(name)) this.#cluster.tell(`removed at ${peer.name}: ${name}`);
   }
 
-  /** For a stopped member. Returns the damaged content. */
+  /**
+   * Sometimes corrupts one byte of a stopped member's map file. Returns the corrupted content, or undefined if nothing
+   * was changed.
+   */
   perhapsDamageFile(peer: SimPeer): Uint8Array | undefined {
     const name = this.#someFileName();
     const bytes = Buffer.concat(peer.files.files.get(name)?.chunks ?? []);

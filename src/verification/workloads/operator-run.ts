@@ -1,5 +1,6 @@
-// An operator's run: maps and a store with journals go through stops, restores, full disks and wrong clocks. A cluster that keeps
-// running must stay exact, whatever disk joins it. After an outage, each lost or outdated key of the store must be reported.
+// An operator run takes maps and a store with journals through stops, restores, full disks and wrong clocks. A cluster
+// that keeps running must keep every key's latest value, whatever is on the disk of a member that joins it. After an
+// outage, each lost or outdated key of the store must be reported.
 
 import { randomIndex } from "../../base/core/random.js";
 import { thrownStack } from "../../base/core/thrown.js";
@@ -82,14 +83,17 @@ async function scaleUp(operator: Operator): Promise<void> {
   if (damaged !== undefined) operator.maps.expectKeptAside(peer, damaged);
 }
 
-/** Files vanish under running members, and then all reboot. */
+/** Deletes files from the data directories of running members, and then reboots all members. */
 async function cleanUp(operator: Operator): Promise<void> {
   for (const peer of operator.cluster.shuffled()) operator.removeFile(peer);
   await operator.cluster.run(REPAIR_MS);
   await rebootAll(operator);
 }
 
-/** Members that stop together leave each key on two disks, so one directory or one clock may be wrong. */
+/**
+ * Stops all members together and restarts them. Each key is then on two disks, so the run may tamper with one data
+ * directory or one clock.
+ */
 async function rebootAll(operator: Operator): Promise<void> {
   const { cluster } = operator;
   const peers = cluster.shuffled();
@@ -102,17 +106,22 @@ async function rebootAll(operator: Operator): Promise<void> {
   await cluster.run(3_000);
 }
 
-/** The members stop and start one by one, at any distance in time, and the store is used in between. */
+/**
+ * Stops the members one by one, and then starts them one by one, with short or long waits. The store is used in
+ * between.
+ */
 async function stopInTurn(operator: Operator): Promise<void> {
   const { cluster, keys } = operator;
   const [first, ...others] = cluster.shuffled();
   const stopsBeginAtMs = cluster.sim.nowMs;
   const hasFilledDisk = await stopEach(operator, cluster.shuffled());
-  // A missed delete beats even a late write.
+  // Check late writes only for keys that were not deleted, because a delete that a member missed wins even over a later
+  // write.
   const undeleted = keys.undeletedSince(stopsBeginAtMs);
   const changed = others.filter(() => cluster.random() < 0.2);
   const changes = changed.map((peer) => operator.changeDirectory(peer, first));
-  // A directory that has gone back in time as a whole cannot know that.
+  // A member whose whole directory was restored from a backup cannot detect that it is outdated, so no loss report is
+  // expected.
   const isRestored = changes.includes("restore") || changes.includes("copy a backup over");
   const writesEarly = cluster.random() < 0.3;
   const reportsBefore = cluster.lossReports;
@@ -128,20 +137,23 @@ async function stopInTurn(operator: Operator): Promise<void> {
     else await operator.wait();
   }
   if (!hasFilledDisk && changes.length === 0 && !writesEarly) return;
-  // The application makes its keys again.
+  // Keys may legitimately have been lost, so rewrite all of them, as an application would.
   await operator.settle();
   await operator.maps.expectAgreement();
   await operator.write(1);
 }
 
-/** The wait is mostly long, so that the second writes are no guesses. */
+/**
+ * Writes, waits and writes again. The wait is usually long, so that the second writes count as late writes, which must
+ * survive.
+ */
 async function writeAroundWait(operator: Operator): Promise<void> {
   await operator.write();
   await operator.wait(0.3);
   await operator.write();
 }
 
-/** Returns true if a disk was full. */
+/** Stops the members one by one, some with a full disk. Returns true if any disk was full. */
 async function stopEach(operator: Operator, peers: readonly SimPeer[]): Promise<boolean> {
   const { cluster } = operator;
   const full = peers.filter(() => cluster.random() < 0.2);

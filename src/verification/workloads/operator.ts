@@ -1,4 +1,4 @@
-// What people do to members and their data directories.
+// Simulates what human operators do to members and their data directories.
 
 import { randomIndex } from "../../base/core/random.js";
 import { SimDisk } from "../../simulator/world/sim-disk.js";
@@ -7,7 +7,7 @@ import { LIFETIME_MS, OperatorKeys } from "./operator-keys.js";
 import { isMapFile, OperatorMaps } from "./operator-maps.js";
 import { StoreCluster } from "./store-cluster.js";
 
-/** Longer than the tombstone of a delete stays. */
+/** A wait that outlasts the tombstone of a deleted key. */
 const LONG_WAIT_MS = 900_000;
 const CHANGES = ["empty", "remove a file", "clone", "restore", "copy a backup over"] as const;
 type DirectoryChange = (typeof CHANGES)[number];
@@ -17,7 +17,7 @@ export class Operator {
   readonly cluster: StoreCluster;
   readonly keys: OperatorKeys;
   readonly maps: OperatorMaps;
-  /** The machines that were scaled away, with their volumes. */
+  /** The machines that were removed in a scale-down. They keep their disks, and may be started again. */
   readonly retired: SimPeer[] = [];
   readonly #backups = new Map<SimPeer, SimDisk[]>();
   #hasSetClockWrong = false;
@@ -28,7 +28,10 @@ export class Operator {
     this.maps = new OperatorMaps(cluster);
   }
 
-  /** Sets or deletes that share of all keys. The store comes last, so that a kill can follow its writes at once. */
+  /**
+   * Sets or deletes about the given fraction of all map and store keys. The store is written last, so that a kill can
+   * follow its writes immediately.
+   */
   async write(share = 0.3): Promise<void> {
     await this.maps.write(share);
     await this.keys.write(share);
@@ -38,7 +41,10 @@ export class Operator {
     await this.cluster.runWhile(() => this.cluster.unrest());
   }
 
-  /** The members pause through most of a long wait, so that it takes few steps. */
+  /**
+   * Waits for a random short time, or sometimes a long time. The members are paused for most of a long wait, so that it
+   * costs few simulation steps.
+   */
   async wait(shortShare = 0.8): Promise<void> {
     const { cluster } = this;
     const { sim } = cluster;
@@ -49,7 +55,7 @@ export class Operator {
     await cluster.run(6_000);
   }
 
-  /** Stops or kills the members together, and makes backups before and after. */
+  /** Stops or kills the members together. Their disks are backed up before, and again after a planned stop. */
   async stop(peers: readonly SimPeer[]): Promise<void> {
     const { cluster } = this;
     const isPlanned = cluster.random() < 0.7;
@@ -65,7 +71,10 @@ export class Operator {
     }
   }
 
-  /** For a member that is about to start. One clock of a run may be hours off, and is set right a little later. */
+  /**
+   * Sometimes sets the clock of a member that is about to start wrong by hours, and corrects it shortly afterwards.
+   * This happens at most once per run.
+   */
   perhapsSetClockWrong(peer: SimPeer): void {
     const { cluster } = this;
     if (this.#hasSetClockWrong || cluster.random() < 0.6) return;
@@ -75,7 +84,7 @@ export class Operator {
     cluster.sim.after(cluster.drawMs(3_000), () => cluster.sim.jumpClock(peer, -errorMs));
   }
 
-  /** For a stopped member. Returns what it has done. */
+  /** Makes a random change to a stopped member's data directory, and returns the kind of change. */
   changeDirectory(peer: SimPeer, other: SimPeer): DirectoryChange {
     const { cluster } = this;
     const change = cluster.pick(CHANGES);
@@ -89,7 +98,7 @@ export class Operator {
     return change;
   }
 
-  /** Removes one file of the store, and one of the maps. */
+  /** Deletes one store file and one map file from the member's disk. */
   removeFile(peer: SimPeer): void {
     const { name } = peer;
     const { files } = peer.files;
@@ -99,7 +108,7 @@ export class Operator {
     files.delete(file);
   }
 
-  /** Starts a copy of the disk in a world of its own. */
+  /** Starts a single member from a copy of the disk, in a separate simulation. */
   #startAlone(disk: SimDisk): StoreCluster {
     const { random, shape } = this.cluster;
     const world = new StoreCluster(randomIndex(2 ** 32, random), shape);

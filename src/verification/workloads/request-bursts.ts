@@ -14,7 +14,7 @@ const TIMEOUT_MS = 3_000;
 export class RequestBursts {
   readonly #work: () => Promise<void>;
   readonly #violate: (message: string, address: string) => void;
-  /** Requests that ran, or were reported as not run. Neither may run again. */
+  /** The requests that have run, or were reported as not run. None of them may run afterwards. */
   readonly #spent = new Set<string>();
   #count = 0;
 
@@ -41,7 +41,9 @@ export class RequestBursts {
     });
   }
 
-  /** Half of the bursts go to this peer alone, so that requests have to wait for their turn. */
+  /**
+   * Sends a burst of requests. With `isLocal`, all go to this peer itself, so that they have to queue for its handler.
+   */
   send(peer: Peer, isLocal: boolean): void {
     for (let sent = 0; sent < BURST_SIZE; sent++) void this.#request(peer, isLocal);
   }

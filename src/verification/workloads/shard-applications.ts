@@ -18,7 +18,7 @@ const NAMES = [...Array.from({ length: COUNT }, (_, shard) => `shard ${shard}`),
 const REQUESTS = 60;
 const STANDBY_SHARE = 0.25;
 const MOST_WORK_MS = 600;
-/** A member that has just been listed again may have claims that are still on their way. */
+/** For this long after a member is listed again, its claims may still be in flight. */
 const ACQUAINTED_MS = 2_000;
 const SETTLED_WITHIN_MS = 60_000;
 const LOOK_MS = 500;
@@ -36,7 +36,10 @@ export class ShardApplications implements StepObserver {
   readonly #context: ApplicationsContext;
   readonly #account: ShardAccount;
   readonly #applications = new Map<SimPeer, Application>();
-  /** Cordoned until a member dies, so that targets change just when shards have no holder. */
+  /**
+   * Candidates that stay cordoned until they see a member fail. The placement of shards then changes just when some
+   * shards have no holder.
+   */
   readonly #standbys = new Set<SimPeer["peer"]>();
   readonly #isMerging: boolean;
   #isOver = false;
@@ -114,21 +117,25 @@ export class ShardApplications implements StepObserver {
     if (type === "member-failed") application?.failed.add(member.address);
     if (type === "member-failed" && this.#standbys.delete(observer.peer))
       observer.host.work(0, () => this.#uncordon(observer));
-    // A member that has started since the verdict did not know of the failed one either.
+    // Use the failures that any member has seen, because a member that started after the failure did not know the
+    // returning member either.
     const wasFailed = ({ failed }: Application): boolean => failed.has(member.address);
     if (type === "member-joined" && [...this.#applications.values()].some(wasFailed))
       application?.metAtMs.set(member.address, this.#context.sim.nowMs);
   }
 
-  /** A hand-over needs promises, which do not settle while the checks of membership run. */
+  /**
+   * Runs until all leaves have completed. A hand-over depends on promises, which cannot settle during the synchronous
+   * membership checks.
+   */
   async finishLeaves(): Promise<void> {
     const { sim } = this.#context;
     await this.#runUntil(() => sim.peers.every((peer) => !peer.isRunning || !peer.isLeaving));
   }
 
   /**
-   * In a calm cluster with a candidate that takes work, each shard is open at exactly one member. Then all
-   * candidates withdraw at once, which must end too.
+   * Checks that in a settled cluster with a candidate that takes work, each shard is open at exactly one member. Then
+   * all candidates hand over at once, and each hand-over must complete.
    */
   async checkAndStop(): Promise<void> {
     const { violate } = this.#context;
@@ -197,7 +204,10 @@ export class ShardApplications implements StepObserver {
     });
   }
 
-  /** Stands still with its process, and never ends after a crash. */
+  /**
+   * Simulates work of a random duration on the process's own timer. It is suspended while the process is paused, and
+   * never completes after a crash.
+   */
   #work({ host }: SimPeer): Promise<void> {
     const durationMs = MOST_WORK_MS * this.#context.random() ** 3;
     return new Promise((resolve) => host.setTimer(resolve, durationMs));

@@ -1,4 +1,4 @@
-// Maps and a presence set in each process of a random run. It reports where they break their promises.
+// Maps and a presence set in each process of a random run, with checks of their guarantees.
 
 import { randomIndex } from "../../base/core/random.js";
 import type { MapEvent, SharedMap } from "../../maps/shared-map.js";
@@ -10,13 +10,16 @@ const NAME = "shared";
 const KEYS = 4;
 const AGREED_WITHIN_MS = 30_000;
 const LOOK_MS = 500;
-/** One lifetime outlasts the run, but not a jump of a clock. The other ends within it. */
+/**
+ * Two maps with expiry. Entries of `LASTING` outlive the run, but a clock jump exceeds their lifetime. Entries of
+ * `BRIEF` expire during the run.
+ */
 const LASTING = ["lasting", { expireAfterMs: 1_800_000 }] as const;
 const BRIEF = ["brief", { expireAfterMs: 3_000 }] as const;
 const JUMP_MS = 3_600_000;
 const JUMP_LASTS_MS = 2_000;
 const STORM_WRITERS = 3;
-/** Five of the first, or 70 keys of the second, are more than a member pushes at once. */
+/** Five `BALLAST` values, or 70 keys of the size of `LONG_KEY`, exceed what a member pushes at once. */
 const BALLAST = new Uint8Array(60_000);
 const LONG_KEY = "x".repeat(1_000);
 
@@ -24,13 +27,15 @@ const LONG_KEY = "x".repeat(1_000);
 export class SharedState {
   readonly #context: WorkloadContext;
   readonly #account = new MapAccount();
-  /** By process: its own presence entries. */
+  /** Each process's own presence entries. */
   readonly #entries = new Map<SimPeer["peer"], Map<string, string>>();
-  /** By process: what its slow watchers believe. */
+  /** For each process, the contents that its slow watchers have reconstructed from their events. */
   readonly #watched = new Map<SimPeer, Record<"map" | "brief" | "presence", Map<string, string>>>();
-  /** The lasting keys, each with the processes that surely had it. */
+  /** The keys written to the `LASTING` map, each with the processes that are known to have had it. */
   readonly #lasting = new Map<string, SimPeer["peer"][]>();
-  /** The machines whose clock has jumped. One that was cut off meanwhile may have taken that for a sleep. */
+  /**
+   * The machines whose clock has jumped. A machine that was cut off during the jump may have mistaken it for a sleep.
+   */
   readonly #jumped = new Set<object>();
   #isAtRest = false;
   #writes = 0;
@@ -59,7 +64,10 @@ export class SharedState {
     if (random() < 0.3) void this.#writeExpiring(process);
   }
 
-  /** Several processes change more than they can push, and then a little. Readers need snapshots, and meet gaps. */
+  /**
+   * Makes several processes write more than they can push at once, followed by a small change. Readers then need
+   * snapshots, and encounter gaps.
+   */
   storm(processes: readonly SimPeer[]): void {
     const { random } = this.#context;
     for (const process of processes.slice(-STORM_WRITERS)) {
@@ -81,7 +89,10 @@ export class SharedState {
     }
   }
 
-  /** A storm, and a write while one clock is wrong. {@link checkAtRest} follows some seconds later. */
+  /**
+   * Starts the final phase with a storm of writes, and a write while one clock is wrong. {@link checkAtRest} must
+   * follow some seconds later.
+   */
   beginRest(processes: readonly SimPeer[]): void {
     const { sim, random } = this.#context;
     const process = processes[randomIndex(Math.max(1, processes.length), random)];
@@ -94,7 +105,10 @@ export class SharedState {
     void this.#writeExpiring(process);
   }
 
-  /** In a calm cluster, all read the same maps, and exactly the presence entries of the running processes. */
+  /**
+   * Checks a settled cluster: all processes must read the same maps, and exactly the presence entries of the running
+   * processes.
+   */
   async checkAtRest(present: () => readonly SimPeer[]): Promise<void> {
     const faults = (): string[] => [
       ...this.#account.atRest(present().map(viewOf)),
@@ -124,7 +138,10 @@ export class SharedState {
     else entries.set(key, value);
   }
 
-  /** A confirmed write is at each member that the writer listed. */
+  /**
+   * Writes a key to both expiring maps. If the write with `seenBy: "all"` succeeds, checks that every member that the
+   * writer listed has the key.
+   */
   async #writeExpiring(process: SimPeer): Promise<void> {
     const { peer, address } = process;
     const [key, value] = [`key-${this.#writes++}`, Buffer.from(address)];

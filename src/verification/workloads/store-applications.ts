@@ -1,5 +1,5 @@
-// A store in each process of a random run. Its calls come in bursts around the faults, and are excused only as
-// docs/start/guarantees.md excuses them.
+// A store in each process of a random run. Calls are made in bursts around the faults. A lost or stale result is
+// accepted only in the cases that docs/start/guarantees.md allows.
 
 import { GossipError } from "../../base/core/errors.js";
 import { randomIndex } from "../../base/core/random.js";
@@ -18,13 +18,16 @@ const NAME = "sessions";
 const SHARD_COUNT = 3;
 const KEYS = 5;
 const COUNTER = "counter";
-/** Stamps tell apart only writes that are this far apart. */
+/** Stamps can order two writes only if they are at least this far apart. */
 const STAMP_MS = 2;
 const CALM_CALLS = 30;
 const BURST_CALLS = 6;
 const BURST_MS = 300;
 const MOST_CALLS = 300;
-/** After a split the copies are merged within this time. After a pause the member is listed again. */
+/**
+ * Within this time after a split heals, the copies are merged. Within this time after a pause, the member is listed
+ * again.
+ */
 const HEALED_MS = 3_000;
 const SETTLED_WITHIN_MS = 60_000;
 const LOOK_MS = 500;
@@ -36,11 +39,14 @@ interface Application {
   readonly sim: SimPeer;
   readonly store: Store;
   readonly member: StoreMember;
-  /** When it last stood still as the only incident. Others may overlook it without a split. */
+  /**
+   * When this process was last stalled while nothing else was wrong. Other members may then drop it from their lists
+   * without that counting as a split.
+   */
   stoodStillAtMs: number;
-  /** When it last knew of no other holder. */
+  /** When this process last knew of no other holder. */
   aloneAtMs: number;
-  /** When it last ran with its messages blocked, which cuts it off. */
+  /** When this process last ran with its messages blocked, which isolates it. */
   blockedAtMs: number;
 }
 
@@ -52,12 +58,12 @@ export class StoreApplications implements StepObserver {
   readonly #keysByValue = new Map<unknown, string>();
   readonly #applications = new Map<SimPeer, Application>();
   readonly #killed = new WeakSet<Application>();
-  /** The adoption and the highest stamp of each copy, at the last look. */
+  /** The adoption round and the highest stamp of each copy at the previous check. */
   readonly #stamps = new WeakMap<object, { readonly round: number; readonly stamp: number }>();
   #splitAtMs = Number.NEGATIVE_INFINITY;
   #endedAtMs = Number.NEGATIVE_INFINITY;
   #hasWrongClocks = false;
-  /** Writes that began until then may be lost, or may lose to older ones. */
+  /** Writes that began up to this time may be lost, or may be overridden by older writes. */
   #excusedUntilMs = Number.NEGATIVE_INFINITY;
   #increments = 0;
   #calls = 0;
@@ -120,7 +126,10 @@ export class StoreApplications implements StepObserver {
     if (this.#splitAtMs === this.#nowMs || type === "member-failed") this.#schedule(2, BURST_MS);
   }
 
-  /** In a calm cluster with a holder, the store gets ready, and the calls to each key are linearizable. */
+  /**
+   * Checks a settled cluster that has a holder: the store must become ready, and the calls to each key must be
+   * linearizable. Then stops all stores.
+   */
   async checkAndStop(): Promise<void> {
     const { sim, violate } = this.#context;
     const reader = [...this.#applications.values()].find(
@@ -141,7 +150,8 @@ export class StoreApplications implements StepObserver {
       const violation = history.violation();
       if (violation !== undefined) this.#report(`${key} ${violation}`);
     }
-    // The epilogue has no promises, which a leave with a store needs.
+    // Stop the stores, because a leave with a store depends on promises, which cannot settle in the synchronous
+    // epilogue.
     this.#isOver = true;
     for (const { sim } of this.#applications.values()) sim.peer.runtime.features.stores.stop();
     this.#applications.clear();
@@ -187,7 +197,7 @@ export class StoreApplications implements StepObserver {
     }
   }
 
-  /** No incident excuses an increment that counts twice. */
+  /** Increments the counter, and checks that no increment was applied twice. No incident excuses that. */
   async #increment(actor: Application): Promise<void> {
     this.#increments += 1;
     const answer = actor.store.increment(COUNTER).then(({ value }) => value);
@@ -196,14 +206,17 @@ export class StoreApplications implements StepObserver {
       this.#report(`the counter is ${count} after ${this.#increments} increments`);
   }
 
-  /** No incident excuses a value that nobody wrote. */
+  /** Reads a key, and checks that its value was actually written to that key. No incident excuses any other value. */
   async #read(reader: Application, key: string): Promise<void> {
     const value = await this.#record(reader, key, model.read("get"), reader.store.get(key));
     if (key !== COUNTER && value !== undefined && this.#keysByValue.get(value) !== key)
       this.#report(`${key} has the value ${value}, which nobody wrote to it`);
   }
 
-  /** A call that fails never ends, so it may take effect at any time. */
+  /**
+   * Records a call in its key's history. A call that fails is recorded without an end, so it may take effect at any
+   * later time.
+   */
   async #record<Result>(
     caller: Application,
     key: string,
@@ -230,7 +243,10 @@ export class StoreApplications implements StepObserver {
     for (const history of this.#histories.values()) history.onLoss();
   }
 
-  /** An acknowledged write is at two members. */
+  /**
+   * Checks that an acknowledged write is stored at two members, unless its holder was alone or a process has ended
+   * since the write began.
+   */
   #checkCopies(key: string, startMs: number): void {
     const shard = keyHashOf(key) % SHARD_COUNT;
     const keepers = [...this.#applications.values()].filter(({ member }) =>
@@ -241,7 +257,7 @@ export class StoreApplications implements StepObserver {
       this.#report(`${key} was acknowledged while ${keepers.length} members had it`);
   }
 
-  /** The fence: an adopted copy gets no write that its holder does not know. */
+  /** Checks fencing: once a holder has adopted a copy, that copy must accept no write that the holder does not have. */
   #checkFence({ sim, member }: Application): void {
     for (const [shard, { copy, channel, holderEpoch, round = 0 }] of member.core.copies.all) {
       const before = this.#stamps.get(copy);
@@ -260,7 +276,9 @@ export class StoreApplications implements StepObserver {
     }
   }
 
-  /** Notes a split: a member with copies runs, and another that has copies or claims does not list it. */
+  /**
+   * Detects a split: a member with copies is running, but another member that has copies or claims does not list it.
+   */
   #look(): void {
     const all = [...this.#applications.values()];
     for (const application of all) {
@@ -276,7 +294,7 @@ export class StoreApplications implements StepObserver {
         hasShards(other) && !other.sim.peer.members().has(sim.address);
       if (all.some(overlooks)) this.#splitAtMs = this.#nowMs;
     }
-    // A counter that both sides raise loses the increments of one.
+    // If both sides of a split increment the counter, one side's increments are lost.
     if (this.#splitAtMs === this.#nowMs) this.#histories.get(COUNTER)?.onLoss();
     if (this.#hasWrongClocks && this.#isSplitSince(this.#nowMs)) this.#excuseUntil(Infinity);
   }
@@ -285,7 +303,7 @@ export class StoreApplications implements StepObserver {
     return this.#splitAtMs + HEALED_MS >= startMs;
   }
 
-  /** Whether each shard has a holder and a backup that are up to date, and no other member stands still. */
+  /** Whether each shard has an up-to-date holder and backup, and no member other than `beside` is stalled. */
   #isWhole(beside: Application): boolean {
     const all = [...this.#applications.values()];
     if (all.some((each) => each !== beside && isStill(each.sim))) return false;

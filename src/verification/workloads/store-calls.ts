@@ -1,4 +1,4 @@
-// The calls of a store run, each with what it must do to its key.
+// The store calls that a store run makes, each paired with the model of its effect on the key.
 
 import type { Store } from "../../store/store.js";
 import { KeyHistory } from "../checkers/key-history.js";
@@ -12,10 +12,10 @@ const BRIEF_MS = 300;
 /** A key, with what its callers know about it. */
 export class CheckedKey {
   readonly name: string;
-  /** If above 0, its numbers are stored as texts of this length. */
+  /** If above 0, the key's numbers are stored as strings padded to this length. */
   readonly valueBytes: number;
   readonly history: KeyHistory;
-  /** What the loaders of `getOrSet` have given. */
+  /** The values that the loaders of `getOrSet` have returned for this key. */
   readonly loads: number[] = [];
   lastRead: { readonly value: KeyValue; readonly version: number } = {
     value: undefined,
@@ -33,12 +33,12 @@ export class CheckedKey {
   }
 }
 
-/** A call that is under way. */
+/** A call in flight: its model, and the promise of its result. */
 export interface MadeCall extends KeyOperation {
   readonly answer: Promise<unknown>;
 }
 
-/** Makes a call. `fresh` is a number that the key has not had. */
+/** Starts a call. `fresh` is a number that the key has never had as its value. */
 export type MakeCall = (store: Store, key: CheckedKey, fresh: number) => MadeCall;
 
 export const read: MakeCall = (store, key) => ({
@@ -49,7 +49,7 @@ export const read: MakeCall = (store, key) => ({
   }),
 });
 
-/** Unlike `entry`, it may be answered from the near cache. */
+/** Unlike `entry`, `get` may be answered from the near cache. */
 export const get: MakeCall = (store, { name }) => ({
   ...model.read("get"),
   answer: store.get(name).then(decode),
@@ -86,14 +86,19 @@ export const increment: MakeCall = (store, { name }, fresh) => ({
   answer: store.increment(name, fresh).then(({ value }) => value),
 });
 
-/** It must do just what an increment does, also to the key's lifetime. */
+/**
+ * An `update` that adds a number. It must behave exactly like `increment`, including its effect on the key's lifetime.
+ */
 const update: MakeCall = (store, { name }, fresh) => ({
   ...model.increment(fresh),
   text: `update by ${fresh}`,
   answer: store.update(name, (value = 0) => Number(value) + fresh),
 });
 
-/** An update that changes nothing is a read: no conditional write checks what its function saw. */
+/**
+ * An update that changes nothing is modelled as a read, because no conditional write validates the value that its
+ * function saw.
+ */
 export const emptyUpdate: MakeCall = (store, { name }) => ({
   ...model.read("get"),
   text: "update without a change",
@@ -125,7 +130,7 @@ const take: MakeCall = (store, { name }) => ({
   answer: store.take(name).then(decode),
 });
 
-/** What these leave behind does not depend on the value that they find. */
+/** Calls that either leave the key's value unchanged, or replace it regardless of what it was. */
 export const BLIND_CALLS = [read, get, get, set, set, touch, remove];
 export const TEXT_CALLS = [...BLIND_CALLS, read, setIf, removeIf, take];
 export const NUMBER_CALLS = [...TEXT_CALLS, increment, increment, increment];

@@ -15,7 +15,7 @@ const MACHINES = 40;
 const WAIT_MS = 120_000;
 const LOOK_MS = 250;
 
-/** What a store run is like. */
+/** The configuration of a store run. */
 export interface StoreShape {
   readonly members: number;
   readonly minMembers: number;
@@ -24,7 +24,7 @@ export interface StoreShape {
   readonly oneWayMs: number;
   /** The size of the large values. */
   readonly valueBytes: number;
-  /** Given if the store is nearly full. */
+  /** Set in runs in which the store is nearly full. */
   readonly maxBytes: number | undefined;
 }
 
@@ -35,16 +35,16 @@ export interface StoreProcess {
   readonly member: StoreMember;
 }
 
-/** Ends a run at its first broken promise. */
+/** Thrown to end a run at the first violated guarantee. */
 export class BrokenPromise extends Error {}
 
-/** The world of one store run. */
+/** The simulated cluster of one store run. */
 export class StoreCluster {
   readonly sim: Simulator;
   readonly shape: StoreShape;
   readonly random: Random;
   readonly processes = new Map<SimPeer, StoreProcess>();
-  /** The members with `hold: false`, which are not among the processes above. */
+  /** The members with `hold: false`. They are not included in `processes`. */
   readonly clients = new Map<SimPeer, StoreProcess>();
   readonly story: string[] = [];
   /** How often a member has reported `STATE_LOST`. */
@@ -56,7 +56,8 @@ export class StoreCluster {
     const { minMembers, hasDisk, oneWayMs } = shape;
     this.shape = shape;
     this.random = forkRandom(seed, "store run");
-    // A run fills its store on purpose, which is a process warning for a peer without a logger.
+    // Some runs fill the store on purpose. Pass a copy of `SILENT_LOGGER` there, because a peer without its own logger
+    // would emit a process warning.
     const logger = shape.maxBytes === undefined ? SILENT_LOGGER : { ...SILENT_LOGGER };
     this.sim = new Simulator({
       seed,
@@ -85,13 +86,13 @@ export class StoreCluster {
     return items[randomIndex(items.length, this.random)] as Item;
   }
 
-  /** Short times are drawn more often, because most races are short. */
+  /** Draws a random duration up to `mostMs`. Short durations are more likely, because most race windows are short. */
   drawMs(mostMs: number): number {
     const share = this.random();
     return mostMs * share * share * share;
   }
 
-  /** A machine on which nothing has run. */
+  /** Returns a machine that has not been used yet. */
   takeSpare(): SimPeer {
     return this.#spares.shift() as SimPeer;
   }
@@ -126,7 +127,7 @@ export class StoreCluster {
     this.story.push(`${(this.sim.nowMs / 1_000).toFixed(3).padStart(10)} s  ${text}`);
   }
 
-  /** If the work fails, {@link run} throws its error. */
+  /** Watches a background promise. If it rejects, {@link run} throws its error. */
   watch(work: Promise<unknown>): void {
     work.catch((error: unknown) => {
       this.#failure ??= error;
@@ -137,14 +138,15 @@ export class StoreCluster {
     await this.sim.runForAsync(durationMs);
     if (this.#failure !== undefined) throw this.#failure;
     for (const { peer, member } of this.processes.values()) {
-      // While a journal is replayed, its copies are counted but not yet listed.
+      // Skip a member that is replaying its journal: its copies already count towards its usage, but are not in
+      // `copies.all` yet.
       if (member.core.copies.all.size === 0) continue;
       const fault = brokenInvariant(member.core);
       if (fault !== undefined) throw new BrokenPromise(`at ${peer.name}, ${fault}`);
     }
   }
 
-  /** Runs until `obstacle` names none. */
+  /** Runs while `obstacle` returns a reason to wait. Throws with that reason if it persists for `WAIT_MS`. */
   async runWhile(obstacle: () => string | false | undefined, lookMs = LOOK_MS): Promise<void> {
     const endMs = this.sim.nowMs + WAIT_MS;
     for (let found = obstacle(); found; found = obstacle()) {
@@ -153,7 +155,7 @@ export class StoreCluster {
     }
   }
 
-  /** Runs until the work has ended. */
+  /** Runs the simulation until the promise resolves, and returns its result. */
   async finish<Result>(work: Promise<Result>): Promise<Result> {
     let isOver = false;
     this.watch(work.then(() => (isOver = true)));
@@ -161,7 +163,10 @@ export class StoreCluster {
     return await work;
   }
 
-  /** Why a further crash could lose keys, as an operator would see it. */
+  /**
+   * Returns the reason why another crash could lose keys, as an operator would see it, or undefined if the store is
+   * fully replicated.
+   */
   weakness(): string | undefined {
     const members = [...this.processes.keys(), ...this.clients.keys()];
     if (!this.sim.agreeAmong(members)) return "the members do not agree";
@@ -173,7 +178,7 @@ export class StoreCluster {
     return undefined;
   }
 
-  /** Why the store is not at rest. */
+  /** Returns the reason why the store has not settled, or undefined if it has. */
   unrest(): string | undefined {
     const cores = Array.from(this.processes.values(), ({ member }) => member.core);
     const isMoving = [...this.processes.values()].some(

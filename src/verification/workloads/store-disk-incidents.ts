@@ -19,7 +19,10 @@ export const crashSome: Incident = async (cluster, load) => {
   await bringBack(cluster, load, peers);
 };
 
-/** All crash at once, because a last survivor would write to one journal only. */
+/**
+ * Crashes all members and loses one disk. They crash at the same moment, because a last survivor would write to only
+ * one journal.
+ */
 export const loseDisk: Incident = async (cluster, load) => {
   const peers = cluster.shuffled();
   await load.burst();
@@ -48,7 +51,7 @@ export const stopAll: Incident = async (cluster, load) => {
   await bringBack(cluster, load, peers);
 };
 
-/** Overwrites one key until a journal begins a new segment. */
+/** Overwrites one key until a journal starts a new segment, and then crashes all members during the compaction. */
 export const crashInCompaction: Incident = async (cluster, load) => {
   const peers = cluster.shuffled();
   const { store } = cluster.processes.get(peers[0]) as StoreProcess;
@@ -58,7 +61,7 @@ export const crashInCompaction: Incident = async (cluster, load) => {
     while (fileNames() === before)
       await store.set("filler", new Uint8Array(FILLER_BYTES), { ttlMs: 1_000 });
   };
-  // The crash fails the last write.
+  // The last write is expected to fail because of the crash.
   overwrite().catch(() => {});
   await load.burst();
   await cluster.runWhile(() => fileNames() === before && "no compaction has begun", 2);
@@ -68,7 +71,9 @@ export const crashInCompaction: Incident = async (cluster, load) => {
   await bringBack(cluster, load, peers);
 };
 
-/** No call fails, and once the journals are written anew they survive a crash. */
+/**
+ * Fills some disks for a while. No call may fail, and once the journals have been rewritten they must survive a crash.
+ */
 export const fillDisks: Incident = async (cluster, load) => {
   const peers = cluster
     .shuffled()
@@ -82,7 +87,7 @@ export const fillDisks: Incident = async (cluster, load) => {
   await crashSome(cluster, load);
 };
 
-/** A slow journal is still written, so it survives a crash. */
+/** Slows all disks, and then crashes some members. A slow journal is still written, so it must survive the crash. */
 export const slowDisks: Incident = async (cluster, load) => {
   const { sim, random } = cluster;
   for (const peer of sim.running) sim.slowDisk(peer, random() * 6_000);
@@ -91,7 +96,7 @@ export const slowDisks: Incident = async (cluster, load) => {
   await crashSome(cluster, load);
   await load.check();
   for (const peer of sim.running) sim.slowDisk(peer, 2);
-  // A sync of several files may be under way, and the next incident may be a power cut.
+  // Wait for slow syncs that may still be in progress, because the next incident may be a power cut.
   await cluster.run(8_000);
 };
 
@@ -131,12 +136,12 @@ async function blackOut(
   for (const peer of peers) cluster.sim.cutPower(peer);
   await load.drain();
   load.onPowerCut(cutAtMs - UNSYNCED_MS);
-  // The others may have forgotten the newcomer, which is then merged as after a split.
+  // The other members may have lost their record of the newcomer. Its copies are then merged as after a split.
   if (hasNewcomer) load.excuses = { isSplit: true };
   await bringBack(cluster, load, peers);
 }
 
-/** The members return in any order, some at new addresses, and some crash once more during the recovery. */
+/** Restarts the members in random order. Some return at new addresses, and some crash again during the recovery. */
 async function bringBack(
   cluster: StoreCluster,
   load: StoreLoad,

@@ -1,4 +1,4 @@
-// The incidents of docs/start/guarantees.md that need no disk. Each begins with a store at rest.
+// The incidents of docs/start/guarantees.md that need no disk. Each starts from a settled store.
 
 import { randomIndex } from "../../base/core/random.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
@@ -7,19 +7,27 @@ import type { StoreCluster, StoreProcess } from "./store-cluster.js";
 import type { StoreLoad } from "./store-load.js";
 
 export const HOUR_MS = 3_600_000;
-/** After a day of silence a member drops its list, which splits the cluster for a moment. */
+/**
+ * The longest single pause. After a day without contact a member drops its member list, which would briefly split the
+ * cluster.
+ */
 const LONGEST_PAUSE_MS = 18 * HOUR_MS;
 const OUTAGE_MS = 25_000;
-/** Long enough for a take-over, and too short for a split. */
+/**
+ * How long a member's messages are blocked: long enough for its shards to be taken over, but too short to count as a
+ * split.
+ */
 export const DEAF_MS = 1_450;
-/** A holder returns within this time: before, during or after its replacement. */
+/**
+ * A failed holder returns at a random time within this period, which may be before, during or after its replacement.
+ */
 const TAKE_OVER_MS = 4_000;
-/** Longer than a lease, and too short for a member to be declared failed. */
+/** A delay that is longer than a lease, but too short for a member to be declared failed. */
 const LATE_ANSWER_MS = 600;
 
 export type Incident = (cluster: StoreCluster, load: StoreLoad) => Promise<void>;
 
-/** Pauses all members meanwhile, so that hours take few steps. */
+/** Advances time by `byMs`. All members are paused for that time, so that hours cost few simulation steps. */
 export async function age(cluster: StoreCluster, load: StoreLoad, byMs: number): Promise<void> {
   const { sim } = cluster;
   await load.drain();
@@ -28,12 +36,15 @@ export async function age(cluster: StoreCluster, load: StoreLoad, byMs: number):
   await cluster.run(Math.min(byMs, LONGEST_PAUSE_MS));
   for (const peer of awake) sim.resume(peer);
   await load.burst();
-  // The holders sweep their tombstones meanwhile.
+  // Give the holders time to sweep their expired tombstones.
   await cluster.run(6_000);
   if (byMs > LONGEST_PAUSE_MS) await age(cluster, load, byMs - LONGEST_PAUSE_MS);
 }
 
-/** New members come and as many others leave. With large values, the narrow lines make a move take seconds. */
+/**
+ * New members join, and the same number of old members leave. Often the bandwidth is limited, so that moving large
+ * values takes seconds.
+ */
 export const deploy: Incident = async (cluster, load) => {
   const { sim, random } = cluster;
   const leavers = cluster.shuffled().slice(0, 1 + randomIndex(3, random));
@@ -56,7 +67,7 @@ export const deploy: Incident = async (cluster, load) => {
   for (const peer of narrowed) sim.narrow(peer, undefined);
 };
 
-/** The second crash comes as soon as each shard has a backup again. */
+/** Crashes two members in succession. The second crashes as soon as each shard has a backup again. */
 export const crashInTurn: Incident = async (cluster, load) => {
   for (const peer of cluster.shuffled().slice(0, 2)) {
     await load.burst();
@@ -68,7 +79,10 @@ export const crashInTurn: Incident = async (cluster, load) => {
   }
 };
 
-/** A member runs on with its near cache and its shards, but gets no messages. It may be replaced meanwhile. */
+/**
+ * A member keeps running with its near cache and its shards, but receives no messages. Its shards may be taken over
+ * during that time.
+ */
 export const deafReader: Incident = async (cluster, load) => {
   const [reader, writer] = processesOf(cluster);
   await load.cacheAt(reader);
@@ -78,12 +92,15 @@ export const deafReader: Incident = async (cluster, load) => {
   cluster.sim.unblock(reader.peer);
 };
 
-/** A member begins a second update while the answer to its first one is held up, and the key has been written since. */
+/**
+ * A member starts a second update while the answer to its first update is delayed, and another member writes the key in
+ * between.
+ */
 export const busyUpdater: Incident = async (cluster, load) => {
   const { sim, shape } = cluster;
   const [updater, writer] = processesOf(cluster);
   load.callHotKeys([[updater, emptyUpdate]]);
-  // The reads are sent, but not yet answered.
+  // Run until the update's reads have been sent, but not yet answered.
   await cluster.run(shape.oneWayMs);
   sim.block(updater.peer);
   await cluster.run(shape.oneWayMs);
@@ -95,7 +112,10 @@ export const busyUpdater: Incident = async (cluster, load) => {
   sim.unblock(updater.peer);
 };
 
-/** A holder crashes, and one of its readers hears of that only from the others. */
+/**
+ * A holder crashes while it is cut off from one of its readers, so that reader learns of the crash only from other
+ * members.
+ */
 export const unseenCrash: Incident = async (cluster, load) => {
   const { sim } = cluster;
   const [reader, writer, holder] = processesOf(cluster);
@@ -109,7 +129,7 @@ export const unseenCrash: Incident = async (cluster, load) => {
   cluster.start(holder.peer);
 };
 
-/** A holder gives its shards away, and goes on renewing the lease of their reader. */
+/** A holder hands its shards over, but keeps renewing the lease of a reader that has cached their keys. */
 export const moveUnderReader: Incident = async (cluster, load) => {
   const [reader, writer, holder = writer] = processesOf(cluster);
   await load.cacheAt(reader);
@@ -121,7 +141,7 @@ export const moveUnderReader: Incident = async (cluster, load) => {
   load.writeAndRead(writer, reader);
   await load.drain();
   holder.peer.peer.uncordon();
-  // The shards return meanwhile.
+  // Give the shards time to move back.
   await cluster.run(2_000);
 };
 
@@ -149,7 +169,10 @@ export const pause: Incident = async (cluster, load) => {
   await load.burst();
 };
 
-/** A holder is paused while a deploy replaces all other holders. When it wakes, it knows only a member with `hold: false`. */
+/**
+ * A holder is paused while a deployment replaces all other holders. When it resumes, the only member that it still
+ * knows has `hold: false`.
+ */
 export const pauseThroughDeploy: Incident = async (cluster, load) => {
   const { sim, processes } = cluster;
   const [sleeper, ...leavers] = processesOf(cluster);
@@ -157,7 +180,7 @@ export const pauseThroughDeploy: Incident = async (cluster, load) => {
   await cluster.finish(client.store.ready());
   await cluster.runWhile(() => cluster.weakness(), 50);
   sim.pause(sleeper.peer);
-  // The deploy waits only for the holders that run.
+  // Exclude the paused holder, so that the deployment waits only for the running holders.
   processes.delete(sleeper.peer);
   await cluster.runWhile(() => cluster.weakness());
   for (const _ of leavers) cluster.start(cluster.takeSpare(), [client.peer]);
@@ -165,7 +188,8 @@ export const pauseThroughDeploy: Incident = async (cluster, load) => {
   for (const { peer } of leavers) await dismiss(cluster, peer);
   load.callHotKeys([[client, set]]);
   await load.drain();
-  // The members that run answer late, so it learns of the new holders last.
+  // Delay the answers of the running members, so that the resumed holder learns of the new holders only after it has
+  // found the old holders gone.
   sim.partition([sleeper.peer], [client.peer, ...processes.keys()]);
   sim.resume(sleeper.peer);
   processes.set(sleeper.peer, sleeper);
@@ -176,10 +200,10 @@ export const pauseThroughDeploy: Incident = async (cluster, load) => {
   await dismiss(cluster, client.peer);
 };
 
-/** The results of the other members stay exact. */
+/** Isolates one member. The results of the other members' calls must stay exact. */
 export const cutOff: Incident = async (cluster, load) => {
   const [idle, ...others] = cluster.shuffled();
-  // Of two members, each is cut off.
+  // With only two members, the other member is isolated too, so its calls may time out.
   load.excuses = { idle, timingOut: others.length === 1 ? others : [] };
   await separate(cluster, load, [idle], others);
 };
@@ -191,7 +215,7 @@ export const split: Incident = async (cluster, load) => {
   await separate(cluster, load, peers.slice(0, count), peers.slice(count));
 };
 
-/** New members crash 1 to 60 s after each start, together or nearly so. */
+/** New members repeatedly crash 1 to 60 s after they start, at about the same time as each other. */
 export const crashLoop: Incident = async (cluster, load) => {
   await age(cluster, load, 5_000 + cluster.drawMs(HOUR_MS));
   const newcomers = Array.from({ length: cluster.pick([2, 3]) }, () => cluster.takeSpare());
@@ -207,7 +231,7 @@ export const crashLoop: Incident = async (cluster, load) => {
   }
 };
 
-/** A holder fails while all members cache and call the shared keys. One of them has `hold: false`. */
+/** A holder fails while all members, including one with `hold: false`, cache and call the shared keys. */
 async function takeOver(
   cluster: StoreCluster,
   load: StoreLoad,
@@ -227,14 +251,14 @@ async function takeOver(
   await cluster.run(cluster.random() * TAKE_OVER_MS);
   if (fault === "pause") sim.resume(holder);
   else cluster.start(holder);
-  // The holder does not know yet whether it was replaced.
+  // Make calls immediately, while the returning holder does not yet know whether it was replaced.
   load.contend();
   await load.burst();
   await load.drain();
   await dismiss(cluster, client.peer);
 }
 
-/** Has a member leave, and runs until its process has ended. */
+/** Makes a member leave, and runs until its process has ended. */
 export async function dismiss(cluster: StoreCluster, peer: SimPeer): Promise<void> {
   if (peer.isRunning) cluster.sim.leave(peer);
   await cluster.runWhile(() => peer.isRunning && "a leave goes on");
