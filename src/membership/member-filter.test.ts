@@ -1,4 +1,5 @@
-// Each text filter is compared with its equivalent function, and syntax errors give their position.
+// Tests that text filters select the same members as their equivalent functions, and that syntax errors report their
+// position.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

@@ -5,19 +5,25 @@ import { GossipError } from "../base/core/errors.js";
 import type { PeerInfo, PeerMetadata } from "../base/core/record.js";
 import type { Member, MemberDetail } from "./core/table/member.js";
 
-/** The fields that each peer knows only locally. */
+/** The member fields that are local to each peer, and are not replicated. */
 type LocalDetail = Partial<Pick<MemberDetail, "roundTripMs" | "isSuspected" | "dialect">>;
 
 /** A member, with its local fields if they are known. */
 export type FilteredMember = Member & LocalDetail;
 
 /**
- * Selects members: a function, or text. Text compares fields with `=`, `!=`, `<`, `<=`, `>`, `>=` and `in (…)`, and
- * joins that with `and` (or a comma), `or`, `not` and brackets. The fields are `name`, `address`, `status`, `phase`,
- * `health`, `version` (the metadata key where a member has one), `rtt` (as `5ms`) and `dialect` (`native`, or `seed` for a
- * legacy peer, which gets no messages). Any other field is a key of metadata, which `metadata.key` names too. A word alone
- * is a state (`live`, `suspected`, `failed`, `left`, `joining`, `ready`, `cordoned`, `serving`, `not-serving`, `degraded`),
- * or a key that is there.
+ * Selects members, either with a function or with a text expression such as `role=api and zone in (a, b)`.
+ *
+ * An expression compares fields with `=`, `!=`, `<`, `<=`, `>`, `>=` and `in (…)`, and combines comparisons with `and`
+ * (or a comma), `or`, `not` and parentheses.
+ *
+ * The fields are `name`, `address`, `status`, `phase`, `health`, `version` (the metadata key of that name if the member
+ * has it, and otherwise the record's version), `rtt` (with a unit, as in `5ms`) and `dialect` (`native`, or `seed` for
+ * a legacy peer, which receives no messages). Any other field is a metadata key, which can also be written as
+ * `metadata.key`.
+ *
+ * A word on its own tests for a state (`live`, `suspected`, `failed`, `left`, `joining`, `ready`, `cordoned`,
+ * `serving`, `not-serving`, `degraded`), or else for the presence of a metadata key.
  */
 export type MemberFilter = string | ((member: AskedMember) => boolean);
 
@@ -56,9 +62,10 @@ export function predicateOf(filter: MemberFilter | undefined): Predicate {
 }
 
 /**
- * The same for filters that must agree on all peers, so without the local fields `rtt`, `suspected` and `dialect`.
+ * Like `predicateOf`, for filters that must give the same result on all peers. The local fields `rtt`, `suspected` and
+ * `dialect` are therefore not allowed.
  *
- * @throws GossipError INVALID_OPTION, as above, and for those three.
+ * @throws GossipError INVALID_OPTION for a syntax error, or if the filter uses a local field.
  */
 export function memberPredicateOf(filter: MemberFilter | undefined): (member: Member) => boolean {
   const isPicked = predicateOf(filter);
@@ -82,7 +89,7 @@ function withMetadata(member: Member): AskedMember {
   return { ...member, info: { ...member.info, metadata: {} } };
 }
 
-/** Avoids reading the metadata, which may have to be decoded. */
+/** Checks with `in`, because reading the metadata may decode it. */
 function hasMetadata(member: Member): member is AskedMember {
   return "metadata" in member.info;
 }
@@ -97,7 +104,7 @@ function readFilter(text: string): ReadFilter {
   return read;
 }
 
-/** A member for text filters. Its local fields are looked up only if the filter uses them. */
+/** Adds the local fields to a member for a text filter. They are looked up only if the filter reads them. */
 export function withDetail(
   member: Member,
   detailOf: (address: string) => LocalDetail | undefined,
@@ -138,7 +145,7 @@ const UNITS_MS: Readonly<Record<string, number>> = {
   h: 3_600_000,
 };
 const MAX_DEPTH = 64;
-/** A version, as `1.10.0`. */
+/** Matches a dotted version such as `1.10.0`. */
 const DOTTED = /^\d+(?:\.\d+)*$/u;
 
 /** Parses one text filter, from left to right. */
@@ -228,7 +235,10 @@ class FilterReader {
     };
   }
 
-  /** The last word stands alone. Two common mistakes look like that, and would silently match no member. */
+  /**
+   * Parses a word that is not followed by a comparison. Two common mistakes, `role:api` and `role=api,worker`, also
+   * look like that, and are rejected because they would silently match no member.
+   */
   #alone(word: string): Predicate {
     const [before, own] = [this.#tokens[this.#next - 2], this.#tokens[this.#next - 1]];
     const isState = [SUSPECTED, ...STATES, ...PHASES, ...HEALTH].includes(word);
@@ -343,7 +353,7 @@ function readerOf(field: string): (member: FilteredMember) => Value {
   }
 }
 
-/** A word that stands alone. */
+/** The predicate for a word on its own, which tests for a state or else for the presence of a field. */
 function stateOf(word: string): Predicate {
   if (word === SUSPECTED) return ({ isSuspected }) => isSuspected === true;
   if (STATES.includes(word)) return ({ status }) => status === word;
@@ -358,7 +368,7 @@ function textOf(value: Value): string | undefined {
   return typeof value === "number" ? String(value) : Buffer.from(value).toString();
 }
 
-/** Converts a duration to milliseconds. */
+/** Parses a number, converting a duration with a unit to milliseconds. Returns NaN for any other value. */
 function numberOf(value: Value): number {
   if (typeof value === "number") return value;
   const match = /^(-?\d+(?:\.\d+)?)(us|ms|s|m|h)?$/u.exec(textOf(value) ?? "");

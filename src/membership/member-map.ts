@@ -1,14 +1,16 @@
-// A snapshot of the member list, as applications get it.
+// The snapshot of the member list that applications receive.
 
 import type { Member } from "./core/table/member.js";
 
 /** An immutable map of members by address. */
 export interface MemberMap extends ReadonlyMap<string, Member> {
-  /** The members in their order, for `JSON.stringify`, which shows nothing of a plain map. */
+  /**
+   * Returns the members as an array, in the map's order. Without this, `JSON.stringify` would serialize the map as
+   * `{}`.
+   */
   toJSON(): readonly Member[];
 }
 
-/** Builds a {@link MemberMap}. */
 export function memberMap(members: Iterable<Member>): MemberMap {
   return new JsonMap(Array.from(members, (member) => [member.address, member] as const));
 }

@@ -1,4 +1,4 @@
-// What a feature is to its peer. `src/peer/features.ts` lists them.
+// The interface between a feature and its peer. `src/peer/features.ts` lists the features.
 
 import type { Callbacks } from "../base/callbacks.js";
 import type { Limits, QueueFill } from "../base/core/limits.js";
@@ -8,28 +8,31 @@ import type { Join } from "./core/join.js";
 import type { Mesh } from "./mesh.js";
 
 /**
- * The stages of a leave. Each begins when all features have ended the one before.
- * - `handOver`: the peer runs as usual, and gives its work to others;
- * - `finish`: it takes no new work, and ends the work under way;
- * - `flush`: it takes no more writes, and sends those that others still lack.
+ * The stages of a leave. Each stage begins when all features have completed the previous stage.
+ * - `handOver`: the peer runs as usual, and hands its work over to other members;
+ * - `finish`: it accepts no new work, and completes the work in progress;
+ * - `flush`: it accepts no more writes, and sends the writes that other members still lack.
  */
 export type LeaveStage = "handOver" | "finish" | "flush";
 
-/** A step calls back when it has ended, at once if it has nothing to do. It keeps its own deadline. */
+/**
+ * A feature's step for each stage. A step calls `onDone` when it has completed, or immediately if it has nothing to do.
+ * Each step enforces its own deadline.
+ */
 export type LeaveSteps = { readonly [Stage in LeaveStage]?: (onDone: () => void) => void };
 
-/** One entry in a peer's list of features. It starts when it is constructed. */
+/** A feature, as its peer manages it. A feature starts when it is constructed. */
 export interface Feature {
   readonly leave?: LeaveSteps;
-  /** Its part of `peer.stats()`. */
+  /** The feature's part of `peer.stats()`. */
   readonly figures?: object;
-  /** Its bounded queues. */
+  /** The fill levels of the feature's bounded queues. */
   readonly queues?: Readonly<Record<string, QueueFill>>;
-  /** Ends all waits and timers at once. */
+  /** Immediately ends all pending waits and cancels all timers. */
   stop?(): void;
 }
 
-/** What every feature may use. */
+/** The facilities that the peer provides to every feature. */
 export interface FeatureContext {
   readonly mesh: Mesh;
   readonly join: Join;

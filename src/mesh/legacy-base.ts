@@ -1,4 +1,5 @@
-// What the mesh stands on in a peer that speaks only the legacy protocol: no link, and no member that takes a message.
+// A stub `MeshBase` for a peer that speaks only the legacy protocol. It has no links, and no member that accepts
+// messages.
 
 import type { MeshBase } from "./mesh.js";
 
@@ -14,7 +15,7 @@ export const LEGACY_BASE: MeshBase = {
   maxUnsentBytes: 0,
   isAllowed: undefined,
   membership: {
-    // No address is our own, so even a request to this peer is unsupported.
+    // An empty address matches no member, so even a request to this peer itself is unsupported.
     address: "",
     statusOf: () => "legacy",
     generation: () => 0,

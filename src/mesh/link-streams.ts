@@ -16,26 +16,37 @@ import type { Message } from "./core/service.js";
 import type { MessageCodec } from "./message-codec.js";
 import { MessageInbox, MessageOutbox } from "./message-stream.js";
 
-/** The limit on message bytes in one frame, and on those queued before the next, so that probes can go in between. */
+/**
+ * The limit on message bytes per frame, and on unsent bytes before the next frame is queued. It lets probes be
+ * interleaved with messages.
+ */
 const WINDOW_BYTES = LONG_FRAME_BYTES;
-/** A link that takes more gets long frames, which cost less. On a slow link they would look like silence. */
+/**
+ * A link with a higher throughput than this gets long frames, which are cheaper. On a slow link, a long frame would
+ * take so long that the link would appear silent.
+ */
 const FAST_BYTES_PER_SECOND = 4 * 1_024 * 1_024;
-/** The overhead of a frame beside its piece. */
+/** The overhead of a frame, excluding its chunk of the stream. */
 const FRAME_HEAD_BYTES = 16;
-/** Messages may use this fraction of a link's frame rate. Beyond it they share frames. */
+/**
+ * The fraction of a link's frame rate limit that messages may use. At higher rates, messages are batched into shared
+ * frames.
+ */
 const FRAMES_PART = 1 / 2;
 /** Maximum number of unreadable messages in one frame. They may be of kinds that this version does not know. */
 const MAX_UNREAD = 64;
-/** Every release splits a message only at the end of a far longer piece. */
+/**
+ * A chunk shorter than this must not end in the middle of a message, because every release splits messages only at the
+ * end of far longer chunks.
+ */
 const SHORT_PIECE_BYTES = 4_096;
 const OUT_OF_STEP = "The stream of messages is out of step.";
-/** After this many messages of one frame, the replies that they caused are sent. */
+/** While handling one frame, flush the replies after every batch of this many messages. */
 const MESSAGES_AT_ONCE = 64;
 
-/** The links or the tunnels, as streams use them. */
+/** The transport that a stream runs on: either direct links or tunnels. */
 export type StreamLinks = Omit<MessageLinks, "checkClock" | "use" | "onSettled">;
 
-/** The dependencies of {@link LinkStreams}. */
 export interface LinkStreamsContext {
   readonly environment: Pick<Environment, "now" | "setTimer">;
   readonly codec: MessageCodec;
@@ -43,9 +54,9 @@ export interface LinkStreamsContext {
   readonly links: StreamLinks;
   readonly tunnels: StreamLinks;
   onMessage(linkId: number, message: Message): void;
-  /** Many messages of one frame have been handled, and more follow. */
+  /** Called after each batch of `MESSAGES_AT_ONCE` messages of one frame, if more follow. */
   onBatch(): void;
-  /** A link cannot take all that waits for it, or has room again. */
+  /** Called when a link starts or stops applying backpressure. */
   onFull(linkId: number, isFull: boolean): void;
 }
 
@@ -56,18 +67,21 @@ interface MessageStream {
   readonly outbox: MessageOutbox<Message>;
   readonly inbox: MessageInbox;
   rate: RateLimit;
-  /** A bucket that stays low while the link is fast. Undefined if the other end takes no long frames. */
+  /**
+   * A token bucket that measures throughput: it stays low while the link is fast. Undefined if the other end does not
+   * accept long frames.
+   */
   slowBytes: RateLimit | undefined;
-  /** Whether it has messages that no flush has seen. */
+  /** Whether messages have been queued since the last attempt to send. */
   isUnsent: boolean;
-  /** Whether data is waiting that the link cannot take yet. */
+  /** Whether data is queued that the link cannot accept yet. */
   isFull: boolean;
   /** The bytes that were last reported as held. */
   heldBytes: number;
   cancelTimer: (() => void) | undefined;
 }
 
-/** The streams of one peer. */
+/** Holds the message stream of each of a peer's links and tunnels. */
 export class LinkStreams {
   readonly #context: LinkStreamsContext;
   readonly #framesPerSecond: number;
@@ -85,7 +99,7 @@ export class LinkStreams {
     this.#framesPerSecond = Math.max(1, limits.maxFramesPerSecond * FRAMES_PART);
   }
 
-  /** Whether the links have taken all messages. */
+  /** Whether all queued messages have been handed to their links. */
   get isIdle(): boolean {
     return [...this.#streams.values()].every(({ outbox }) => outbox.byteLength === 0);
   }
@@ -114,7 +128,8 @@ export class LinkStreams {
     try {
       if (data.length > WINDOW_BYTES) throw new Error("Too many messages came at once.");
       messages = stream.inbox.add(data);
-      // A false length would swallow all that follows.
+      // A short chunk that ends mid-message indicates a corrupt length prefix, which would swallow everything that
+      // follows.
       if (data.length < SHORT_PIECE_BYTES && stream.inbox.byteLength > 0)
         throw new Error(OUT_OF_STEP);
     } catch (error) {
@@ -124,7 +139,8 @@ export class LinkStreams {
     const onMalformed = (): void => carrier.close(linkId, OUT_OF_STEP);
     let unread = 0;
     for (let index = 0; index < messages.length; index += 1) {
-      // A few bytes can request very many, so a peer that reads no answers must be evicted in between.
+      // A small frame can request a huge amount of data. Flush between batches, so that a peer that does not read its
+      // answers is disconnected in time.
       if (index > 0 && index % MESSAGES_AT_ONCE === 0) onBatch();
       if (!carrier.isOpen(linkId)) return;
       const message = codec.decode(messages[index] as Uint8Array, this.#rejections, onMalformed);
@@ -157,7 +173,7 @@ export class LinkStreams {
     for (const linkId of this.#streams.keys()) this.onLinkOver(linkId);
   }
 
-  /** Undefined for a link that is over. */
+  /** Gets or creates a link's stream. Returns undefined if the link is closed. */
   #streamOf(linkId: number): MessageStream | undefined {
     const held = this.#streams.get(linkId);
     if (held !== undefined) return held;

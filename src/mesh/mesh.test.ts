@@ -19,7 +19,7 @@ const ENVIRONMENT = {
   defer: undefined,
 };
 
-/** A mesh with requests and one link. Its handler gives the longest answer. */
+/** Builds a mesh with the requests service and one link. Its handler answers with a payload of the maximum size. */
 function meshOn(links, maxUnsentBytes = DEFAULT_LIMITS.maxUnsentBytes) {
   const { membership } = new LoneMessagesCore().core.context;
   const open = { ...LEGACY_BASE.links, isOpen: () => true, ...links };
@@ -38,7 +38,7 @@ function meshOn(links, maxUnsentBytes = DEFAULT_LIMITS.maxUnsentBytes) {
   return { mesh, ask };
 }
 
-test("only a fast link to a peer that accepts them gets long frames", () => {
+test("uses long frames only on a fast link to a peer that supports them", () => {
   const longestFrame = (capabilities, frameMs) => {
     const lengths = [];
     using _ = vi.spyOn(ENVIRONMENT, "now").mockImplementation(() => lengths.length * frameMs);
@@ -56,7 +56,7 @@ test("only a fast link to a peer that accepts them gets long frames", () => {
   expect(longestFrame(OWN_CAPABILITIES - CAPABILITIES.longFrames, 1)).toBeLessThan(FRAME_BYTES);
 });
 
-test("a burst stays below even the lowest maxUnsentBytes", () => {
+test("a burst of messages keeps a link's unsent bytes below even the smallest maxUnsentBytes", () => {
   let unsentBytes = 0;
   const send = (_linkId, { length }) => {
     unsentBytes += length;
@@ -68,7 +68,7 @@ test("a burst stays below even the lowest maxUnsentBytes", () => {
   expect(unsentBytes).toBeLessThan(65_536);
 });
 
-test("a member that requests one answer a thousand times and reads none is dropped before memory fills", () => {
+test("a member that requests a large answer a thousand times without reading is disconnected before memory use grows far beyond the limit", () => {
   let mostBytes = 0;
   const { mesh } = meshOn({
     isOpen: () => mostBytes <= DEFAULT_LIMITS.maxUnsentBytes,
@@ -92,13 +92,13 @@ test.each([
   ["a request that breaks off", "04 0a02 0880", true],
   ["a short piece that ends within a message", "e807 0a01", true],
   ["a message of a later release", "05 a21f020801", false],
-])("whether a link is closed after %s (%s): %s", (_, hex, isClosed) => {
+])("after receiving %s (%s), the link is closed: %s", (_, hex, isClosed) => {
   const close = vi.fn();
   meshOn({ close }).mesh.onData(1, Buffer.from(hex.replaceAll(" ", ""), "hex"));
   expect(close).toHaveBeenCalledTimes(Number(isClosed));
 });
 
-test("a call that names its service updates the others only if they are due or concerned", () => {
+test("a call that names its service updates other services only if they are due or affected", () => {
   const { mesh } = meshOn({});
   const named = { update: vi.fn() };
   const other = { update: vi.fn(), nextAtMs: vi.fn(() => Infinity) };
@@ -118,7 +118,7 @@ test("a call that names its service updates the others only if they are due or c
   expect(updatedBy(() => {})).toEqual([named, other]);
 });
 
-test("a service that times out alone wakes no other, unless that is due too", () => {
+test("the timeout of a service with timesOutAlone wakes no other service, unless that service is also due", () => {
   const core = new MeshCore({ limits: DEFAULT_LIMITS });
   const alone = { timesOutAlone: true, nextAtMs: () => 5, onTimeout: vi.fn() };
   const other = { nextAtMs: () => 10, onTimeout: vi.fn() };
@@ -138,7 +138,7 @@ test("an overdue service is updated in the next step, before its timer fires", (
   expect(alone.update.mock.calls).toEqual([[5, true]]);
 });
 
-test("after the first step of all services in a turn, the others share one, unless something is to be done", async () => {
+test("after the first update of all services in an event-loop iteration, further updates are coalesced unless an effect is pending", async () => {
   const environment = { ...ENVIRONMENT, now: () => 0, defer: queueMicrotask };
   const mesh = new Mesh(LEGACY_BASE, environment, DEFAULT_LIMITS);
   const service = { update: vi.fn() };

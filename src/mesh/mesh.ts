@@ -1,4 +1,4 @@
-// The one driver of all features. It reads the clock, runs the services and carries out their effects. It uses no
+// The single driver for all features. It reads the clock, runs the services and executes their effects. It uses no
 // promises, so that the simulator can run it step by step.
 
 import { GossipError } from "../base/core/errors.js";
@@ -20,14 +20,17 @@ import type { FrameCodec, MessageLimits } from "./message-codec.js";
 import { MessageCodec } from "./message-codec.js";
 import { TUNNEL_CODEC } from "./tunnel-codec.js";
 
-/** The end of a turn is never reported if a test has faked the timers meanwhile. */
+/**
+ * After this long, an event-loop iteration is assumed to have ended. Its end is never signalled if a test installs fake
+ * timers during it.
+ */
 const LONGEST_TURN_MS = 200;
 
 /** What membership provides to the mesh. */
 export interface MeshBase {
   readonly links: MessageLinks;
   readonly membership: Membership;
-  /** The number that this process drew. */
+  /** The random ID of this process. */
   readonly process: number;
   readonly maxUnsentBytes: number;
   /** Whether a member may be at that address. */
@@ -45,13 +48,13 @@ export class Mesh implements MessageSide {
   readonly #codec = new MessageCodec();
   readonly #streams: LinkStreams;
   readonly #wakeUp: WakeUpTimer;
-  /** A leave that waits for the links to take all messages. */
+  /** A pending leave that is waiting for all messages to be handed to their links. */
   #sent: { readonly onSent: () => void; cancel: () => void } | undefined;
   #isDraining = false;
   #isDrainDue = false;
   /** A service was called during the current step, so another step must follow. */
   #isStepDue = false;
-  /** Set from a step of all services until the end of its turn of the event loop. */
+  /** Set from an update of all services until the end of that event-loop iteration. */
   #turn: { readonly endsByMs: number; hasWaitingStep: boolean } | undefined;
   #hasWokenReader = false;
   #isStopped = false;
@@ -84,9 +87,9 @@ export class Mesh implements MessageSide {
     });
   }
 
-  // For features.
+  // Methods for features.
 
-  /** Runs a service from now on. A service with frames needs their codec. */
+  /** Registers a service. A service that has frames must also supply their codec. */
   add<Frame extends Message = never>(
     service: Service<Frame>,
     newCodec?: (limits: MessageLimits) => FrameCodec<Frame>,
@@ -97,8 +100,9 @@ export class Mesh implements MessageSide {
   }
 
   /**
-   * Calls a service with the present time. Its effects are carried out at the end of this tick, so that what the
-   * application does in one tick travels together. A frequent call names its `service`, to spare the others an update.
+   * Calls `call` with the current time, on behalf of a service. The effects are executed at the end of this tick, so
+   * that everything the application does in one tick is sent together. Frequent calls should name their `service`, so
+   * that the other services need no update.
    */
   run<Result>(call: (now: number) => Result, service?: AnyService): Result {
     this.#core.concern(service);
@@ -119,7 +123,7 @@ export class Mesh implements MessageSide {
     this.#hasWokenReader = true;
   }
 
-  // For the peer.
+  // Methods for the peer.
 
   /** @throws GossipError INVALID_OPTION if this peer speaks only the legacy protocol. */
   checkUsable(): void {
@@ -127,7 +131,7 @@ export class Mesh implements MessageSide {
     if (refusal !== undefined) throw new GossipError("INVALID_OPTION", refusal);
   }
 
-  /** Calls back once the links have taken all messages, or after `withinMs`. */
+  /** Calls `onSent` once all messages have been handed to their links, or after `withinMs` at the latest. */
   onceSent(onSent: () => void, withinMs: number): void {
     this.drain();
     if (this.#streams.isIdle && !this.#isDraining) return onSent();
@@ -139,7 +143,7 @@ export class Mesh implements MessageSide {
     this.run((now) => this.#core.onBlocked(address, isBlocked, now));
   }
 
-  /** Recovers from a lost timer. */
+  /** Recovers from a wake-up timer that never fired. */
   checkWake(): void {
     this.#wakeUp.check();
   }
@@ -151,7 +155,7 @@ export class Mesh implements MessageSide {
     this.#streams.stop();
   }
 
-  // For membership.
+  // Methods for membership.
 
   onLinkReady(link: ReadyLink): void {
     this.#streams.onLinkReady(link);
@@ -181,11 +185,12 @@ export class Mesh implements MessageSide {
 
   drain(): void {
     this.#core.concern();
-    // A call such as `peer.update` leads here, and the step also does the work of other calls.
+    // Use an empty async context. A call such as `peer.update` leads here, but the step also does work for unrelated
+    // calls.
     inEmptyContext(() => this.#settle());
   }
 
-  /** The frames of one read share a step, so their replies share a frame. */
+  /** Defers the step, so that all frames of one socket read share a step and their replies share a frame. */
   drainData(): void {
     if (this.#environment.defer === undefined) this.#settle();
     else if (this.#hasWokenReader) queueMicrotask(() => this.#drainSoon());
@@ -227,10 +232,11 @@ export class Mesh implements MessageSide {
         const { effectCount } = this.#core;
         const effects = this.#core.step(this.#environment.now());
         for (const effect of effects) this.#carryOut(effect);
-        // Services read each other, so all step until no update has anything to do. A callback that uses one says so.
+        // Services read each other's state, so keep stepping until the updates produce no more effects. A callback that
+        // uses a service requests another step itself.
         const isUnsettled = this.#core.concernsAll && effects.length > effectCount;
         this.#isStepDue ||= isUnsettled || this.#core.effectCount > 0;
-        // What a tunnel takes here needs another step.
+        // Flushing into a tunnel produces new effects, and so may request another step.
         if (!this.#isStepDue) this.#streams.flush();
       }
     } finally {
@@ -261,8 +267,9 @@ export class Mesh implements MessageSide {
   }
 
   /**
-   * A step of all services is costly, and a member that is behind would take one for each frame. So after the first of
-   * a turn, the others share one at its end. Nothing that is ready to be carried out waits for that.
+   * Runs the deferred step. Updating all services is expensive, and a member with a backlog would do it for every
+   * frame. So after the first full update in an event-loop iteration, further updates are coalesced into one at the end
+   * of the iteration. Pending effects are never delayed by this.
    */
   readonly #drainNow = (): void => {
     const { concernsAll, effectCount } = this.#core;

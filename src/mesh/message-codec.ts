@@ -11,13 +11,19 @@ import type { Message } from "./core/service.js";
 /** The {@link Limits} that codecs enforce, and the addresses that they accept. */
 export type MessageLimits = RecordLimits & Pick<Limits, "maxMembers">;
 
-/** The frames of one feature. Code behind a codec trusts a frame to be well-formed. */
+/**
+ * The codec for the frames of one feature. It must validate them, because the code behind it trusts every frame to be
+ * well-formed.
+ */
 export interface FrameCodec<Frame extends Message> {
   /** The tag of the field of `Message` that carries each type. Several types may share one. */
   readonly tags: Readonly<Record<Frame["type"], number>>;
   /** Writes the content of that field. */
   write(writer: ByteWriter, frame: Frame): void;
-  /** Reads the content up to `end`, given a type with the field's tag. Throws if it is malformed. */
+  /**
+   * Reads the field's content up to `end`. `type` is one of the frame types that use the field's tag. Throws if the
+   * content is malformed.
+   */
   read(
     reader: ByteReader,
     end: number,
@@ -43,7 +49,7 @@ interface Field {
   readonly codec: FrameCodec<Message>;
 }
 
-/** The codecs of one peer. */
+/** Dispatches each message to the codec of its feature. */
 export class MessageCodec {
   readonly #byType = new Map<string, Field>();
   readonly #byTag = new Map<number, Field>();
@@ -69,8 +75,8 @@ export class MessageCodec {
   }
 
   /**
-   * Returns undefined, and adds a rejection, if the message is invalid or of an unknown kind. Also calls `onMalformed` if
-   * it is no protobuf.
+   * Decodes a message. If it is invalid or of an unknown kind, adds a rejection and returns undefined. Also calls
+   * `onMalformed` if the bytes are not valid protobuf.
    */
   decode(
     bytes: Uint8Array,

@@ -25,25 +25,25 @@ describe("messages over a link", () => {
     );
   });
 
-  test("share a piece if they fit", () => {
+  test("are batched into one chunk if they fit", () => {
     const outbox = new MessageOutbox(AS_BYTES);
     for (let count = 0; count < 10; count += 1) outbox.add(new Uint8Array(9));
     expect(new MessageInbox().add(outbox.take(1_000))).toHaveLength(10);
   });
 
-  test("fill their pieces if they must be split anyway", () => {
+  test("fill each chunk completely if they must be split anyway", () => {
     const outbox = new MessageOutbox(AS_BYTES);
     for (const size of [11, 11]) outbox.add(new Uint8Array(size));
     expect([1, 2, 3].map(() => outbox.take(10).length)).toEqual([10, 10, 4]);
   });
 
-  test("are left out if the receiver would refuse their length", () => {
+  test("are dropped by the sender if they exceed the size that the receiver accepts", () => {
     const outbox = new MessageOutbox(AS_BYTES);
     for (const size of [1, MAX_MESSAGE_STREAM_BYTES + 1, 2]) outbox.add(new Uint8Array(size));
     expect(new MessageInbox().add(outbox.take(10)).map(({ length }) => length)).toEqual([1, 2]);
   });
 
-  test("are refused by their length prefix if they are too long", () => {
+  test("are rejected on their length prefix alone if they are too long", () => {
     const prefix = new ByteWriter();
     prefix.varint(MAX_MESSAGE_STREAM_BYTES + 1);
     expect(() => new MessageInbox().add(prefix.kept())).toThrow("too long");
@@ -51,6 +51,6 @@ describe("messages over a link", () => {
   });
 });
 
-test("an empty message is refused, because a few bytes could encode a great many", () => {
+test("rejects an empty message, because a few bytes could encode a huge number of them", () => {
   expect(() => new MessageInbox().add(new Uint8Array(10))).toThrow("empty");
 });

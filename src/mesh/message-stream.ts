@@ -1,18 +1,20 @@
-// Streams messages over one link, each prefixed with its length. Small ones are batched; large ones are split,
-// so that other frames can go between the pieces.
+// Streams length-prefixed messages over one link. Small messages are batched. Large messages are split into chunks, so
+// that other frames can be interleaved.
 
 import { LinkedQueue } from "../base/core/linked-queue.js";
 import { ByteWriter } from "../base/protobuf/byte-writer.js";
 
-/** An application's payload may be 1 MiB, and the envelope adds to that. */
+/** The size limit of one message. It covers an application payload of up to 1 MiB plus its envelope. */
 export const MAX_MESSAGE_STREAM_BYTES = 2 * 1_024 * 1_024;
 
 /** A longer length prefix would exceed the message size limit. */
 const MAX_LENGTH_BYTES = 4;
 const NOTHING = new Uint8Array(0);
-/** The approximate memory of a waiting message beside its values. */
+/** The approximate memory of a queued message, excluding its values. */
 const MESSAGE_BYTES = 256;
-/** All pieces are put together here: to allocate a buffer costs more than to fill it. */
+/**
+ * The shared scratch buffer in which all chunks are assembled, because allocating a buffer costs more than filling it.
+ */
 const PIECE = new ByteWriter(262_144);
 
 /** How an outbox encodes its messages. */
@@ -27,13 +29,13 @@ interface Waiting<Message> {
   readonly bytes: number;
 }
 
-/** The sending side. Messages wait unencoded, so that a burst of answers is in memory only once. */
+/** The sending side. Messages are queued unencoded, so that a burst of answers is not held in memory twice. */
 export class MessageOutbox<Message> {
-  /** The approximate memory of what waits. */
+  /** The approximate memory of all queued data. */
   byteLength = 0;
   readonly #codec: MessageWriter<Message>;
   readonly #messages = new LinkedQueue<Waiting<Message>>();
-  /** The encoded bytes that did not fit the last piece. */
+  /** The encoded bytes that did not fit into the last chunk. */
   #rest: Uint8Array = NOTHING;
 
   constructor(codec: MessageWriter<Message>) {
@@ -46,7 +48,10 @@ export class MessageOutbox<Message> {
     this.byteLength += bytes;
   }
 
-  /** The next piece, of at most `maxBytes`. It is valid until any outbox is asked for another. */
+  /**
+   * Returns the next chunk, of at most `maxBytes`. It is valid only until the next `take` on any outbox, because all
+   * outboxes share one buffer.
+   */
   take(maxBytes: number): Uint8Array {
     const rest = this.#rest;
     if (rest.length > maxBytes) return this.#split(rest, maxBytes);
@@ -60,11 +65,12 @@ export class MessageOutbox<Message> {
       const end = this.#writeNext();
       if (end - start > maxBytes) return this.#split(PIECE.taken(), maxBytes);
       if (end > maxBytes) {
-        // The receiver has to copy a message that is split, so one that fits a piece of its own waits for it.
+        // The receiver must copy a split message to reassemble it, so a message that fits into a single chunk is held
+        // back for the next chunk.
         this.#keep(PIECE.taken(start));
         PIECE.rewind(start);
       }
-      // Another message of this size would not fit, and would have to be copied for the next piece.
+      // Stop if another message of this size would not fit, because it would then have to be copied for the next chunk.
       if (2 * end - start > maxBytes) break;
       start = end;
     }
@@ -81,22 +87,23 @@ export class MessageOutbox<Message> {
     this.#rest = rest;
   }
 
-  /** Returns the length of the piece. */
+  /** Encodes the next message into the chunk, and returns the chunk's new length. */
   #writeNext(): number {
     const { message, bytes } = this.#messages.shift() as Waiting<Message>;
     this.byteLength -= bytes;
     const start = PIECE.open();
     this.#codec.write(PIECE, message);
-    // The receiver would close the link. Only a relayed message of the maximum size can grow beyond it.
+    // Drop an oversized message, because the receiver would close the link. Only a relayed message that was already at
+    // the maximum size can grow beyond the limit.
     if (PIECE.length - start > MAX_MESSAGE_STREAM_BYTES) PIECE.rewind(start - 1);
     else PIECE.close(start);
     return PIECE.length;
   }
 }
 
-/** The receiving side. */
+/** The receiving side, which reassembles messages from chunks. */
 export class MessageInbox {
-  /** One contiguous buffer, however small the incoming pieces are. */
+  /** One contiguous buffer, however small the incoming chunks are. */
   #memory = NOTHING;
   #byteLength = 0;
   /** The size of the incomplete message with its length prefix; 0 while that is unknown. */
@@ -107,7 +114,7 @@ export class MessageInbox {
     return this.#memory.length;
   }
 
-  /** Adds the next piece, and returns the messages that it completes. Throws if a message is too long. */
+  /** Adds the next chunk, and returns the messages that it completes. Throws if a message is too long or empty. */
   add(piece: Uint8Array): Uint8Array[] {
     const bytes = this.#joined(piece);
     if (bytes.length < this.#wanted) return [];

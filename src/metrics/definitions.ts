@@ -1,4 +1,4 @@
-// Which metrics there are, and of which of a peer's figures each is made.
+// Defines all metrics, and the peer statistics that each is read from.
 
 import type { HistogramFigures } from "../base/core/histogram.js";
 import type { PeerStats } from "../peer/engine/stats.js";
@@ -15,7 +15,7 @@ import {
 import { OTHER_NAMES } from "./name-labels.js";
 import { readCallDurations, STORE_DEFINITIONS } from "./store-definitions.js";
 
-/** All but the histograms. */
+/** All counters and gauges. */
 export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   {
     name: "gossip_members",
@@ -241,7 +241,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   counter("faults", "Internal errors that were caught", "faults"),
 ];
 
-/** Durations by how long they were. */
+/** The histograms, all of which measure durations. */
 export const HISTOGRAM_DEFINITIONS: readonly {
   readonly name: string;
   readonly help: string;
@@ -324,7 +324,7 @@ function queue(name: string, help: string, part: "length" | "limit"): MetricDefi
   );
 }
 
-/** Without a data directory, and until something was written to it, there is no age. */
+/** Returns no sample if there is no data directory, or no snapshot has been written yet. */
 function readSnapshotAge(peer: MeasuredPeer): Sample[] {
   const { snapshotAgeMs } = peer.stats();
   return snapshotAgeMs === undefined ? [] : [[{}, snapshotAgeMs / 1_000]];

@@ -7,7 +7,7 @@ const DEPRECATED_NAMES: ReadonlyMap<string, string> = new Map([
   ["gossip_indirect_probes_served_total", "gossip_asks_served_total"],
 ]);
 
-/** The definitions, and a copy of each renamed one under its deprecated name. */
+/** Returns the definitions, plus a copy of each renamed metric under its deprecated name. */
 export function withDeprecatedMetrics(
   definitions: readonly MetricDefinition[],
 ): MetricDefinition[] {

@@ -1,4 +1,5 @@
-// The fullness of the stores that this peer does not hold. Only the holders know it, so a scrape asks them.
+// Measures how full the stores are that this peer uses but does not hold. Only the holders know that, so a scrape
+// queries them.
 
 import * as v from "valibot";
 import { setTimer } from "../base/platform-timers.js";
@@ -9,10 +10,10 @@ import type { StoreStats } from "../store/peer-stores.js";
 /** A scrape waits this long for the holders. Later answers serve the next scrape. */
 const SCRAPE_WAIT_MS = 250;
 const TIMEOUT_MS = 5_000;
-/** Asking a holder opens a link to it. */
+/** The maximum number of holders to query, because each query opens a link. */
 const MAX_ASKED = 64;
 
-/** Release 0.3.0 lacks the optional fields. */
+/** The schema of a holder's answer. Release 0.3.0 omits the optional fields. */
 const SHARES = v.array(
   v.object({
     name: v.string(),
@@ -27,12 +28,12 @@ export interface Fullness {
   readonly isEvicting?: boolean;
 }
 
-/** A store's figures, and those of its fullest holder if this peer is no holder. */
+/** A store's statistics. If this peer is not one of its holders, they include the fullness of its fullest holder. */
 export interface MeasuredStore extends StoreStats {
   readonly fullestHolder?: Fullness | undefined;
 }
 
-/** The latest answers of the holders. */
+/** Queries the holders for their fullness, and caches their latest answers. */
 export class HoldersFullness {
   readonly #peer: Peer;
   readonly #answers = new Map<string, v.InferOutput<typeof SHARES>>();
@@ -43,7 +44,7 @@ export class HoldersFullness {
     this.#peer = peer;
   }
 
-  /** The peer's stores, with what their holders answered last. */
+  /** The statistics of the peer's stores, combined with the latest answers from their holders. */
   stores(): MeasuredStore[] {
     return this.#peer.storeStats().map((store) => {
       if (store.holders.includes(this.#peer.address)) return store;
@@ -54,7 +55,7 @@ export class HoldersFullness {
     });
   }
 
-  /** Asks the holders, unless a question is under way. Never rejects. */
+  /** Queries the holders, unless a query is already in flight. Never rejects. */
   refresh(): Promise<void> | undefined {
     if (this.#isAsking) return this.#wait;
     const others = this.#peer
@@ -65,7 +66,7 @@ export class HoldersFullness {
     if (asked.size === 0) return undefined;
     this.#isAsking = true;
     this.#wait = new Promise((resolve) => {
-      // A real timer, because a simulation's clock stands still while its caller awaits the scrape.
+      // Use a real timer, because a simulated clock does not advance while the caller awaits the scrape.
       const cancel = setTimer(resolve, SCRAPE_WAIT_MS);
       void this.#ask(asked).then(() => {
         this.#isAsking = false;
@@ -84,7 +85,7 @@ export class HoldersFullness {
         if (reply.type === "answered") this.#answers.set(reply.from, reply.value);
       }
     } catch {
-      // A peer that is stopping asks nobody, and must still serve its other metrics.
+      // A stopping peer cannot send queries, but must still serve its other metrics.
     }
   }
 }

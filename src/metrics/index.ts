@@ -1,4 +1,4 @@
-// The package `gossip/metrics`: a peer's figures for Prometheus, for applications with metrics of
-// their own.
+// The entry point `gossip/metrics`. It exposes a peer's statistics as Prometheus metrics, for applications that serve
+// their own metrics.
 
 export { type MetricSources, peerMetrics } from "./peer-metrics.js";

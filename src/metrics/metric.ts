@@ -1,35 +1,35 @@
-// What a metric is.
+// Types and helpers for defining metrics.
 
 import type { CrashLoop } from "../membership/core/table/crash-history.js";
 import type { Peer } from "../peer/peer.js";
 import type { MeasuredStore } from "./holders-fullness.js";
 import { OTHER_NAMES } from "./name-labels.js";
 
-/** A value with what tells it from the others of its metric. */
+/** One value of a metric, with the labels that identify its series. */
 export type Sample<Value = number> = readonly [
   labels: Readonly<Record<string, string>>,
   value: Value,
 ];
 
-/** What metrics are read from. */
+/** The view of a peer that metrics are read from. */
 export interface MeasuredPeer
   extends Pick<Peer, "address" | "details" | "health" | "stats" | "topicStats" | "shardStats"> {
   storeStats(): readonly MeasuredStore[];
   crashLoops(): readonly CrashLoop[];
   /** When the peer started, in milliseconds since 1970. */
   readonly startedAtMs: number;
-  /** The sum of all blocks of the event loop. */
+  /** The total time for which the event loop has been blocked. */
   blockedMs(): number;
   eventLoopDelayMs(): number;
 }
 
-/** A metric whose values are read when it is asked for. */
+/** A metric whose values are read from the peer at scrape time. */
 export interface MetricDefinition {
   readonly name: string;
   readonly type: "counter" | "gauge";
   readonly help: string;
   readonly labels: readonly string[];
-  /** Whether the holders of stores are asked before it is read. */
+  /** Whether the stores' holders must be queried before this metric is read. */
   readonly needsHolders?: boolean;
   read(peer: MeasuredPeer): readonly Sample[];
 }

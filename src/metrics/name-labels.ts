@@ -1,16 +1,17 @@
-// The labels of topics, stores and shards. Any member can name those, so their number needs a bound.
+// Limits the cardinality of the labels for topics, stores and shards. Any member can create new names for them, so the
+// number of label values needs a bound.
 
-/** Names that get series of their own. */
+/** The maximum number of names that get their own series. */
 const MAX_LABELS = 100;
 
 /** The label that all further names share. */
 export const OTHER_NAMES = "_other";
 
-/** Gives labels to the first names that it sees. A name keeps its label, so no counter falls. */
+/** Gives the first `MAX_LABELS` names their own label. A name never changes its label, so counters never decrease. */
 export class NameLabels {
   readonly #named = new Set<string>();
 
-  /** The same figures, with the label in place of each name. */
+  /** Returns the statistics with `OTHER_NAMES` in place of each name that has no label of its own. */
   apply<Stats extends { readonly name: string }>(all: readonly Stats[]): readonly Stats[] {
     for (const { name } of all) {
       if (name !== "" && this.#named.size < MAX_LABELS) this.#named.add(name);

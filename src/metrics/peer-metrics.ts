@@ -1,5 +1,4 @@
-// A peer's figures as Prometheus reads them. Nothing is counted here: each value is read from the peer
-// when it is asked for.
+// Exposes a peer's statistics to Prometheus. Nothing is counted here: each value is read from the peer at scrape time.
 
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import { knownOptions } from "../base/call-options.js";
@@ -21,8 +20,9 @@ export interface MetricSources {
 }
 
 /**
- * Returns a prom-client registry of the peer's metrics: `await registry.metrics()` is the text that
- * Prometheus scrapes. Each has a help text. Every peer has its own registry.
+ * Returns a prom-client registry with the peer's metrics. `await registry.metrics()` returns the text that Prometheus
+ * scrapes, including a help text for each metric. Each call creates a separate registry, so several peers in one
+ * process do not share metrics.
  */
 export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   const registry = new Registry();
@@ -38,7 +38,7 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   return registry;
 }
 
-/** Many metrics read the same costly figures, so a scrape computes those only once. */
+/** Many metrics read the same expensive statistics, so each scrape computes them only once. */
 function measuredOnce(peer: Peer, holders: HoldersFullness, sources: MetricSources): MeasuredPeer {
   const { engine, eventLoop } = peer.runtime;
   const own = peer.detail(peer.address);
@@ -93,7 +93,7 @@ function register(
     new Counter({
       ...options,
       collect() {
-        // The peer has counted already: what it says replaces what was said before.
+        // The peer reports running totals, so replace the previous value instead of adding to it.
         this.reset();
         for (const [of, value] of read(peer)) this.inc(of, value);
       },
@@ -101,7 +101,7 @@ function register(
   }
 }
 
-/** A histogram that was counted elsewhere. */
+/** A histogram whose buckets are counted by the peer, and only read here. */
 class ReadHistogram extends Histogram {
   readonly #name: string;
   readonly #help: string;
@@ -114,7 +114,9 @@ class ReadHistogram extends Histogram {
     this.#read = read;
   }
 
-  /** What a registry asks for, whatever it makes of it; get() of the library is built on it. */
+  /**
+   * The method that a prom-client registry calls for every output format. The library's `get()` is also built on it.
+   */
   async getForPromString() {
     const values = this.#read().flatMap((sample) => this.#seriesOf(sample));
     return { name: this.#name, help: this.#help, type: "histogram", values, aggregator: "sum" };

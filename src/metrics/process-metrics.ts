@@ -1,9 +1,12 @@
-// What prom-client tells of any Node.js process: CPU, memory, garbage collection. One registry for the
-// process, since it measures for as long as that lives.
+// The default prom-client metrics of a Node.js process: CPU, memory and garbage collection. The process has a single
+// registry for them, because their collectors run for as long as the process does.
 
 import { collectDefaultMetrics, Registry } from "prom-client";
 
-/** Gauges that are named as if they were counters; each is the sum of one that stays. */
+/**
+ * Gauges that are removed because their `_total` names make them look like counters. Each is just the sum of another
+ * gauge that is kept.
+ */
 const MISNAMED = [
   "nodejs_active_handles_total",
   "nodejs_active_requests_total",

@@ -78,14 +78,20 @@ function byShare(
   return byStore(name, help, ({ own }) => Number(own?.[key] ?? 0));
 }
 
-/** For a ratio or a switch, whose sum over the stores that share a label would mean nothing. */
+/**
+ * A gauge that takes the maximum over the stores that share a label. Use it for ratios and flags, whose sum would be
+ * meaningless.
+ */
 function highestShare(name: string, help: string, key: keyof StoreShare): MetricDefinition {
   return metric("gauge", `store_${name}`, help, ["store"], (peer) =>
     sumsBy("store", peer.storeStats(), ({ own }) => Number(own?.[key] ?? 0), Math.max),
   );
 }
 
-/** A peer that is no holder reports its fullest holder, so that a scrape of any one member shows a full store. */
+/**
+ * A gauge that reports the fullest holder's value if this peer is not a holder, so that scraping any single member
+ * reveals a full store.
+ */
 function ofHolder(name: string, help: string, key: keyof Fullness): MetricDefinition {
   const read = ({ own, fullestHolder }: MeasuredStore): number =>
     Number((fullestHolder ?? own)?.[key] ?? 0);
@@ -95,7 +101,7 @@ function ofHolder(name: string, help: string, key: keyof Fullness): MetricDefini
   return { ...definition, needsHolders: true };
 }
 
-/** Stores that share a label give several samples, which the counter adds up. */
+/** Stores that share a label yield several samples, which the counter adds up. */
 function readFailedCalls(peer: MeasuredPeer): Sample[] {
   const samples: Sample[] = [[{ store: OTHER_NAMES, reason: "full" }, 0]];
   for (const { name: store, calls } of peer.storeStats()) {

@@ -1,4 +1,5 @@
-// The names that earlier releases used for figures and history steps. All other code uses the current names only.
+// Aliases for the names that earlier releases used for statistics and history steps. All other code uses only the
+// current names.
 
 import type { QueueFill } from "../base/core/limits.js";
 import type * as history from "../membership/core/table/history.js";
@@ -30,7 +31,7 @@ export interface FrameCounts extends CurrentFrameCounts {
   evidence: number;
 }
 
-/** The result of {@link Peer.stats}: counts since the start, and current sizes. */
+/** The result of {@link Peer.stats}: counters since the peer started, and current sizes. */
 export interface PeerStats extends CurrentStats {
   /** @deprecated Use `deadMembers`. */
   readonly goneMembers: number;
@@ -56,7 +57,10 @@ export interface PeerStats extends CurrentStats {
   };
 }
 
-/** Adds the deprecated names. In tables by kind they are not enumerable, so that sums stay right. */
+/**
+ * Adds the deprecated aliases to the statistics. In the per-kind tables they are not enumerable, so that summing a
+ * table counts nothing twice.
+ */
 export function withDeprecatedStats(stats: CurrentStats): PeerStats {
   return {
     ...withAliases(stats, RENAMED_STATS),
@@ -69,7 +73,7 @@ export function withDeprecatedStats(stats: CurrentStats): PeerStats {
   };
 }
 
-// The steps of `explain`.
+// The history steps that `explain` returns.
 
 /** @deprecated Use {@link DeclaredFailed}. */
 export type Convicted = history.DeclaredFailed;
@@ -92,7 +96,10 @@ export interface RecordChanged extends history.RecordChanged {
   readonly verdict: string;
 }
 
-/** A step in what this peer knows of another. */
+/**
+ * One event in this peer's history of a member, such as a missed probe or a changed record. `type` identifies the kind
+ * of event.
+ */
 export type HistoryStep =
   | history.ProbeMissed
   | history.LinkBroken
@@ -106,15 +113,15 @@ export type HistoryStep =
   | history.UpdateRejected
   | history.Refuted;
 
-/** A step with its time. */
+/** A history step, together with the time at which it happened. */
 export type TimedStep = HistoryStep & {
-  /** When, in milliseconds on the peer's own clock, which has an arbitrary origin. */
+  /** When the step happened, in milliseconds on the peer's own clock, which has an arbitrary origin. */
   readonly atMs: number;
 };
 
-/** What {@link Peer.explain} gives. */
+/** A history step as {@link Peer.explain} returns it, with its wall-clock time. */
 export type ExplainedStep = TimedStep & {
-  /** When, in milliseconds since 1970 by the peer's wall clock. */
+  /** When the step happened, in milliseconds since 1970 by the peer's wall clock. */
   readonly at: number;
 };
 

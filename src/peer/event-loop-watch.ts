@@ -1,21 +1,26 @@
-// Measures for how long the application's thread does not run, for the log, the metrics and the doctor.
-// An idle peer must not wake up more often for this, so it learns of blocks from timers that run anyway. Those come
-// about once a second, and so miss the beginning of a block. While the delay is read, a faster timer runs too.
+// Measures how long the application's thread is blocked, for the log, the metrics and the doctor.
+//
+// An idle peer must not wake up more often for this, so blocks are detected from the lateness of timers that run
+// anyway. Those timers fire about once a second, so they miss the beginning of a block. A faster sampling timer also
+// runs for as long as somebody reads the delay.
 
 import type { Clock } from "../base/clock.js";
 import type { KindLogger } from "../base/logger.js";
 
-/** Each sample wakes the process: at 10 ms, sampling was most of an idle agent's cost. */
+/** The sampling interval. Each sample wakes the process, and a 10 ms interval would be most of an idle agent's cost. */
 const SAMPLE_MS = 50;
 /** The previous window and the current one together cover a minute. */
 const WINDOW_MS = 30_000;
-/** Sampling stops after this long without a read, which is longer than a scrape interval. */
+/** Sampling stops if the delay has not been read for this long. This is longer than a typical scrape interval. */
 const UNREAD_MS = 300_000;
-/** A shorter delay is no block. */
+/** A shorter delay does not count as a block. */
 const MIN_BLOCK_MS = 200;
-/** A block of this length is logged at once. */
+/** A block of at least this length is logged immediately. */
 const LONG_BLOCK_MS = 1_000;
-/** Shorter blocks are logged, and the doctor reports blocks, once they add up to this. The alert has the same value. */
+/**
+ * Once shorter blocks add up to this total, they are logged and the doctor reports them. The metrics alert uses the
+ * same threshold.
+ */
 export const NOTABLE_BLOCKS_MS = 2_000;
 /** How long a block counts as recent. */
 export const RECENT_BLOCKS_MS = 600_000;
@@ -32,9 +37,9 @@ interface Block {
   readonly durationMs: number;
 }
 
-/** The blocks and the delay of one peer's event loop. */
+/** Tracks the blocks and the delay of one peer's event loop. */
 export class EventLoopWatch {
-  /** The sum of all blocks since the start. */
+  /** The total duration of all blocks since the start. */
   blockedMs = 0;
   readonly #clock: Clock;
   readonly #logger: KindLogger;
@@ -53,7 +58,10 @@ export class EventLoopWatch {
     this.#address = address;
   }
 
-  /** The 99th percentile of the delay in the last 30 to 60 seconds. It is measured from the first read, which gives 0. */
+  /**
+   * The 99th percentile of the event loop delay in the last 30 to 60 seconds. Sampling starts with the first read,
+   * which returns 0.
+   */
   get p99Ms(): number {
     this.#readAtMs = this.#clock.now();
     if (this.#cancelSample === undefined && !this.#isStopped) {
@@ -67,7 +75,7 @@ export class EventLoopWatch {
     return this.#blocksAfter(this.#clock.now() - RECENT_BLOCKS_MS);
   }
 
-  /** A timer has run `lateMs` after its time. Several timers may report the same block. */
+  /** Records that a timer fired `lateMs` late. Several timers may report the same block, which is counted only once. */
   onLate(lateMs: number): void {
     const now = this.#clock.now();
     const dueAtMs = Math.min(now - lateMs, this.#sampleDueAtMs);

@@ -1,4 +1,4 @@
-// The features of a peer, each on top of those before it. A new feature needs one entry here.
+// Constructs the features of a peer in dependency order. A new feature needs one entry here.
 
 import type { ValuesContext } from "../base/values/state-values.js";
 import type { MapFile } from "../maps/map-file.js";
@@ -17,7 +17,7 @@ import type { StoresContext } from "../store/stores-context.js";
 import type { PeerTopicsContext } from "../topics/peer-topics.js";
 import { PeerTopics } from "../topics/peer-topics.js";
 
-/** What some features need from their peer, beside what all get. */
+/** What individual features need from their peer, in addition to the `FeatureContext` that all of them get. */
 export interface FeatureHost
   extends FeatureContext,
     Pick<HandlersContext, "refusalOf">,

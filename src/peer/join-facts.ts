@@ -1,10 +1,10 @@
-// What a peer's membership tells its join.
+// Provides the `JoinFacts` that the join logic reads from a peer's membership.
 
 import type { JoinFacts } from "../mesh/core/join.js";
 import type { Mesh } from "../mesh/mesh.js";
 import type { HealthSources } from "./network/peer-health.js";
 
-/** `hasSeeds` is false until all seeds of the options have been added. */
+/** `hasSeeds` returns false until all seeds in the options have been added. */
 export function joinFactsOf(
   peer: HealthSources & { readonly mesh: Mesh },
   hasSeeds: () => boolean,

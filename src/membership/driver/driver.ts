@@ -31,7 +31,10 @@ type SharedEffect =
 
 /** Receives what a protocol reports. */
 export interface EngineListener {
-  /** Earlier reads may be stale, even if no event follows. */
+  /**
+   * Called when the core's state may have changed. Anything read from it earlier may be stale, even if no event
+   * follows.
+   */
   onCoreChanged(): void;
   onMemberEvent(event: MemberEvent): void;
   onSeedOutcome(outcome: SeedOutcome): void;
@@ -73,13 +76,14 @@ export abstract class Driver<Input, Effect> {
     return this.environment.now();
   }
 
-  /** Carries out what the core asks for, and sets the timer for its next wake-up. */
+  /** Executes the core's pending effects, and sets the timer for its next wake-up. */
   drain(): void {
     this.listener.onCoreChanged();
     while (!this.isStopped) {
       const effects = this.#core.takeEffects();
       if (effects.length === 0) break;
-      // A socket would keep the async context of the call that happens to open it.
+      // Use an empty async context, because a socket would otherwise retain the context of whichever call happens to
+      // open it.
       inEmptyContext(() => {
         for (const effect of effects) this.carryOut(effect);
       });
@@ -88,7 +92,7 @@ export abstract class Driver<Input, Effect> {
     this.#wakeUp.set(this.isStopped ? undefined : this.#core.nextTimeoutMs(this.now()));
   }
 
-  /** Recovers from a lost timer. Call it on activity that does not reach the core. */
+  /** Recovers from a wake-up timer that never fired. Call it on activity that does not reach the core. */
   checkWake(): void {
     this.#wakeUp.check();
   }
@@ -106,7 +110,7 @@ export abstract class Driver<Input, Effect> {
   protected abstract carryOut(effect: Effect): void;
   /** The wall clock jumped by `stepMs`: it was set, or the machine slept. */
   protected abstract onClockStep(stepMs: number): void;
-  /** Called when no effect is left. */
+  /** Called after all pending effects have been executed. */
   protected onSettled?(): void;
 
   protected handle(input: Input | SeedResolved): void {
@@ -116,7 +120,10 @@ export abstract class Driver<Input, Effect> {
     this.drain();
   }
 
-  /** Runs before each input: a peer that slept must not advertise members that it has not heard from since. */
+  /**
+   * Detects a clock jump. It runs before each input, because a peer that slept must not advertise members that it has
+   * had no contact with since.
+   */
   protected checkClock(): void {
     const stepMs = this.#clockSteps.take();
     if (stepMs !== undefined) this.onClockStep(stepMs);

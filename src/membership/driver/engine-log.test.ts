@@ -1,4 +1,4 @@
-// Other peers can grow a peer's log by only a few lines a minute per member, whatever they claim.
+// Tests that other peers can add only a few lines per minute and member to a peer's log, whatever they claim.
 
 import { expect, test } from "vitest";
 import { RecordingLogger } from "../../../test/support/recording-logger.js";
@@ -32,7 +32,7 @@ test.each<[string, (each: number) => MemberEvent]>([
     }),
   ],
 ])(
-  "a member that is %s a hundred times, for different reasons, causes only a few lines",
+  "a hundred events that report a member as %s, each with a different reason, write only a few log lines",
   (_, eventOf) => {
     const logger = new RecordingLogger();
     const log = new EngineLog(new RepeatedLogLines(logger, () => 0), "10.0.0.1:7946", 0);
@@ -41,7 +41,7 @@ test.each<[string, (each: number) => MemberEvent]>([
   },
 );
 
-test("a flapping seed causes only a few lines", () => {
+test("a flapping seed writes only a few log lines", () => {
   const logger = new RecordingLogger();
   const log = new EngineLog(new RepeatedLogLines(logger, () => 0), "10.0.0.1:7946", 0);
   const seed = "10.0.0.2:7946";
@@ -52,7 +52,7 @@ test("a flapping seed causes only a few lines", () => {
   expect(logger.messages).toHaveLength(2 * REPEATS_WRITTEN);
 });
 
-test("the lines of a deploy and a crash say what has happened", () => {
+test("logs readable lines when a seed is added, is cordoned, crashes and answers again", () => {
   const logger = new RecordingLogger();
   const log = new EngineLog(new RepeatedLogLines(logger, () => 0), "10.0.0.1:7946", 0);
   const seed = member.address;

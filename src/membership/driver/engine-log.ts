@@ -1,5 +1,5 @@
-// The engine's log lines: member events, seed events and rejected input. Log filters may match how these lines
-// begin, so keep their first words.
+// Writes the engine's log lines for member events, seed events and rejected input. Users' log filters may match the
+// start of these lines, so do not change their first words.
 
 import { RateLimit } from "../../base/core/rate-limit.js";
 import type { Rejection } from "../../base/core/rejection.js";
@@ -12,7 +12,7 @@ import type { Member, MemberEvent } from "../core/table/member.js";
 /** The rate limit on lines about rejected input. Input that is not logged is still counted. */
 const MAX_REJECTION_LINES_PER_SECOND = 10;
 
-/** Writes the lines of one peer. */
+/** Writes the membership log lines of one peer. */
 export class EngineLog {
   readonly #logger: KindLogger;
   readonly #address: string;
@@ -39,7 +39,8 @@ export class EngineLog {
     if (this.#isSilent) return;
     const { address } = event.member;
     const fields = { ...fieldsOf(event), address: this.#address };
-    // The kind ignores reasons and warned addresses, because other peers control how many of those there are.
+    // `kind` is the key by which repeated lines are throttled. It excludes reasons and the addresses in warnings,
+    // because other peers can produce any number of those.
     const kind = `${event.type} ${event.type === "peer-warned" ? event.warning : address}`;
     switch (event.type) {
       case "member-joined":
@@ -78,7 +79,7 @@ export class EngineLog {
     }
   }
 
-  /** A change is worth a line; that a seed still answers, or still does not, is a detail. */
+  /** Logs a change of a seed's outcome. A repeat of the previous outcome is logged only at debug level. */
   seedOutcome(outcome: SeedOutcome): void {
     if (this.#isSilent) return;
     const { seed } = outcome;
@@ -121,13 +122,13 @@ export class EngineLog {
   }
 }
 
-/** The end of an update's line, if the member is cordoned or unhealthy. */
+/** The suffix for the log line of an update, if the member is cordoned or unhealthy. */
 function stateOf({ phase, health }: Member, subject: string): string {
   if (phase === "cordoned") return `: ${subject} is cordoned, and takes no new work`;
   return health === "serving" ? "" : `: ${subject} is ${health.replace("-", " ")}`;
 }
 
-/** Leaves out the metadata, which is not meant for every reader of the log. */
+/** The log fields of an event. Metadata is omitted, because not everyone who reads the log should see it. */
 function fieldsOf({ member, ...rest }: MemberEvent): object {
   const { name } = member.info;
   return { ...rest, member: { ...member, info: { name } } };

@@ -21,7 +21,7 @@ export type FrameKind =
 /** A count for each kind of frame. */
 export type FrameCounts = Record<FrameKind, number>;
 
-/** Counts frames and their bytes, both ways. */
+/** Counts received and sent frames, and their bytes. */
 export class FrameCounters {
   readonly framesIn = newFrameCounts();
   readonly framesOut = newFrameCounts();

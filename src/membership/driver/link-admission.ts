@@ -6,13 +6,13 @@ import { bareIp, isLoopback, parseAddress } from "../../base/core/address.js";
 import type { RejectionReason } from "../../base/core/rejection.js";
 import type { CertificateHolder } from "../../transport/transport.js";
 
-/** Another peer that links with this one, for {@link PeerOptions.allow}. */
+/** Describes a peer that is linking with this peer, as passed to {@link PeerOptions.allow}. */
 export interface LinkCandidate {
-  /** The address that it advertises. */
+  /** The address that the other peer advertises. */
   readonly address: string;
-  /** The IP address that it called from; undefined where this peer dialled it. */
+  /** The IP address that the other peer connected from. Undefined if this peer dialled it. */
   readonly ip: string | undefined;
-  /** The addresses that its certificate names in full; none without TLS. */
+  /** The full addresses that the other peer's certificate names. Empty without TLS. */
   readonly peerIds: readonly string[];
 }
 
@@ -25,7 +25,7 @@ export interface LinkSource {
 /** Why a link is refused. */
 export interface AdmissionRefusal {
   readonly reason: Extract<RejectionReason, "identity-mismatch" | "not-allowed">;
-  /** A readable reason, also sent to the other side. */
+  /** A human-readable reason, which is also sent to the other side. */
   readonly text: string;
 }
 
@@ -33,13 +33,16 @@ export interface AdmissionRefusal {
 export interface LinkAdmissionOptions {
   /** Whether every peer must have a certificate. */
   readonly isSecure: boolean;
-  /** Whether a member may be at that address, by `allowedAddresses`. */
+  /** Whether `allowedAddresses` permits a member at that address. */
   readonly isAllowed?: ((address: string) => boolean) | undefined;
-  /** Never throws. */
+  /** The user's `allow` callback, wrapped so that it never throws. */
   readonly allow: ((candidate: LinkCandidate) => boolean) | undefined;
 }
 
-/** Why the other side of a link may not be the peer at this address; undefined if it may. */
+/**
+ * Checks whether the other side of a link may act as the peer at `address`. Returns the reason for refusing it, or
+ * undefined if it is admitted.
+ */
 export function linkRefusal(
   { isSecure, isAllowed, allow }: LinkAdmissionOptions,
   { holder, remoteIp }: LinkSource,

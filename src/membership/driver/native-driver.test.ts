@@ -17,7 +17,7 @@ import { NativeDriver } from "./native-driver.js";
 const NOTHING = (): void => {};
 const HELLO: Hello = { ...olderHello("10.0.0.9:7946", 1), clock: 1 };
 
-/** A driver whose time stands still. */
+/** Builds a driver whose clock is frozen at `nowMs`. */
 function driverAt(nowMs: number, limits = DEFAULT_LIMITS) {
   const environment = {
     ...realEnvironment(UNREACHABLE_TRANSPORT),
@@ -75,7 +75,7 @@ test("a burst of maxFramesPerSecond frames is accepted, and one more closes the 
   expect(driver.rejected["caller-too-fast"]).toBe(1);
 });
 
-test("up to maxUnsentBytes may wait on a link, and one more byte closes it", () => {
+test("a link may have maxUnsentBytes queued, and is closed if it has one byte more", () => {
   const driver = driverAt(200_000);
   let unsentBytes = DEFAULT_LIMITS.maxUnsentBytes;
   let isClosed = false;
@@ -99,7 +99,7 @@ test("up to maxUnsentBytes may wait on a link, and one more byte closes it", () 
   expect(driver.rejected["reader-too-slow"]).toBe(1);
 });
 
-test("the caller with the most links loses one to make room for another caller", () => {
+test("at the link limit, a link of the caller with the most links is closed to admit another caller", () => {
   const limits = { ...DEFAULT_LIMITS, maxLinks: 32 };
   const driver = driverAt(200_000, limits);
   const refused: string[] = [];
@@ -107,14 +107,14 @@ test("the caller with the most links loses one to make room for another caller",
     const refuse = (): void => void refused.push(caller);
     driver.service.onLink({ caller, unsentBytes: 0, send: NOTHING, close: NOTHING, refuse });
   };
-  // An eighth is reserved for outbound links.
+  // An eighth of `maxLinks` is reserved for outbound links.
   for (let count = 0; count < 28; count += 1) open("greedy");
   expect(refused).toEqual([]);
   open("modest");
   expect(refused).toEqual(["greedy"]);
 });
 
-test("questions and compressed records beyond the share of their sender are not served", () => {
+test("rejects probes and compressed records that exceed their sender's share of the rate limits", () => {
   const limits = { ...DEFAULT_LIMITS, maxRequestsOfAllPerSecond: 4, maxInflatedBytesPerSecond: 4 };
   const driver = driverAt(200_000, limits);
   const link: Link = {

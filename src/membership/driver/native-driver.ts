@@ -17,14 +17,14 @@ import type { MessageSide } from "./message-links.js";
 import { MESSAGE_FRAMES_FACTOR, type MessageLinks } from "./message-links.js";
 import { type OpenLink, OpenLinks } from "./open-links.js";
 
-/** Scanning or sending this number of records costs as much as one probe. */
+/** Scanning `RECORDS_PASSED` records, or sending `RECORDS_SENT` records, costs as much as answering one probe. */
 const RECORDS_PASSED = 100;
 const RECORDS_SENT = 10;
 
-/** What the driver reports to the bridge to legacy peers. */
+/** The callbacks through which the driver notifies the legacy protocol bridge. */
 export interface BridgeHooks {
   onDialect(address: string, dialect: Dialect): void;
-  /** Another member named these legacy peers. */
+  /** Another member reported the addresses of these legacy peers. */
   onLegacyPeers(addresses: readonly string[]): void;
   /** Another member got no answer from this legacy peer. */
   onSilentLegacyPeer(address: string): void;
@@ -55,7 +55,7 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
   readonly #core: Node;
   readonly #options: NativeDriverOptions;
   #lastInboundId = 0;
-  /** The mesh has given the core an input, whose effects wait until the mesh has ended its step. */
+  /** True if the mesh has given the core an input whose effects must be executed after the mesh finishes its step. */
   #isDrainDue = false;
 
   constructor(options: NativeDriverOptions) {
@@ -237,7 +237,7 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
     };
   }
 
-  /** The short way for messages. Returns false if the core must see the frame. */
+  /** The fast path for application messages. Returns false if the frame must go through the core's `handle` instead. */
   #passMessages(linkId: number, frame: Frame, now: number): boolean {
     if (frame.type !== "messages" || frame.data.length === 0) return false;
     this.checkClock();
@@ -256,7 +256,7 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
     return false;
   }
 
-  /** Checks whether the link's partner may claim this address, and ends the link if not. */
+  /** Checks whether the remote peer may claim this address. If not, closes the link and returns true. */
   #isRefused(linkId: number, address: string): boolean {
     const link = this.links.get(linkId)?.link;
     if (link === undefined) return false;
@@ -299,7 +299,10 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
     this.#core.handle({ type: "link-ended", linkId, end: "timed-out", reason }, this.now());
   }
 
-  /** Logs with the legacy protocol's wording, although most native exchanges carry no records. */
+  /**
+   * Encodes a frame, counts it and logs it. The log lines use the legacy protocol's wording, although most native
+   * exchanges carry no records.
+   */
   #encode(frame: Frame, to: string): Uint8Array {
     if (frame.type === "probe" && frame.fingerprint !== undefined) {
       this.log.debug(`chose ${to} to send info`, { to, purpose: "exchange" });

@@ -1,5 +1,5 @@
-// A peer's open links. Decides which frames are sent at once and which wait for the reader, and
-// charges the waiting bytes to the remote caller.
+// Manages a peer's open links. Decides which frames are sent immediately and which are queued until the link drains,
+// and charges the queued bytes to the remote caller.
 
 import type { CallerAccounts } from "../../base/core/caller-accounts.js";
 import type { Holder } from "../../base/core/caller-shares.js";
@@ -9,13 +9,12 @@ import type { Frame } from "../core/links/frames.js";
 import { longestRecordBytes } from "../core/replication/frame-batches.js";
 import { SendQueue } from "./send-queue.js";
 
-/** The bytes of records in flight on one link: what a fast network carries in a round trip. */
+/** The maximum bytes of records in flight on one link. It is about what a fast network carries in one round trip. */
 const WINDOW_BYTES = 262_144;
 
-/** A link with fewer waiting bytes is not charged to the account that all links share. */
+/** A link with fewer queued bytes than this is not charged to the budget that all links share. */
 const COUNTED_BYTES = 4_096;
 
-/** The dependencies of {@link OpenLinks}. */
 export interface OpenLinksOptions {
   readonly limits: Limits;
   readonly accounts: CallerAccounts;
@@ -25,7 +24,6 @@ export interface OpenLinksOptions {
   onTooSlow(linkId: number): void;
 }
 
-/** A link that is open. */
 export interface OpenLink extends Holder {
   readonly id: number;
   readonly link: Link;
@@ -34,19 +32,22 @@ export interface OpenLink extends Holder {
   /** The address of the remote peer, as far as it has declared one. */
   partner: string;
   hasSaidHello: boolean;
-  /** Records that wait until the link has drained. */
+  /** The frames of records that are queued until the link has drained. */
   readonly waiting: SendQueue;
   /** The bytes of application messages that are held elsewhere for this link. */
   messageBytes: number;
-  /** What the link is charged in the account of all links. */
+  /** The bytes currently charged for this link to the budget that all links share. */
   countedBytes: number;
 }
 
-/** Sends on links, and closes those that are not read. */
+/** Sends frames on links, and closes the links whose reader is too slow. */
 export class OpenLinks {
-  /** The unsent bytes allowed per link: at least two of the longest records, or their member could not spread. */
+  /**
+   * The unsent bytes allowed per link. It is at least twice the longest possible record, because such a record could
+   * otherwise never be replicated.
+   */
   readonly maxUnsentBytes: number;
-  /** Records wait while more than this is in flight. */
+  /** Frames of records are queued while more than this many bytes are in flight. */
   readonly #windowBytes: number;
   readonly #options: OpenLinksOptions;
   readonly #links = new Map<number, OpenLink>();
@@ -72,7 +73,10 @@ export class OpenLinks {
     return most;
   }
 
-  /** Takes a slot for an inbound link; false if there is no room. The link keeps it until `release` or `letGo`. */
+  /**
+   * Reserves a slot for an inbound link, and returns false if none is available. The link keeps the slot until
+   * `release` is called, or until it is evicted through `letGo`.
+   */
   takePlace(id: number, { caller }: Link, letGo: () => void): boolean {
     // Without addresses, callers cannot be distinguished, and only the core's limit applies.
     if (caller === undefined) return true;
@@ -121,7 +125,10 @@ export class OpenLinks {
     return open.link;
   }
 
-  /** Sends a frame. Records are numerous, so they queue and let all other frames pass. */
+  /**
+   * Sends a frame. Frames of records can be numerous, so they are queued under backpressure, and all other frames
+   * overtake them.
+   */
   send(id: number, frame: Frame): void {
     const open = this.#links.get(id);
     if (open === undefined) return;
@@ -148,7 +155,7 @@ export class OpenLinks {
     this.#countUnsent(open);
   }
 
-  /** Records the bytes of messages that wait for this link, or have arrived on it incomplete. */
+  /** Records the bytes of application messages that are queued for this link, or have been partly received on it. */
   onMessagesHeld(id: number, bytes: number): void {
     const open = this.#links.get(id);
     if (open === undefined) return;

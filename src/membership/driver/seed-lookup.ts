@@ -4,7 +4,7 @@ import { formatAddress, parseAddress } from "../../base/core/address.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { SeedResolved } from "../core/discovery/seed-dials.js";
 
-/** Looks up a seed for the core. A name resolves to all its addresses, each with the seed's port. */
+/** Resolves a seed to addresses. A host name resolves to all its IP addresses, each with the seed's port. */
 export function lookUpSeed(
   environment: Pick<Environment, "lookup" | "suggested" | "setTimer">,
   seed: string,

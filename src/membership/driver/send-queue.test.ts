@@ -5,7 +5,7 @@ import type { Records } from "../core/replication/exchange-frames.js";
 import { wholeRecord } from "../core/table/own-member.js";
 import { SendQueue } from "./send-queue.js";
 
-test("rumors are sent before lists, and each kind stays in order", () => {
+test("sends rumor frames before member list frames, and keeps each kind in order", () => {
   const records = (seq: number): Records => ({
     type: "records",
     seq,
@@ -31,7 +31,7 @@ test("rumors are sent before lists, and each kind stays in order", () => {
   expect([waiting.take(), waiting.length]).toEqual([undefined, 0]);
 });
 
-test("the queue counts the metadata of rumors, which may become outdated, but not that of lists", () => {
+test("byteLength includes the metadata of queued rumors, but not that of queued member lists", () => {
   const value = "x".repeat(60_000);
   const record = wholeRecord({
     ...nativeRecord("10.0.0.2:7946"),

@@ -1,21 +1,22 @@
-// The send queue of one link. Rumors go before lists, since they are urgent; each kind keeps its order.
+// The send queue of one link. Rumors are sent before member lists, because they are urgent. Each kind keeps its order.
 
 import type { Frame, Rumors } from "../core/links/frames.js";
 import type { Records } from "../core/replication/exchange-frames.js";
 import type { SentRecord } from "../core/table/member-record.js";
 
-/** What a frame takes while it waits, and each record in it. */
+/** The estimated memory of a queued frame. `RECORD_BYTES` is added for each record in it. */
 const FRAME_BYTES = 200;
 const RECORD_BYTES = 8;
 
 /**
- * Frames of records that wait. Those of lists hold records that are known anyway, and take memory for the frames alone;
- * a rumor may be outdated by the time that it goes, and nobody else hold its record.
+ * Queues frames of records, and estimates their memory. The records in a member list frame are in the table anyway, so
+ * only the frame itself counts. A rumor's metadata counts too, because its record may be replaced in the table while it
+ * waits, leaving the queue with the only reference.
  */
 export class SendQueue {
   readonly #rumors: Rumors[] = [];
   readonly #records: Records[] = [];
-  /** About what they take. */
+  /** The estimated memory used by the queued frames. */
   byteLength = 0;
 
   get length(): number {
@@ -28,7 +29,7 @@ export class SendQueue {
     else this.#records.push(frame);
   }
 
-  /** The next one to send; undefined when none waits. */
+  /** Removes and returns the next frame to send, or undefined if the queue is empty. */
   take(): Frame | undefined {
     const frame = this.#rumors.shift() ?? this.#records.shift();
     if (frame !== undefined) this.byteLength -= bytesOf(frame);

@@ -1,5 +1,5 @@
-// The members that have a capability, and the overlay among them. While members of an older release are live,
-// that overlay passes over them, and needs links that membership does not keep.
+// Tracks the members that have a given capability, and the overlay among them. While members of an older release lack
+// the capability, that overlay skips them, so it needs links that membership does not maintain.
 
 import type { LiveMember } from "../../membership/core/table/member-capabilities.js";
 import {
@@ -16,7 +16,7 @@ export class CapableMembers {
   readonly #context: Pick<ServiceContext, "membership" | "links">;
   readonly #capability: number;
   #live: ReadonlyMap<string, LiveMember> | undefined;
-  /** Undefined while every member has the capability. */
+  /** Our neighbours among the capable members. Undefined while every member has the capability. */
   #ownNeighbours: ReadonlySet<string> | undefined;
 
   constructor(context: Pick<ServiceContext, "membership" | "links">, capability: number) {
@@ -24,12 +24,12 @@ export class CapableMembers {
     this.#context = context;
   }
 
-  /** A new set once they have changed. */
+  /** Our neighbours among the capable members. A new set is returned after they change. */
   get neighbours(): ReadonlySet<string> {
     return this.#ownNeighbours ?? this.#context.membership.neighbours();
   }
 
-  /** Returns true if the list has changed. */
+  /** Refreshes the view from the member list, and returns true if that list has changed. */
   update(now: number): boolean {
     const { links, membership } = this.#context;
     const live = membership.liveMembers();

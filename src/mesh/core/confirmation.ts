@@ -1,21 +1,24 @@
-// Which of the members that matter have confirmed something. A confirmation counts for one boot of a member, so
-// one that restarts must confirm again, and one that fails or leaves is no longer awaited.
+// Tracks which members have confirmed something, such as an update. A confirmation is valid for one process instance of
+// a member. A member that restarts must confirm again, and a member that fails or leaves is not waited for.
 
-/** The members that a confirmation is about. */
+/** The members whose confirmations are needed. */
 export interface Audience {
-  /** The generation of each live member that matters, this peer excluded. */
+  /** The generation of each live member that must confirm, excluding this peer. */
   members(): ReadonlyMap<string, number>;
   /** The members whose application thread is blocked. They cannot confirm. */
   readonly blocked: ReadonlySet<string>;
 }
 
-/** Whether a wait can do without a blocked member, given the generations of the members that have confirmed. */
+/** Decides whether a wait may skip a blocked member, given the generations of the members that have confirmed. */
 export type Spares = (address: string, confirmed: ReadonlyMap<string, number>) => boolean;
 
-/** For a wait that any serving member can satisfy in place of a blocked one. */
+/**
+ * Skips blocked members once any member has confirmed. Use it if any serving member can substitute for a blocked
+ * member.
+ */
 export const ONCE_SUPPLIED: Spares = (_address, confirmed) => confirmed.size > 0;
 
-/** The confirmations of one thing. */
+/** Collects the members' confirmations of a single item. */
 export class ConfirmationTally {
   /** The generation in which each member confirmed. */
   readonly confirmed = new Map<string, number>();
@@ -34,7 +37,10 @@ export class ConfirmationTally {
     }
   }
 
-  /** A member that `isIgnored` need not confirm, whether it is blocked or not. */
+  /**
+   * Whether all required members have confirmed. A member for which `isIgnored` returns true is not required, whether
+   * or not it is blocked.
+   */
   isComplete(spares?: Spares, isIgnored?: (address: string) => boolean): boolean {
     for (const address of this.awaited(spares)) if (isIgnored?.(address) !== true) return false;
     return true;

@@ -1,54 +1,62 @@
-// How far this peer has joined its cluster. Each feature names the stage that it waits for.
+// Tracks this peer's progress in joining its cluster. Each feature chooses the stage that it waits for.
 
 import type { Service, ServiceContext } from "./service.js";
 
 /**
- * - `seeking`: its seeds lead to others, and it has met none;
- * - `listening`: it knows no other address, but members may remember its own, so it gives them time to find it;
- * - `met`: it has met members, and its list may still lack some;
- * - `agreed`: its list has matched another member's. This stage is final;
- * - `alone`: it is the first member, or the last, or it has stopped waiting for its seeds.
+ * The stages of a join:
+ * - `seeking`: the peer's seeds may lead to other peers, but it has not met any yet;
+ * - `listening`: the peer knows no other address, but members may remember its address, so it gives them time to dial
+ *   it;
+ * - `met`: the peer has met members, but its list may still be incomplete;
+ * - `agreed`: the peer's list has matched another member's. This stage is final;
+ * - `alone`: the peer is the first member or the last member, or it has stopped waiting for its seeds.
  */
 export type JoinStage = "seeking" | "listening" | "met" | "agreed" | "alone";
 
 /** What membership knows about the join. */
 export interface JoinFacts {
-  /** The state of the other members: `none` until there has been one. */
+  /** The state of the other members. It is `none` until this peer has known another member. */
   others(): "none" | "present" | "failed" | "left";
   /** Whether a seed may lead to another peer. */
   leadsToOthers(): boolean;
   isListComplete(): boolean;
-  /** For how long the oldest other member has run. */
+  /** How long the oldest other member has been running. */
   oldestAgeMs(now: number): number;
   /** The errors of the seeds that did not answer; empty if all did. */
   seedFaults(): string;
 }
 
-/** Why members may find a peer that knows no other address. */
+/** The reason why a peer that knows no other address may still get in contact with members. */
 export type FoundBy = "fixed-port" | "saved-members";
 
-/** How long it listens. Members redial a seed that has gone once a second, and it dials saved members itself. */
+/**
+ * How long the peer stays in the `listening` stage. With a fixed port, it waits for members, which redial a lost seed
+ * once a second. With saved members, it dials them itself.
+ */
 const LISTEN_MS: Record<FoundBy, number> = { "fixed-port": 2_000, "saved-members": 3_000 };
-/** Just over one period of that redial: the shortest wait in which a restarted seed is found. */
+/** The shortest wait in which members find a restarted seed: just over their one-second redial interval. */
 const SHORT_LISTEN_MS = 1_100;
-/** A process that was busy with its start needs this long to greet the members that have dialled it. */
+/**
+ * The time that a process that was busy starting up needs to complete the handshake with members that have already
+ * dialled it.
+ */
 const GREETING_MS = 200;
 
 interface JoinContext extends Pick<ServiceContext, "later"> {
-  /** Calls back with the present time, and has the services updated afterwards. */
+  /** Calls `call` with the current time, and updates the services afterwards. */
   run(call: (now: number) => void): void;
 }
 
-/** The join of one peer. */
+/** Tracks the join stage of one peer. */
 export class Join implements Service {
   readonly #context: JoinContext;
   readonly #facts: JoinFacts;
   readonly #foundBy: FoundBy | undefined;
   readonly #observers: (() => void)[] = [];
   readonly #startedAtMs: number;
-  /** Infinity once the peer has stopped listening. */
+  /** When the listening period ends. Infinity if the peer is not listening. */
   #listensUntilMs: number;
-  /** When a call with a short timeout needs the precaution to end. */
+  /** The time by which the precautionary listening must end, so that a call with a short timeout does not fail. */
   #neededAtMs = Infinity;
   #reported: JoinStage | undefined;
   #hasAgreed = false;
@@ -79,12 +87,12 @@ export class Join implements Service {
     return this.stage === "seeking";
   }
 
-  /** Whether it went on without its cluster, and has not found it since. */
+  /** Whether the peer stopped waiting for its seeds, and has not found its cluster since. */
   get hasGoneAlone(): boolean {
     return this.#hasGivenUp && this.stage !== "agreed";
   }
 
-  /** Ends the wait for the seeds, which are still dialled. */
+  /** Stops waiting for the seeds. They continue to be dialled. */
   goAlone(): void {
     this.#context.run((now) => {
       this.#hasGivenUp = true;
@@ -92,7 +100,7 @@ export class Join implements Service {
     });
   }
 
-  /** Whether this peer came through a seed, and does not know all of the cluster behind it yet. */
+  /** Whether this peer is joining through a seed, and does not have the cluster's complete member list yet. */
   get isLearning(): boolean {
     const { stage } = this;
     return stage === "seeking" || (stage === "met" && this.#facts.leadsToOthers());
@@ -103,7 +111,7 @@ export class Join implements Service {
     return this.#listensUntilMs !== Infinity && this.stage !== "agreed";
   }
 
-  /** What the peer waits for; undefined if nothing. */
+  /** A description of what the peer is waiting for, or undefined if it has joined. */
   get waitsFor(): string | undefined {
     switch (this.stage) {
       case "seeking": {
@@ -122,8 +130,8 @@ export class Join implements Service {
   }
 
   /**
-   * Whether the peer is alone, or has agreed and listens no more. A peer that has acted on that keeps it when
-   * newcomers arrive.
+   * Whether the peer is alone, or its list has matched another member's and it has stopped listening. Once this has
+   * returned true it stays true, even when newcomers arrive.
    */
   hasJoined(): boolean {
     this.#hasJoined ||= this.stage === "alone" || (this.stage === "agreed" && !this.#isCautious);
@@ -136,9 +144,9 @@ export class Join implements Service {
   }
 
   /**
-   * A call that needs the join has this timeout. Listening on a fixed port is only a precaution, which must not make
-   * the call fail: it takes at most half of the time. A signal may stand for any timeout or none, so it leaves the
-   * shortest safe wait.
+   * Shortens the listening period for a call that waits for the join and has this timeout. Listening on a fixed port is
+   * only a precaution and must not make the call fail, so it takes at most half of the timeout. An abort signal may
+   * stand for any timeout or none, so with a signal only the shortest safe wait remains.
    */
   fitInto(timeoutMs: number | undefined, hasSignal = false): void {
     if (hasSignal) this.fitSafelyInto(0);
@@ -146,7 +154,7 @@ export class Join implements Service {
       this.#listenAtMostUntil((now) => now + Math.floor(timeoutMs / 2));
   }
 
-  /** Like {@link fitInto}, but always leaves the time in which a restarted seed is found. */
+  /** Like {@link fitInto}, but always leaves enough time for members to find a restarted seed. */
   fitSafelyInto(timeoutMs: number): void {
     const waitMs = Math.max(Math.floor(timeoutMs / 2), GREETING_MS);
     this.#listenAtMostUntil((now) => Math.max(now + waitMs, this.#startedAtMs + SHORT_LISTEN_MS));
@@ -161,7 +169,7 @@ export class Join implements Service {
     const isOver = now >= this.#listensUntilMs;
     if (isOver) this.#listensUntilMs = Infinity;
     const stage = isOver ? this.stage : before;
-    // A newcomer that arrives meanwhile does not prolong the precaution.
+    // A newcomer that arrived during the listening period does not delay the join beyond that period.
     this.#hasJoined ||=
       isOver && this.#foundBy === "fixed-port" && stage === "met" && !this.isLearning;
     if (stage === this.#reported && !isOver) return;
@@ -185,7 +193,10 @@ export class Join implements Service {
     });
   }
 
-  /** Members that have all just begun may be a restarted seed and its newcomers, which the others have yet to find. */
+  /**
+   * Keeps listening only until the oldest member has run for the listening period. Members that have all just started
+   * may be a restarted seed and its newcomers, which the rest of the cluster has yet to find.
+   */
   #listenAfterAgreeing(now: number): void {
     if (this.#listensUntilMs === Infinity) return;
     const leftMs = LISTEN_MS["fixed-port"] - this.#facts.oldestAgeMs(now);

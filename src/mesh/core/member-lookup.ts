@@ -5,15 +5,15 @@ import type { LiveMember } from "../../membership/core/table/member-capabilities
 /** A member's status. `legacy` means that it speaks the legacy protocol, which has no messages. */
 export type PeerStatus = "live" | "legacy" | "failed" | "left" | "unknown";
 
-/** The links among members, as far as this peer knows. */
+/** The overlay graph as far as this peer knows it: each member's neighbours. */
 export type Overlay = ReadonlyMap<string, Iterable<string>>;
 
-/** The member list, as messages see it. */
+/** The mesh's view of the member list. */
 export interface Membership {
   /** Our advertised address. */
   readonly address: string;
   statusOf(address: string): PeerStatus;
-  /** When our boot began, in milliseconds since 2024. It changes if our clock is corrected. */
+  /** When this process instance started, in milliseconds since 2024. It changes if our clock is corrected. */
   generation(): number;
   /** A member's generation, or 0 if it is unknown. */
   generationOf(address: string): number;
@@ -22,13 +22,16 @@ export interface Membership {
    * counts as having requests and topics until its hello arrives.
    */
   capabilitiesOf(address: string): number;
-  /** The other live native members. The map is replaced when one joins, goes, restarts or is reclassified. */
+  /**
+   * The other live native members. A new map is returned after a member joins, dies, restarts or changes its
+   * capabilities.
+   */
   liveMembers(): ReadonlyMap<string, LiveMember>;
   /** The links among the members that support requests. Each call builds a new map. */
   overlay(): Overlay;
   /** The time of day, in milliseconds since 2024. */
   wallMs(now: number): number;
-  /** The same by the median of our clock and those of linked members. */
+  /** The time of day according to the median of our clock and the clocks of linked members. */
   commonMs(now: number): number;
   /** Our neighbours, whatever their capabilities. The set is replaced when they change. */
   neighbours(): ReadonlySet<string>;

@@ -1,4 +1,4 @@
-// Delivers frames, facts and timeouts to a list of services, and collects what they ask for.
+// Delivers frames, facts and timeouts to a list of services, and collects their effects.
 
 import type { Rejection } from "../../base/core/rejection.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
@@ -20,26 +20,29 @@ interface FrameRoute {
   readonly handle: (link: ReadyLink, frame: never, now: number) => void;
 }
 
-/** A service's methods are bound once, because a look-up on so many classes is slow. */
+/**
+ * A service and its scheduling state. Its methods are bound once, because a method look-up across so many classes is
+ * slow.
+ */
 interface Runner {
   readonly service: AnyService;
   readonly timesOutAlone: boolean;
   readonly update: Service["update"] | undefined;
   readonly nextAtMs: (() => number) | undefined;
-  /** Its deadline when it was last asked. */
+  /** The service's next deadline, as of the last time it was queried. */
   atMs: number;
-  /** Whether it has had an input since then. */
+  /** Whether the service has received an input since its deadline was last queried. */
   isConcerned: boolean;
 }
 
 /** The services of one peer, as one pure state machine. */
 export class MeshCore {
   readonly context: ServiceContext;
-  /** Whether an input has concerned all services since {@link nextTimeoutMs}. */
+  /** Whether an input has affected all services since the last call of {@link nextTimeoutMs}. */
   concernsAll = false;
   readonly #all: Runner[] = [];
   readonly #runners = new Map<AnyService | undefined, Runner>();
-  /** The first deadline that concerns all services. */
+  /** The earliest deadline at which all services must be updated. */
   #dueAtMs = Number.POSITIVE_INFINITY;
   readonly #routes = new Map<string, FrameRoute>();
   readonly #fullLinks = new Set<number>();
@@ -85,7 +88,7 @@ export class MeshCore {
     }
   }
 
-  /** Includes a service in the next steps; by default, all of them. */
+  /** Marks a service to be updated in the next steps. Without an argument, it marks all services. */
   concern(service?: AnyService): void {
     const runner = this.#runners.get(service);
     if (runner === undefined) this.concernsAll = true;
@@ -97,7 +100,7 @@ export class MeshCore {
     this.onFact({ type: "link-ready", link }, now);
   }
 
-  /** The send queue of a link has filled up, or has room again. */
+  /** Reports that a link's send queue has filled up, or has capacity again. */
   onLinkFull(linkId: number, isFull: boolean, now: number): void {
     this.concern();
     if (isFull) return void this.#fullLinks.add(linkId);
@@ -142,9 +145,9 @@ export class MeshCore {
     }
   }
 
-  /** When {@link onTimeout} has something to do; undefined for never. */
+  /** When {@link onTimeout} must next be called, or undefined if never. */
   nextTimeoutMs(): number | undefined {
-    // Any service may have asked for a link.
+    // Always query the links' deadline, because any service may have requested a link.
     let atMs = this.context.links.nextAtMs();
     this.#dueAtMs = atMs;
     for (const runner of this.#all) {
@@ -161,12 +164,12 @@ export class MeshCore {
     return this.#effects.length;
   }
 
-  /** Updates the concerned services, and returns their effects since the last step, in order. */
+  /** Updates the marked services, and returns all effects since the last step, in order. */
   step(now: number): readonly MeshEffect[] {
     if (now >= this.#dueAtMs) this.concern();
     const { concernsAll } = this;
     for (const runner of this.#all) {
-      // After a stall, shards must notice it before a request reaches them.
+      // Also update services whose deadline has passed, so that shards detect a stall before a request reaches them.
       runner.isConcerned ||= now >= runner.atMs;
       if (concernsAll || runner.isConcerned) runner.update?.(now, !concernsAll);
     }

@@ -10,7 +10,10 @@ import { Paths } from "./paths.js";
 const RELAY = "10.0.0.3:7946";
 const INBOUND = [OTHER, RELAY, OWN];
 
-/** A peer with a link to RELAY. `hear` returns the types of the frames that it sends, and what it reports. */
+/**
+ * Builds a peer with a link to RELAY. `hear` delivers a frame to it, and returns the types of the frames that it sends
+ * and the events that it reports.
+ */
 function linked() {
   const lone = new LoneMessagesCore();
   const listener = { onLinkReady: () => "ready", onLinkOver: () => "over", onData: () => "data" };
@@ -21,7 +24,7 @@ function linked() {
   return { lone, hear, named };
 }
 
-test("a tunnel ends when a piece is missing, and delivers nothing after it", () => {
+test("a tunnel closes when a data chunk is missing, and delivers nothing after the gap", () => {
   const { hear } = linked();
   const piece = (seq) => hear("tunnel-data", INBOUND, { seq, data: Uint8Array.of(seq) });
   expect(hear("tunnel-open", INBOUND)).toEqual(["ready"]);
@@ -30,7 +33,7 @@ test("a tunnel ends when a piece is missing, and delivers nothing after it", () 
   expect(piece(2)).toEqual(["tunnel-close"]);
 });
 
-test("a tunnel ends when its probe is not acknowledged", () => {
+test("a tunnel closes when its probe is not acknowledged", () => {
   const { lone, hear, named } = linked();
   hear("tunnel-open", INBOUND);
   expect(named(lone.tell("onFact", { type: "link-wanted", address: OTHER }))).toEqual([
@@ -43,11 +46,11 @@ test.each([
   ["that did not come from the previous hop", "tunnel-open", [RELAY, OTHER, OWN]],
   ["of a stranger", "tunnel-open", ["10.9.9.9:1", RELAY, OWN]],
   ["that accepts what was not offered", "tunnel-accept", INBOUND],
-])("ignores a frame %s", (_, type, route) => {
+])("ignores a tunnel frame %s", (_, type, route) => {
   expect(linked().hear(type, route)).toEqual([]);
 });
 
-test("a relay closes a tunnel for which it has no link, or too large a backlog", () => {
+test("a relay closes a tunnel if it has no link to the next hop, or if the backlog for that link is too large", () => {
   const { lone, hear } = linked();
   const piece = () => hear("tunnel-data", [RELAY, OWN, OTHER], { data: new Uint8Array(400_000) });
   expect(piece()).toEqual(["tunnel-close"]);
@@ -60,7 +63,7 @@ test("a relay closes a tunnel for which it has no link, or too large a backlog",
   ]);
 });
 
-test("the codec keeps a frame, and rejects a route of more than 16 members", () => {
+test("the codec round-trips a tunnel frame, and rejects a route of more than 16 members", () => {
   const codec = new MessageCodec().add(TUNNEL_CODEC);
   const copyOf = (frame) => codec.decode(encodeMessage(frame, codec), new RejectionCounter());
   const frame = {

@@ -1,6 +1,6 @@
-// The path to a member that this peer cannot link to: a tunnel through other members, which the services use like
-// any link. A tunnel opens only after an offer has come back over its route, so nothing is sent to a member that has
-// crashed. It ends when a direct link is ready, and sends nothing while it is idle.
+// Tunnels to members that this peer cannot link to directly. A tunnel runs through other members, and services use it
+// like any link. It opens only after an offer has been accepted over its route, so no data is sent to a member that has
+// crashed. A tunnel closes when a direct link becomes ready, and sends nothing while it is idle.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
@@ -9,14 +9,20 @@ import type { Service, ServiceContext, ServiceFacts, ServiceFrames } from "./ser
 import { Tunnel, type TunnelFrame } from "./tunnel.js";
 import { WAYS_TRIED_AT_ONCE, waysToTry } from "./ways.js";
 
-/** After this long without a link to a live member, and then this often, ways through other members are tried. */
+/**
+ * Routes through other members are tried after this long without a link to a live member, and then retried at this
+ * interval.
+ */
 const SEARCH_AFTER_MS = 1_000;
-/** What a relay adds to a link that is full. Beyond it the tunnels end, so that they cannot cost it the link. */
+/**
+ * The maximum bytes that a relay queues on a link that is already full. Beyond that it closes the tunnels, so that
+ * their traffic cannot get the link itself closed.
+ */
 const MAX_RELAYED_BACKLOG_BYTES = 1_048_576;
-/** The approximate memory of a frame beside its piece. */
+/** The approximate memory of a frame, excluding its data. */
 const FRAME_OVERHEAD_BYTES = 512;
 
-/** Hears of tunnels what membership reports of links. */
+/** Receives the same events for tunnels that membership reports for links. */
 interface TunnelListener {
   onLinkReady(link: ReadyLink): void;
   onLinkOver(linkId: number): void;
@@ -26,15 +32,15 @@ interface TunnelListener {
 
 interface Search {
   dueAtMs: number;
-  /** The ids of the latest offers. */
+  /** The ids of the most recent tunnel offers that we sent. */
   offers: number[];
 }
 
-/** The tunnels that end at this peer, and the forwarding of others. */
+/** Manages the tunnels that end at this peer, and relays the frames of other peers' tunnels. */
 export class Paths implements Service<TunnelFrame> {
   readonly #context: ServiceContext;
   readonly #listener: TunnelListener;
-  /** By link id. */
+  /** The open tunnels, by link id. */
   readonly #tunnels = new Map<number, Tunnel>();
   readonly #searches = new Map<string, Search>();
   /** The bytes forwarded to each link since it became full. */
@@ -49,7 +55,8 @@ export class Paths implements Service<TunnelFrame> {
       this.#open(link, frame, from);
     }),
     "tunnel-open": this.#handler((link, frame, from) => {
-      // Both ends may open one at the same moment. An older one is stale.
+      // Keep the newest existing tunnel, because both ends may open a tunnel at the same moment. Any older tunnel is
+      // stale.
       for (const stale of this.#to(from).slice(0, -1)) this.close(stale);
       this.#open(link, frame, from);
     }),
@@ -99,13 +106,16 @@ export class Paths implements Service<TunnelFrame> {
     return this.#tunnels.get(linkId);
   }
 
-  /** Sends a piece of the message stream, or a probe without one. */
+  /** Sends a chunk of the message stream, or a liveness probe if `data` is undefined. */
   send(tunnel: Tunnel, data: Uint8Array | undefined, now: number): void {
     const seq = tunnel.onSent(data?.length ?? 0, now);
     this.#send(tunnel, { type: "tunnel-data", seq, ...(data && { data }) });
   }
 
-  /** The tunnels share `limits.maxUnsentBytesOfAll`, and the one that exceeds it ends. */
+  /**
+   * Records the bytes held for a tunnel. All tunnels share `limits.maxUnsentBytesOfAll`, and the tunnel that exceeds
+   * that limit is closed.
+   */
   onHeld(tunnel: Tunnel, bytes: number): void {
     tunnel.heldBytes = bytes;
     let total = 0;
@@ -142,7 +152,7 @@ export class Paths implements Service<TunnelFrame> {
     search.dueAtMs = now + SEARCH_AFTER_MS;
     report({ type: "member-unreached", address }, now);
     if ((membership.capabilitiesOf(address) & CAPABILITIES.tunnels) === 0) return;
-    // The offers of the last round may still be accepted over a slow line.
+    // Keep the previous round's offers, because their acceptance may still arrive over a slow connection.
     search.offers = search.offers.slice(-WAYS_TRIED_AT_ONCE);
     for (const [link, way] of waysToTry(this.#context, address, CAPABILITIES.tunnels)) {
       const id = Math.floor(random() * 2 ** 52);
@@ -151,13 +161,16 @@ export class Paths implements Service<TunnelFrame> {
     }
   }
 
-  /** Forwards the frames for others, and handles those that a live member sent to this peer. */
+  /**
+   * Wraps a frame handler. Frames for other peers are relayed, and `handle` gets only the frames that a live member
+   * addressed to this peer.
+   */
   #handler(handle: (link: ReadyLink, frame: TunnelFrame, from: string, now: number) => void) {
     return (link: ReadyLink, frame: TunnelFrame, now: number): void => {
       const { membership } = this.#context;
       const { route } = frame;
       const index = route.indexOf(membership.address);
-      // So no frame can go round in a circle, and no tunnel runs inside another.
+      // Accept a frame only from its previous hop, over a direct link. This prevents routing loops and nested tunnels.
       if (route[index - 1] !== link.address || link.linkId >= FIRST_TUNNEL_ID) return;
       const [from = "", next] = [route[0], route[index + 1]];
       if (next !== undefined) this.#forward(link, frame, next);
@@ -198,7 +211,7 @@ export class Paths implements Service<TunnelFrame> {
     const capabilities = this.#context.membership.capabilitiesOf(address);
     const link = { linkId: this.#nextLinkId++, address, process: 0, capabilities };
     this.#tunnels.set(link.linkId, new Tunnel(frame, link, carrier));
-    // If the tunnel ends, the next search begins at once.
+    // If the tunnel closes, the search for a new route starts immediately.
     this.#searches.set(address, { dueAtMs: 0, offers: [] });
     this.#context.later(() => this.#listener.onLinkReady(link));
   }

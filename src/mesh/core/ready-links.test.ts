@@ -5,7 +5,9 @@ function link(linkId: number, address: string) {
   return { linkId, address, process: 1, capabilities: 1 };
 }
 
-/** Also returns the links that were requested since the last call. */
+/**
+ * `usedBy` runs the timer at the given time, and returns the addresses whose links were requested since its last call.
+ */
 function newLinks() {
   let used: string[] = [];
   const links = new ReadyLinks((address) => used.push(address));
@@ -30,7 +32,7 @@ test("a wanted link is requested until it is ready, and then kept alive", () => 
   expect(usedBy(LINK_REFRESH_MS)).toEqual(["a"]);
 });
 
-test("a link is no longer requested after its last user releases it", () => {
+test("stops requesting a link after its last user releases it", () => {
   const { links, usedBy } = newLinks();
   links.want("a", 0);
   links.want("a", 0);
@@ -41,7 +43,7 @@ test("a link is no longer requested after its last user releases it", () => {
   expect(links.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
 });
 
-test("only a limited number of links open at once, and the next opens when one is ready", () => {
+test("opens at most MAX_LINKS_WANTED links at a time, and opens the next when one becomes ready", () => {
   const { links, usedBy } = newLinks();
   for (let index = 0; index <= MAX_LINKS_WANTED; index += 1) links.want(`${index}`, 0);
   expect(usedBy(0)).toHaveLength(MAX_LINKS_WANTED);
@@ -49,7 +51,7 @@ test("only a limited number of links open at once, and the next opens when one i
   expect(usedBy(1)).toEqual([`${MAX_LINKS_WANTED}`]);
 });
 
-test("the newer of two links to a member is used, and the older one after it ends", () => {
+test("uses the newer of two links to a member, and falls back to the older link when the newer one closes", () => {
   const { links } = newLinks();
   links.add(link(1, "a"), 0);
   links.add(link(2, "a"), 0);

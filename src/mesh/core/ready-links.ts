@@ -3,23 +3,23 @@
 import { nextTickMs } from "../../base/core/ticks.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 
-/** Links that are opened at once because messages need them; other members wait for their turn. */
+/** The maximum number of links that are being opened for messages at one time. Further members are queued. */
 export const MAX_LINKS_WANTED = 32;
 /** The retry interval for a link that is needed but missing. */
 export const LINK_RETRY_MS = 250;
-/** How often a link that is only kept is refreshed, so that it is not closed as idle. */
+/** How often a link that is only being kept open is marked as used, so that it is not closed as idle. */
 export const LINK_REFRESH_MS = 5_000;
-/** How often a link on which an answer is awaited must show that it works. */
+/** How often a link is checked for liveness while an answer is awaited on it. */
 export const LINK_CHECK_MS = 1_000;
-/** The ids of direct links are lower. */
+/** Link ids from this value upwards denote tunnels. Direct links have lower ids. */
 export const FIRST_TUNNEL_ID = 2 ** 48;
 
 type UseLink = (address: string, isAwaited: boolean, now: number) => void;
 
 interface Wish {
-  /** The number of users that wait for the member. */
+  /** The number of callers that are waiting for the member. */
   waiting: number;
-  /** The number of users that only keep a link of their overlay. */
+  /** The number of callers that only keep the link open as part of their overlay. */
   keeping: number;
   /** When to request the link next. */
   dueAtMs: number;
@@ -29,9 +29,12 @@ interface Wish {
 export class ReadyLinks {
   readonly #use: UseLink;
   readonly #links = new Map<number, ReadyLink>();
-  /** Newest last. If a link hangs, a second one is opened beside it. */
+  /**
+   * The ready links to each member, newest last. A member can have several, because a second link is opened if the
+   * first hangs.
+   */
   readonly #byAddress = new Map<string, ReadyLink[]>();
-  /** For each member, the link that brought its latest request. */
+  /** For each member, the link on which its latest request arrived. */
   readonly #askedOver = new Map<string, ReadyLink>();
   readonly #wishes = new Map<string, Wish>();
   #dueAtMs = Number.POSITIVE_INFINITY;
@@ -59,8 +62,9 @@ export class ReadyLinks {
   }
 
   /**
-   * The link for answers to a member. The asker repeats a request if its link ends, but it may have closed any other
-   * link before it sent the request, and would then never miss the answer.
+   * The link on which to answer a member: preferably the link that its latest request arrived on. The requester retries
+   * if that link ends. It may already have closed any other link before sending the request, and would then never
+   * notice that the answer was lost.
    */
   backTo(address: string): ReadyLink | undefined {
     return this.#askedOver.get(address) ?? this.to(address);
@@ -70,7 +74,7 @@ export class ReadyLinks {
     return this.#links.values();
   }
 
-  /** The addresses whose newest direct link matches. */
+  /** The addresses whose newest direct link satisfies the predicate. */
   addressesWhere(isSuch: (link: ReadyLink) => boolean): string[] {
     return [...this.#byAddress.keys()].filter((address) => {
       const link = this.directTo(address);
@@ -103,8 +107,9 @@ export class ReadyLinks {
   }
 
   /**
-   * Requests a path to a member that the caller waits for: a link that is watched, or else a tunnel. A user that is
-   * only `keeping` gets a link if there can be one, at no cost. Each call must be matched by a {@link release}.
+   * Requests a path to a member. A `waiting` caller gets a link that is monitored for liveness, or else a tunnel. A
+   * `keeping` caller gets only a direct link, if one can be opened, without the cost of monitoring. Each call must be
+   * matched by a {@link release}.
    */
   want(address: string, now: number, role: "waiting" | "keeping" = "waiting"): void {
     const wish = this.#wishes.get(address) ?? { waiting: 0, keeping: 0, dueAtMs: Infinity };
@@ -123,7 +128,10 @@ export class ReadyLinks {
     if (wish.waiting + wish.keeping === 0) this.#wishes.delete(address);
   }
 
-  /** The time of a released wish stays: one idle wake-up costs less than a timer for each request. */
+  /**
+   * The deadline is not recomputed when a request is released, because one spurious wake-up costs less than resetting a
+   * timer for each request.
+   */
   nextAtMs(): number {
     return this.#dueAtMs;
   }

@@ -1,26 +1,26 @@
-// The links over which a service keeps its copies up to date: which are in use, what is being fetched over each,
-// and the pace of the pages that answer the other end's fetches.
+// Manages the links over which a service replicates its data: which links are in use, what is being fetched over each,
+// and the pacing of the pages that answer the other end's fetches.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { ServiceContext, ServiceFacts } from "./service.js";
 import { TransferWindow } from "./transfer-window.js";
 
 /**
- * The pages that a link gets in one turn of the event loop. More follow once it has taken them, so the network sets
- * the pace, and live traffic goes in between.
+ * The bytes of pages that are sent on a link in one event-loop iteration. More follow once the link has flushed them,
+ * so the network sets the pace and live traffic is interleaved.
  */
 const WINDOW_BYTES = 128 * 1_024;
 const TURN_MS = 1;
-/** After this long without a page, other links may fetch the same. */
+/** If a link delivers no page for this long, the same data may be fetched over another link. */
 const SILENCE_MS = 1_000;
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** One link in use. A fetch needs no retry: it is answered, or the link ends. */
+/** One link in use. Fetches need no retries, because each is either answered or its link ends. */
 export class ReplicaLink<Fetch = unknown> {
   readonly linkId: number;
   readonly address: string;
   readonly window = new TransferWindow<number>(WINDOW_BYTES);
-  /** Our fetches under way, oldest first. */
+  /** Our fetches in flight, oldest first. */
   readonly fetches = new Map<string, Fetch>();
   silentAtMs = NEVER;
 
@@ -38,21 +38,27 @@ export class ReplicaLink<Fetch = unknown> {
     this.silentAtMs = now + SILENCE_MS;
   }
 
-  /** Each acknowledged page lets another go, so a transfer also advances over a link that is never empty. */
+  /**
+   * Sends one more page for each acknowledged page, so that a transfer also advances over a link whose send queue is
+   * never empty.
+   */
   onPageTaken(now: number): void {
     this.window.startNext(now);
   }
 }
 
-/** What the links need from their service. */
+/** The callbacks that `ReplicaLinks` needs from its service. */
 export interface LinksOwner<Link> {
-  /** Begins with all heads, so that a change that was lost with an earlier link is noticed. */
+  /**
+   * Starts using a link. The service begins by sending all its heads (latest versions), so that a change that was lost
+   * with an earlier link is detected.
+   */
   open(link: ReadyLink, now: number): Link;
-  /** A link has begun or ended, or the neighbours have changed. */
+  /** Called when a link has opened or closed, or the neighbours have changed. */
   onChange(): void;
 }
 
-/** The links in use: those to neighbours, and those on which the other end has spoken first. */
+/** The links used for replication: links to neighbours, and links on which the other end has started replicating. */
 export class ReplicaLinks<Link extends ReplicaLink> {
   readonly used = new Map<number, Link>();
   readonly #context: Pick<ServiceContext, "hasRoom">;
@@ -96,7 +102,7 @@ export class ReplicaLinks<Link extends ReplicaLink> {
     this.#owner.onChange();
   }
 
-  /** Whether a link that is not silent fetches this. */
+  /** Whether this key is being fetched over a link that has not gone silent. */
   isFetching(key: string, now: number): boolean {
     for (const { fetches, silentAtMs } of this.used.values()) {
       if (silentAtMs > now && fetches.has(key)) return true;
@@ -111,7 +117,7 @@ export class ReplicaLinks<Link extends ReplicaLink> {
     }
   }
 
-  /** When more pages may be sent, or a link falls silent. */
+  /** The next time at which more pages may be sent, or a link with a pending fetch counts as silent. */
   nextAtMs(): number {
     let atMs = NEVER;
     for (const { linkId, window, fetches, silentAtMs } of this.used.values()) {
@@ -121,7 +127,7 @@ export class ReplicaLinks<Link extends ReplicaLink> {
     return atMs;
   }
 
-  /** A new turn has begun. */
+  /** Resets the send windows, because a new event-loop iteration has begun. */
   onTimeout(): void {
     for (const { window } of this.used.values()) window.release();
   }

@@ -1,4 +1,5 @@
-// What a feature's core is to the mesh. It has the shape of a membership `Module`: frames, facts and a deadline.
+// The interface that a feature's core implements for the mesh. Like a membership `Module`, it handles frames and facts,
+// and has a deadline.
 
 import type { Limits } from "../../base/core/limits.js";
 import type { Random } from "../../base/core/random.js";
@@ -15,17 +16,21 @@ export interface Message {
 /** What the mesh reports to every service. */
 export type MeshFact =
   | { readonly type: "link-ready"; readonly link: ReadyLink }
-  /** The send queue of a link was full, and has room again. */
+  /** A link's send queue was full, and has capacity again. */
   | { readonly type: "link-room"; readonly link: ReadyLink }
   | { readonly type: "link-over"; readonly link: ReadyLink }
-  /** A service waits for a member to which there is no direct link. It recurs until there is one. */
+  /**
+   * A service is waiting for a member to which there is no direct link. This fact repeats until a direct link exists.
+   */
   | { readonly type: "link-wanted"; readonly address: string }
-  /** Dialling that member has not helped, and it is time to try ways through others. It recurs too. */
+  /**
+   * Dialling the member has not succeeded, so it is time to try routes through other members. This fact also repeats.
+   */
   | { readonly type: "member-unreached"; readonly address: string }
   | { readonly type: "member-dead"; readonly address: string; readonly status: "failed" | "left" }
   /** {@link ServiceContext.blocked} has changed. */
   | { readonly type: "member-blocked" }
-  /** The wall clock jumped ahead of `now`: it was set, or the machine slept. */
+  /** The wall clock jumped by `byMs` relative to the monotonic clock, because it was set or the machine slept. */
   | { readonly type: "clock-stepped"; readonly byMs: number };
 
 /** One handler for each type of frame. */
@@ -42,44 +47,44 @@ export type ServiceFacts = {
   readonly [Each in MeshFact as Each["type"]]?: (fact: Each, now: number) => void;
 };
 
-/** One entry in the mesh's list of services. */
+/** A feature's state machine, as the mesh runs it. */
 export interface Service<Frame extends Message = never> {
-  /** One of `CAPABILITIES`. The service hears nothing of links to peers that lack it. */
+  /** One of `CAPABILITIES`. The service receives no frames or facts for links to peers that lack this capability. */
   readonly capability?: number;
-  /** Its deadlines come often, and concern no other service. */
+  /** Set if the service's deadlines are frequent and affect no other service, so that they wake only this service. */
   readonly timesOutAlone?: boolean;
   readonly frames?: ServiceFrames<Frame>;
   readonly facts?: ServiceFacts;
   /**
-   * Called after each input, except the frames and calls of other services. The members may have changed, unless
-   * the inputs were only its own.
+   * Called after each input, except for the frames and calls of other services. The member list may have changed,
+   * unless `hadOnlyOwnInput` is true.
    */
   update?(now: number, hadOnlyOwnInput: boolean): void;
-  /** When {@link onTimeout} or {@link update} has something to do; Infinity for never. */
+  /** When {@link onTimeout} or {@link update} must next be called, or Infinity if nothing is scheduled. */
   nextAtMs?(): number;
-  /** Does what is due, if anything. */
+  /** Runs any work that is due. */
   onTimeout?(now: number): void;
 }
 
-/** What every service may use. */
+/** The facilities that the mesh provides to every service. */
 export interface ServiceContext {
   readonly membership: Membership;
   readonly limits: Limits;
   readonly links: ReadyLinks;
   /** The live members that announce a blocked application thread, this peer included. */
   readonly blocked: ReadonlySet<string>;
-  /** The random number of this process, as sent in its hellos. */
+  /** The random ID of this process, as sent in its hellos. */
   readonly process: number;
   readonly random: Random;
-  /** Whether the send queue of a link has room. */
+  /** Whether a link's send queue has capacity for more messages. */
   hasRoom(linkId: number): boolean;
   send<Frame extends Message>(linkId: number, frame: Frame): void;
-  /** Delivers a fact to all services at once. */
+  /** Delivers a fact to all services synchronously. */
   report(fact: MeshFact, now: number): void;
   /** Counts and logs input that the service has dropped. */
   reject(reason: RejectionReason, example: string, count?: number): void;
-  /** Has all services updated, because they read what the caller has changed. */
+  /** Schedules an update of all services. Call it after changing state that other services read. */
   updateAll(): void;
-  /** Calls back after the current step, when the callee may use the service again. */
+  /** Runs `call` after the current step, when it is safe for the callback to re-enter the service. */
   later(call: () => void): void;
 }

@@ -1,11 +1,15 @@
-// Paces bulk transfers between two members: many pieces travel at once, within a window in bytes.
+// Flow control for bulk transfers between two members. Many pieces may be in flight at once, up to a window measured in
+// bytes.
 
 import { LinkedQueue } from "../../base/core/linked-queue.js";
 
-/** Sends one piece, or asks for one, and returns the bytes that it takes of the window. */
+/** Sends or requests one piece, and returns how many bytes of the window it occupies. */
 type Piece<Input> = (input: Input) => number;
 
-/** The pieces that wait for one member. Transfers under way go first, so that few are incomplete at once. */
+/**
+ * Queues the pieces for one member. Transfers that have already started go first, so that few transfers are incomplete
+ * at any time.
+ */
 export class TransferWindow<Input = void> {
   readonly #maxBytes: number;
   readonly #first = new LinkedQueue<Piece<Input>>();
@@ -25,19 +29,22 @@ export class TransferWindow<Input = void> {
     return this.waiting > 0;
   }
 
-  /** Takes room for a piece that need not queue. Returns false if it must. */
+  /**
+   * Reserves window space for a piece, so that it can be sent without queueing. Returns false if the piece must be
+   * queued.
+   */
   tryTake(bytes: number): boolean {
     if (this.hasWaiting || this.#bytes >= this.#maxBytes) return false;
     this.#bytes += bytes;
     return true;
   }
 
-  /** Queues the first piece of a transfer. An urgent one begins before the others. */
+  /** Queues the first piece of a transfer. An urgent transfer starts before other new transfers. */
   begin(piece: Piece<Input>, isUrgent = false): void {
     (isUrgent ? this.#urgent : this.#first).push(piece);
   }
 
-  /** Queues a piece of a transfer under way. */
+  /** Queues a further piece of a transfer that has already started. */
   proceed(piece: Piece<Input>): void {
     this.#further.push(piece);
   }
@@ -60,7 +67,9 @@ export class TransferWindow<Input = void> {
   }
 }
 
-/** The items from `offset` on, up to the one that reaches `maxBytes`. */
+/**
+ * Returns one page: the items from `offset` up to and including the item that brings their total size to `maxBytes`.
+ */
 export function pageAt<Item>(
   all: readonly Item[],
   offset: number,

@@ -1,5 +1,5 @@
-// One end of a tunnel: a message stream that other members forward. Nothing is sent twice. A tunnel that loses a
-// piece ends, as a link does, and the services repeat their work over the next one.
+// One end of a tunnel, which is a message stream that other members relay. Nothing is retransmitted. A tunnel that
+// loses a chunk closes, like a broken link, and the services retry over the next link or tunnel.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 
@@ -23,7 +23,7 @@ export interface TunnelFrame {
   readonly data?: Uint8Array;
 }
 
-/** A tunnel ends if it waits this long for the next acknowledgement. */
+/** A tunnel closes if the next acknowledgement does not arrive within this time. */
 const ACK_TIMEOUT_MS = 3_000;
 
 export class Tunnel {
@@ -32,15 +32,15 @@ export class Tunnel {
   readonly link: ReadyLink;
   /** The link to the first relay. */
   readonly carrier: ReadyLink;
-  /** Begins with this peer. */
+  /** The addresses along the tunnel, starting with this peer. */
   readonly route: readonly string[];
   unacknowledgedBytes = 0;
-  /** The bytes of messages that wait for it, or have arrived incomplete. */
+  /** The bytes of messages that are queued for this tunnel, or have been partly received on it. */
   heldBytes = 0;
   deadlineMs = Number.POSITIVE_INFINITY;
-  /** When it last sent a piece. */
+  /** When the tunnel last sent a chunk. */
   sentAtMs = Number.NEGATIVE_INFINITY;
-  /** The sizes of the unacknowledged pieces, oldest first. */
+  /** The sizes of the unacknowledged chunks, oldest first. */
   readonly #sizes: number[] = [];
   #acknowledged = 0;
   #received = 0;
@@ -52,7 +52,7 @@ export class Tunnel {
     this.route = route.toReversed();
   }
 
-  /** Returns the number of a new piece. */
+  /** Records a sent chunk, and returns its sequence number. */
   onSent(bytes: number, now: number): number {
     this.unacknowledgedBytes += bytes;
     this.sentAtMs = now;
@@ -60,14 +60,14 @@ export class Tunnel {
     return this.#acknowledged + this.#sizes.push(bytes);
   }
 
-  /** Returns false unless this is the next acknowledgement. */
+  /** Records an acknowledgement. Returns false if it is out of sequence. */
   onAck(seq: number, now: number): boolean {
     this.unacknowledgedBytes -= this.#sizes.shift() ?? 0;
     this.deadlineMs = this.#sizes.length > 0 ? now + ACK_TIMEOUT_MS : Number.POSITIVE_INFINITY;
     return seq === ++this.#acknowledged;
   }
 
-  /** Returns false unless this is the next piece. */
+  /** Records a received chunk. Returns false if it is out of sequence. */
   onPiece(seq: number): boolean {
     return seq === ++this.#received;
   }

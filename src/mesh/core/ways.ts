@@ -1,16 +1,16 @@
-// Finds ways through other members, along the links of the overlay.
+// Finds routes ("ways") to a member through other members, along the links of the overlay.
 
 import { randomIndex } from "../../base/core/random.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { Overlay } from "./member-lookup.js";
 import type { ServiceContext } from "./service.js";
 
-/** The members that forward a frame, beginning with one that we are linked to. */
+/** A route: the members that relay a frame, starting with a member that we are linked to. */
 export type Way = readonly string[];
 
 export const WAYS_TRIED_AT_ONCE = 3;
 
-/** The shortest way to each member that can be reached from the `linked` ones, the nearest first. */
+/** The shortest route to each member that is reachable from the `linked` members, nearest first. */
 export function shortestWays(
   linked: Iterable<string>,
   overlay: Overlay,
@@ -29,7 +29,10 @@ export function shortestWays(
   return ways;
 }
 
-/** A few ways to a member, each with a random first link, through members that have the capability. */
+/**
+ * Yields a few routes to a member, each starting on a different random link. Only members that have the capability are
+ * used as relays.
+ */
 export function* waysToTry(
   { membership, links, random }: ServiceContext,
   address: string,

@@ -1,4 +1,4 @@
-// The seed source of DNS SRV records.
+// A seed source that reads DNS SRV records.
 
 import type { SrvRecord } from "node:dns";
 import { knownOptions } from "../../base/call-options.js";
@@ -9,22 +9,25 @@ import { NameFiles } from "../../transport/dns/hosts-and-resolv-conf.js";
 import { DnsQueries, NameResolver } from "../../transport/dns/name-resolver.js";
 import { namedSource, type PeerLookup, type SeedSource } from "./seed-source.js";
 
-/** How long the look-ups of all targets may take, of the 10 s of a poll. */
+/** The time limit for resolving all SRV targets. It is part of the 10 s that a poll may take. */
 const TARGETS_TIMEOUT_MS = 2_000;
 
 type Ips = readonly string[];
 
 /** Options of {@link dnsSrv}. */
 export interface DnsSrvOptions {
-  /** The name servers to ask for the records and, before the system's, for their targets, as `ip` or `ip:port`. Default: those of the system. */
+  /**
+   * The name servers to query for the SRV records, as `ip` or `ip:port`. They are also queried for the records'
+   * targets, before the system's name servers. Default: those of the system.
+   */
   readonly servers?: readonly string[] | undefined;
 }
 
 /**
- * A seed source that returns the targets of a name's SRV records, with their ports. It uses the system's search
- * list for the name but not for the targets, and ignores priorities and weights.
+ * Creates a seed source that returns the targets of a name's SRV records, with their ports. It applies the system's DNS
+ * search list to the name but not to the targets, and ignores priorities and weights.
  *
- * @throws {@link GossipError} INVALID_OPTION.
+ * @throws {@link GossipError} INVALID_OPTION if `name` is not a DNS name.
  */
 export function dnsSrv(name: string, options: DnsSrvOptions = {}): SeedSource {
   const { servers } = knownOptions("dnsSrv", options, ["servers"]);
@@ -42,7 +45,7 @@ export function dnsSrv(name: string, options: DnsSrvOptions = {}): SeedSource {
         queries.ask<SrvRecord>(
           (resolver, onAnswer) => resolver.resolveSrv(candidate, onAnswer),
           (found, code = fault) => {
-            // A server that did not answer says more than a name that does not exist.
+            // Prefer to report a server error, which is more informative than a name that does not exist.
             if (code !== "ENOTFOUND" && code !== "ENODATA") fault = code;
             resolve(found);
           },
@@ -54,7 +57,7 @@ export function dnsSrv(name: string, options: DnsSrvOptions = {}): SeedSource {
         const message = `the SRV record for ${name} has the target ".", so there is no such service: check the name`;
         throw new GossipError("LOOKUP_FAILED", message);
       }
-      // A final dot keeps the search list away.
+      // A trailing dot keeps the search list from being applied to the target.
       const targets = offered.map(({ name: host, port }) => {
         const isSearched = files.candidatesOf(host).some((each) => each !== host);
         return { host: isSearched && parseAddress(`${host}.:1`) ? `${host}.` : host, port };
@@ -67,7 +70,10 @@ export function dnsSrv(name: string, options: DnsSrvOptions = {}): SeedSource {
   });
 }
 
-/** A target stays a name if the servers do not know it, or if the peer finds the same address: a certificate may need the name. */
+/**
+ * Resolves the targets through the given name servers. A target is kept as a name if those servers do not know it, or
+ * if the peer's own resolver finds the same address, because certificate validation may need the name.
+ */
 async function resolvedAt(
   servers: readonly string[],
   targets: readonly { readonly host: string; readonly port: number }[],

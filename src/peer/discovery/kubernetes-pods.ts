@@ -9,7 +9,7 @@ import { namedSource, type SeedSource } from "./seed-source.js";
 
 /** Options of {@link kubernetesPods}. */
 export interface KubernetesPodsOptions extends KubernetesOptions {
-  /** A label selector, as for `kubectl get pods -l`: `app=shop`. */
+  /** A label selector in the syntax of `kubectl get pods -l`, such as `app=shop`. */
   readonly selector: string;
   /** The port on which the pods' peers listen. Default: this peer's port. */
   readonly port?: number | undefined;
@@ -32,17 +32,18 @@ interface PodList {
   readonly rows?: readonly { readonly cells: readonly unknown[] }[];
 }
 
-/** A row has about 150 bytes, and a whole pod several kilobytes. */
+/** Requests the table format, because a row has about 150 bytes and a complete pod object has several kilobytes. */
 const TABLE = "application/json;as=Table;g=meta.k8s.io;v=v1, application/json";
 const PAGE_PODS = 100;
-/** A pod that has ended still shows its address, which another pod may have by now. */
+/** Excludes terminated pods. They still show their IP address, which may have been reassigned to another pod. */
 const NOT_ENDED = "status.phase!=Succeeded,status.phase!=Failed";
 
 /**
- * A seed source that returns the pods that match a selector. Pods that are not ready count, so that a cold start
- * forms one cluster. The pod's service account needs a Role that allows `list` on `pods`.
+ * Creates a seed source that returns the addresses of the pods that match a label selector. Pods that are not ready are
+ * included, so that a cold start forms a single cluster. The pod's service account needs a Role that allows `list` on
+ * `pods`.
  *
- * @throws {@link GossipError} INVALID_OPTION.
+ * @throws {@link GossipError} INVALID_OPTION if the selector is missing or the port is invalid.
  */
 export function kubernetesPods(options: KubernetesPodsOptions): SeedSource {
   const names = ["selector", "port", "namespace", "server", "serviceAccountDir"];
@@ -55,7 +56,7 @@ export function kubernetesPods(options: KubernetesPodsOptions): SeedSource {
   }
   let client: KubernetesClient | undefined;
   return namedSource(`k8s://${selector}`, async (signal, own) => {
-    // Loaded late, so that importing `gossip` does not load node:https.
+    // Imported lazily, so that importing `gossip` does not load node:https.
     client ??= new (await import("../../transport/kubernetes-client.js")).KubernetesClient(
       connection,
     );
@@ -63,13 +64,16 @@ export function kubernetesPods(options: KubernetesPodsOptions): SeedSource {
     const hosts = ips.map((ip) => (isIPv6(ip) ? `[${ip}]` : ip));
     if (hosts.length > 0)
       return hosts.map((host) => (port === undefined ? host : `${host}:${port}`));
-    // An empty answer would make each pod a cluster of its own.
+    // Fail instead of returning an empty list, which would make each pod start a cluster of its own.
     const message = `no pod with an IP address matches ${selector}: check the selector and the namespace`;
     throw new GossipError("LOOKUP_FAILED", message);
   });
 }
 
-/** The peer of a dual-stack pod may listen in one family only: presumably in `family`, which is ours (0 if unknown). */
+/**
+ * Lists the IP addresses of the matching pods. The peer in a dual-stack pod may listen on only one IP family, so we
+ * prefer `family`, which is our own (4 or 6, or 0 if unknown).
+ */
 async function listIps(
   client: KubernetesClient,
   labelSelector: string,
@@ -86,7 +90,7 @@ async function listIps(
   if (table.items !== undefined) return table.items.flatMap((pod) => ipOf(pod, family));
   const first = firstIpsOf(table);
   if (first?.every((ip) => family === 0 || isIP(ip) === family)) return first;
-  // Only the whole pod has its second address. Pages bound the memory.
+  // The table shows only a pod's first address, so fetch the complete pod objects. Paging bounds the memory.
   const ips: string[] = [];
   let next = "";
   do {
@@ -97,7 +101,10 @@ async function listIps(
   return ips;
 }
 
-/** Undefined if a column is missing: Kubernetes does not promise them. */
+/**
+ * The primary IP addresses in the table. Returns undefined if a column is missing, because Kubernetes does not
+ * guarantee the columns.
+ */
 function firstIpsOf({ columnDefinitions = [], rows }: PodList): string[] | undefined {
   const names = columnDefinitions.map(({ name }) => name);
   const [ipAt, statusAt] = [names.indexOf("IP"), names.indexOf("Status")];

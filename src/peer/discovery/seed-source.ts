@@ -9,25 +9,25 @@ import type { Environment } from "../../transport/host/environment.js";
 export const OBSERVED_PROJECT_SOURCE = "dev://observed-project";
 
 /**
- * Returns addresses to join through, as `host:port`; a bare host gets this peer's port. The peer polls it for as
- * long as it runs, and each answer replaces the last. `signal` aborts after 10 s, and when the peer stops.
- * `own` is the address that the peer advertises, once it has one.
+ * A function that discovers addresses to join through. It returns them as `host:port`, and a bare host gets this peer's
+ * port. The peer polls the function for as long as the peer runs, and each result replaces the previous one. `signal`
+ * is aborted after 10 s, or when the peer stops. `own` is the address that the peer advertises, once it has one.
  */
 export type SeedSource = (
   signal: AbortSignal,
   own?: string,
 ) => Promise<readonly string[]> | readonly string[];
 
-/** How a peer looks names up. This package's own sources get it as a third argument. @internal */
+/** The peer's DNS resolver. This package's own seed sources receive it as a third argument. @internal */
 export type PeerLookup = Environment["lookup"];
 
 /** The latest result of a {@link SeedSource}. */
 export interface SourceState {
-  /** Its latest answer, which stays in use while the source fails. */
+  /** The addresses from the latest successful poll. They stay in use while the source is failing. */
   readonly addresses: readonly string[];
-  /** When it gave that answer, in milliseconds since 1970; undefined before the first. */
+  /** When the source returned those addresses, in milliseconds since 1970. Undefined before its first answer. */
   readonly answeredAtMs: number | undefined;
-  /** What was wrong with the latest poll; undefined if nothing was. */
+  /** The error of the latest poll, or undefined if that poll succeeded. */
   readonly error: string | undefined;
 }
 
@@ -40,7 +40,7 @@ export interface SourceAnswer {
 const MAX_ADDRESSES = 10_000;
 const MAX_ADDRESS_LENGTH = 300;
 
-/** Gives a function the name that `peer.seeds()` and the log show. */
+/** Sets the name under which `peer.seeds()` and the log show a source. */
 export function namedSource(name: string, source: SeedSource): SeedSource {
   return Object.defineProperty(source, "name", { value: name });
 }

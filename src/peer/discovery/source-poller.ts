@@ -1,4 +1,5 @@
-// Polls one seed source, and hands each answer to the peer. A source only suggests addresses: it removes nobody.
+// Polls one seed source, and passes each result to the peer. A source only suggests addresses, and never removes
+// members.
 
 import { formatAddress, parseAddress } from "../../base/core/address.js";
 import { backoffMs } from "../../base/core/random.js";
@@ -11,28 +12,33 @@ import {
 } from "./seed-source.js";
 
 const TIMEOUT_MS = 10_000;
-/** Polls are frequent while the peer is alone, and at first, when other members may be starting too. */
+/**
+ * The backoff between polls while the peer is alone, and for the first polls, when other members may be starting too.
+ */
 const FREQUENT = { baseMs: 500, maxMs: 5_000 };
 const FREQUENT_POLLS = 10;
 const SETTLED = { baseMs: 500, maxMs: 30_000 };
-/** A project's processes restart at each save, on new ports, and do not dial their observer. */
+/**
+ * The backoff for an agent that observes a project in development. It polls often, because the project's processes
+ * restart on new ports at each save, and do not dial the agent.
+ */
 const OBSERVING = { baseMs: 500, maxMs: 500 };
 
-/** What a poller needs of its peer. */
+/** What a poller needs from its peer. */
 export interface SourceUser {
   readonly address: string;
   readonly environment: Pick<Environment, "setTimer" | "wallClockMs" | "random" | "lookup">;
   /** How many addresses are dialled in one attempt. */
   readonly maxAddresses: number;
   members(): ReadonlyMap<string, unknown>;
-  /** Whether a dial has found no other peer at the address. */
+  /** Whether a dial has shown that no other peer is at the address. */
   isTried(address: string): boolean;
-  /** The addresses to dial from now on. */
+  /** Replaces the addresses that are dialled for this source. */
   suggest(addresses: readonly string[]): void;
   onError(error: string): void;
 }
 
-/** The polls of one source. */
+/** Polls one source repeatedly, with backoff. */
 export class SourcePoller {
   state: SourceState = { addresses: [], answeredAtMs: undefined, error: undefined };
   readonly #source: SeedSource;
@@ -44,7 +50,7 @@ export class SourcePoller {
   constructor(source: SeedSource, user: SourceUser) {
     this.#source = source;
     this.#user = user;
-    // The source may use the peer, which does not exist yet.
+    // Defer the first poll, because the source may use the peer, which is still being constructed.
     this.#cancel = user.environment.setTimer(() => void this.#poll(), 0);
   }
 
@@ -73,7 +79,7 @@ export class SourcePoller {
       const delayMs = backoffMs(this.#polls, pace, environment.random);
       this.#cancel = environment.setTimer(() => void this.#poll(), delayMs);
     } catch {
-      // Only a worker that has died throws here, and the peer has stopped with it.
+      // This throws only if the worker thread has died, in which case the peer has stopped too.
     }
   }
 
@@ -82,14 +88,16 @@ export class SourcePoller {
     const [first = own] = addresses;
     const only = addresses.length === 1 ? parseAddress(first) : undefined;
     if (only?.hostType === "name" && first !== own) {
-      // A sole replica may find itself under a name, as in an SRV record.
+      // Resolve the name, because a sole replica may be listed under a host name, as in an SRV record, and must
+      // recognise itself.
       environment.lookup(only.host, (ips) => {
         const isOwn = ips.some((ip) => formatAddress(ip, only.port) === own);
         if (!this.#isStopped) suggest([isOwn ? own : first]);
       });
       return;
     }
-    // Strangers come first, because dialling them joins two groups. Each poll takes another sample.
+    // Unknown addresses come first, because dialling them may merge two groups. Each poll takes a different random
+    // sample.
     const members = this.#user.members();
     const isKnown = (address: string) =>
       (members.has(address) && members.size > 1) || this.#user.isTried(address);

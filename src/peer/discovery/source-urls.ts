@@ -1,4 +1,4 @@
-// Seed sources as text, for flags, variables and config files.
+// Parses seed sources that are given as URLs, in command-line flags, environment variables and config files.
 
 import { KUBERNETES_OPTIONS } from "../../transport/kubernetes-client.js";
 import { dnsSrv } from "./dns-srv.js";
@@ -20,7 +20,7 @@ export function sourceAt(url: string): SeedSource | undefined {
       ...(port !== undefined && { port: Number(port) }),
     });
   } catch {
-    // The setting's message shows the right form.
+    // The caller reports an invalid setting, with a message that shows the correct form.
     return undefined;
   }
 }

@@ -28,15 +28,15 @@ export interface EngineSetup {
   readonly nativeBase?: SharedMembers | undefined;
   readonly listener: EngineListener;
   readonly beginning: Beginning;
-  /** Receives each step, for the simulator's checkers. */
+  /** Observes each step of the peer. The simulator's checkers use it. */
   readonly observer?: PeerObserver | undefined;
 }
 
-/** The part of the setup that the peer supplies. Its network adds the rest. */
+/** The part of the setup that the peer supplies. The peer's network layer adds the rest. */
 export type EngineOrder = Pick<
   EngineSetup,
   "address" | "options" | "environment" | "listener" | "beginning"
 >;
 
-/** Builds the mesh on the links of the native protocol. A legacy engine has none, and never calls it. */
+/** Builds the mesh on the links of the native protocol. A legacy engine has no links, and never calls it. */
 export type NewMesh = (base: MeshBase) => MessageSide;

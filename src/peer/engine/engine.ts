@@ -1,4 +1,5 @@
-// The operations that a peer can ask of its membership protocol, and the table that lets them cross threads.
+// Defines the operations of a peer's membership engine, and the table that describes how to proxy them to a worker
+// thread.
 
 import type { Fingerprint } from "../../base/core/fingerprint.js";
 import { Histogram } from "../../base/core/histogram.js";
@@ -26,9 +27,13 @@ import type { ExplainedStep } from "./explained-step.js";
 import { type EngineStats, queuesOf } from "./stats.js";
 
 /**
- * How a worker's proxy performs an operation. A `read` asks the worker each time, a `cached` answer holds until the
- * worker reports a change, and a `write` does nothing after the stop. Reads still work then, from a copy. So a read
- * needs no argument, or takes a member's address. `fallback` is the result for which there is no copy.
+ * How the proxy for a worker thread performs an operation:
+ * - `read` queries the worker each time;
+ * - `cached` reuses the answer until the worker reports a change;
+ * - `write` is a no-op after the engine has stopped.
+ *
+ * Reads still work after the stop, from a copy of the final state. A read must therefore take either no argument or a
+ * member's address. `fallback` is the result when the copy has no value, or a write is skipped.
  */
 export type Operation<Field> = [Field] extends [(...argv: infer Argv) => infer Result]
   ?
@@ -65,13 +70,19 @@ export const OPERATIONS = {
 
 export type OperationName = keyof typeof OPERATIONS;
 
-/** All that the rest of a peer may use: the table's operations, and what each thread answers by itself. */
+/**
+ * The part of the engine that the rest of a peer may use: the operations in `OPERATIONS`, and those that each thread
+ * answers locally.
+ */
 export type EngineApi = Pick<
   Engine,
   OperationName | "address" | "mayOwn" | "capabilitiesOf" | "checkWake"
 >;
 
-/** Runs a peer's membership. Features that only the native protocol has give empty answers without it. */
+/**
+ * Runs a peer's membership protocol. Queries that only the native protocol supports return empty results in a legacy
+ * engine.
+ */
 export abstract class Engine {
   readonly address: string;
   abstract readonly native: Node | undefined;
@@ -118,7 +129,7 @@ export abstract class Engine {
   abstract stop(): void;
   protected abstract announceLeave(now: number): void;
   protected abstract stepsOf(address: string): readonly TimedStep[];
-  /** The own version and the members, for the snapshot. */
+  /** Our own version and the members, to be saved in the snapshot. */
   protected abstract kept(now: number): { version: number; members: KeptMember[] };
 
   /** Accepts inbound links. */
@@ -126,7 +137,10 @@ export abstract class Engine {
     return this.driver?.service;
   }
 
-  /** Whether the list has matched another member's since it last grew, or there is no native member to compare with. */
+  /**
+   * Whether our list has matched another member's since we last added a member. After the first such match it stays
+   * true. It is also true if there is no native member to compare with.
+   */
   get isListComplete(): boolean {
     return true;
   }
@@ -166,7 +180,7 @@ export abstract class Engine {
     return this.native?.links(this.now) ?? [];
   }
 
-  /** The members that keep crashing. */
+  /** The members that are in a crash loop. */
   crashLoops(): readonly CrashLoop[] {
     return this.native?.crashLoops(this.now) ?? [];
   }

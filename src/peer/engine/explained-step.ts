@@ -1,9 +1,9 @@
-// A step in what a peer knows of another, as an application sees it: with its time of day.
+// A step in a member's history as applications see it, with its wall-clock time.
 
 import type { TimedStep } from "../../membership/core/table/history.js";
 
-/** What {@link Peer.explain} gives. */
+/** A history step as {@link Peer.explain} returns it, with its wall-clock time. */
 export type ExplainedStep = TimedStep & {
-  /** When, in milliseconds since 1970 by the peer's wall clock. */
+  /** When the step happened, in milliseconds since 1970 by the peer's wall clock. */
   readonly at: number;
 };

@@ -1,8 +1,8 @@
-// A peer's figures as one flat list of names and numbers, for generic displays.
+// Flattens a peer's statistics into one list of names and numbers, for generic displays.
 
 import type { PeerStats } from "./stats.js";
 
-/** All numeric figures. Nested ones are named by their path, such as `queues.links.length`. */
+/** All numeric statistics. Nested values are named by their path, such as `queues.links.length`. */
 export function flatFigures(stats: PeerStats): Record<string, number> {
   const figures: Record<string, number> = {};
   collect(stats, "", figures);

@@ -1,4 +1,4 @@
-// The engine of `failureDetection: "immediate"`: the legacy protocol alone.
+// The engine for `failureDetection: "immediate"`, which runs only the legacy protocol.
 
 import type { PeerInfo } from "../../base/core/record.js";
 import type { RejectionReason } from "../../base/core/rejection.js";

@@ -1,4 +1,4 @@
-// Adds the figures of the legacy protocol to the native ones.
+// Adds the statistics of the legacy protocol to those of the native protocol.
 
 import { addedUp } from "../../base/core/histogram.js";
 import { REJECTION_REASONS } from "../../base/core/rejection.js";

@@ -1,4 +1,4 @@
-// The default engine: the native protocol, and the legacy peers that its bridge reaches.
+// The default engine. It runs the native protocol, and reaches legacy peers through a bridge.
 
 import { startGeneration } from "../../base/core/own-record.js";
 import type { PeerInfo } from "../../base/core/record.js";
@@ -17,13 +17,13 @@ import { Engine } from "./engine.js";
 import type { EngineSetup, NewMesh } from "./engine-setup.js";
 import { withLegacyStats } from "./legacy-stats.js";
 
-/** Runs a `Node` and a `LegacyBridge`, and answers for the members of both. */
+/** Runs a `Node` and a `LegacyBridge`, and presents the members of both as one list. */
 export class NativeEngine extends Engine {
   readonly native: Node;
   readonly onCall: CallHandler = (call, respond) => this.bridge.driver.onCall(call, respond);
   protected readonly bridge: LegacyBridge;
   protected readonly driver: NativeDriver;
-  /** The exchanges that had found equal lists when the latest member was listed. */
+  /** The number of exchanges that had found equal lists at the time the latest member joined. */
   #matchesBefore = 0;
   #hasMatched = false;
 
@@ -130,7 +130,7 @@ export class NativeEngine extends Engine {
     this.bridge.driver.stop();
   }
 
-  /** Both protocols announce at the same time, so that each has the whole timeout. */
+  /** Both protocols announce the leave concurrently, so that each gets the full timeout. */
   protected announceLeave(now: number): void {
     this.bridge.core.leave(now);
     this.native.leave(now);

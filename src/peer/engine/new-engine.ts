@@ -1,4 +1,4 @@
-// Chooses the engine.
+// Creates the engine that the `failureDetection` option selects.
 
 import type { Engine } from "./engine.js";
 import type { EngineSetup, NewMesh } from "./engine-setup.js";

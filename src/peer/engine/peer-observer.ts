@@ -1,4 +1,4 @@
-// An observer that sees each step of a peer at once, before the application does. The simulator's checkers use
+// An observer that sees each step of a peer synchronously, before the application does. The simulator's checkers use
 // it.
 
 import type { PeerInfo } from "../../base/core/record.js";
@@ -7,7 +7,7 @@ import type { HistoryStep } from "../../membership/core/table/history.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { TableChange } from "../../membership/core/table/membership-table.js";
 
-/** Is called synchronously, and in order, with each step of a peer. */
+/** Receives each step of a peer, synchronously and in order. */
 export interface PeerObserver {
   /** A record in the legacy table changed. */
   onRecordChange(change: RecordChange): void;
@@ -15,7 +15,7 @@ export interface PeerObserver {
   onTableChange(change: TableChange): void;
   /** A step was added to a member's history. */
   onHistoryStep(address: string, step: HistoryStep): void;
-  /** The application is about to get this event. */
+  /** The application is about to receive this event. */
   onMemberEvent(event: MemberEvent): void;
   /** The application wrote this info. */
   onInfoWritten(info: PeerInfo): void;

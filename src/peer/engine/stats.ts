@@ -1,4 +1,4 @@
-// The figures that a peer reports about itself.
+// The statistics that a peer reports about itself.
 
 import type { SharedResource } from "../../base/core/caller-accounts.js";
 import type { HistogramFigures } from "../../base/core/histogram.js";
@@ -24,7 +24,7 @@ export type QueueName =
   | EngineQueue
   | RequestQueue
   | TopicQueue
-  /** Events that wait for the slowest reader of `events()`. */
+  /** The events that are queued for the slowest reader of `events()`. */
   | "events";
 
 type EngineQueue =
@@ -35,57 +35,60 @@ type EngineQueue =
   | "links"
   | "rumors"
   | "connections"
-  /** Bytes that wait on the link with the longest queue. */
+  /** The bytes that are queued on the link with the longest send queue. */
   | "unsentBytes";
 
-/** The figures of the membership protocols. */
+/** The statistics of the membership protocols. */
 export interface EngineStats extends Readonly<LegacyCounters & NodeCounters> {
-  /** Live members, this peer included. */
+  /** The number of live members, including this peer. */
   readonly liveMembers: number;
-  /** Members that failed or left and are remembered. */
+  /** The number of members that failed or left and are still remembered. */
   readonly deadMembers: number;
-  /** Addresses that wait to be dialled. */
+  /** The number of addresses that are waiting to be dialled. */
   readonly candidates: number;
-  /** Seeds. */
+  /** The number of seeds that this peer dials. */
   readonly seeds: number;
-  /** Calls of this peer that have not ended. */
+  /** The number of this peer's legacy protocol calls that are in flight. */
   readonly callsUnderWay: number;
-  /** Links to and from others, of the native protocol. */
+  /** The number of inbound and outbound links of the native protocol. */
   readonly links: number;
-  /** Connections to others, open or being made. */
+  /** The number of connections to other peers that are open or being established. */
   readonly connections: number;
-  /** Frames received and sent over links, by kind. Unreadable ones count as `rejected`. */
+  /** The frames received over links, by kind. Frames that cannot be decoded are counted in `rejected` instead. */
   readonly framesIn: Readonly<FrameCounts>;
-  /** See {@link framesIn}. */
+  /** The frames sent over links, by kind. See also {@link framesIn}. */
   readonly framesOut: Readonly<FrameCounts>;
-  /** Their bytes, without those that gRPC, TLS and TCP add. */
+  /** The bytes of the frames received, by kind, excluding the overhead of gRPC, TLS and TCP. */
   readonly bytesIn: Readonly<FrameCounts>;
-  /** See {@link bytesIn}. */
+  /** The bytes of the frames sent, by kind. They are counted like {@link bytesIn}. */
   readonly bytesOut: Readonly<FrameCounts>;
-  /** Exchanges over links that this peer began, by outcome. */
+  /** The exchanges that this peer started over links, by outcome. */
   readonly exchanges: Readonly<ExchangeOutcomes>;
   readonly queues: Readonly<Record<EngineQueue, QueueFill>>;
-  /** How far this peer distrusts its own timers: 0 is good, 8 is worst. */
+  /**
+   * The local health score, from 0 (good) to 8 (worst). A higher score means that this peer has been slow, and
+   * lengthens its timeouts.
+   */
   readonly healthScore: number;
-  /** How long answers took: of probes on links, and of calls in the protocol of the original program. */
+  /** A histogram of round-trip times, for probes on links and for calls in the legacy protocol. */
   readonly roundTrips: HistogramFigures;
   /**
-   * How long rumors took to arrive: the time that each peer on the way held them, plus half a round trip for
-   * each link. It compares no clocks. It leaves out updates that came by an exchange, or over a link whose
-   * round trip is not known yet.
+   * A histogram of how long rumors took to arrive: the time that each peer on the path held them, plus half a round
+   * trip for each link. It does not depend on synchronized clocks. It excludes updates that arrived in an exchange, or
+   * over a link whose round-trip time is not known yet.
    */
   readonly arrivals: HistogramFigures;
-  /** How often the peer rejected input from others, by reason. */
+  /** How many times this peer rejected input from other peers, by reason. */
   readonly rejected: Readonly<Record<RejectionReason, number>>;
 }
 
-/** The figures of presence and maps in {@link Peer.stats}. */
+/** The statistics of presence and maps in {@link Peer.stats}. */
 export interface StateFigures extends MapFigures, PresenceFigures {
-  /** Reads of presence or maps that met a value which does not match the schema. */
+  /** The number of reads of presence or maps that found a value that does not match the schema. */
   readonly invalidStateReads: number;
 }
 
-/** The result of {@link Peer.stats}: counts since the start, and current sizes. */
+/** The result of {@link Peer.stats}: counters since the peer started, and current sizes. */
 export interface PeerStats
   extends EngineStats,
     Readonly<OwnershipFigures>,
@@ -102,18 +105,19 @@ export interface PeerStats
   readonly callsReported: Readonly<Record<CallOutcome, number>>;
   /** Events dropped because a reader of `events()` was too slow. */
   readonly eventsDropped: number;
-  /** How often a function of the application failed: its logger, or the option `allow`. */
+  /** How many times one of the application's callbacks failed: its logger, or the `allow` option. */
   readonly callbacksFailed: number;
   /**
-   * Connections of others that were not accepted, as when `limits.maxInboundConnections` were open. Where no file
-   * descriptor is left, the platform closes them unseen.
+   * The number of inbound connections that were not accepted, for example because `limits.maxInboundConnections` was
+   * reached. It excludes connections that the platform closes when no file descriptor is left, because the peer never
+   * sees those.
    */
   readonly connectionsNotAccepted: number;
   /** How often a bug in this package kept the peer from processing input. */
   readonly faults: number;
 }
 
-/** The fill of an engine's queues. `held` gives each one's size, which defaults to 0. */
+/** The length and limit of each engine queue. `held` gives the lengths, which default to 0. */
 export function queuesOf(
   limits: Limits,
   held: Partial<Record<keyof EngineStats["queues"], number>>,

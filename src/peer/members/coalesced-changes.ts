@@ -35,7 +35,9 @@ export class CoalescedChanges<Value, Item> implements AsyncItems<Item> {
     this.#onEnd = onEnd;
   }
 
-  /** Takes the present state of all items, and notes how it differs from `known`: by default, the last update. */
+  /**
+   * Records how the `present` state of all items differs from `known`, which defaults to the state of the last update.
+   */
   update(present: ReadonlyMap<string, Value>, known = this.#known): void {
     if (this.#isOver) return;
     for (const [key, after] of present) this.#note(key, known.get(key), after);
@@ -46,7 +48,7 @@ export class CoalescedChanges<Value, Item> implements AsyncItems<Item> {
     this.#give();
   }
 
-  /** Ends the changes. A fault is thrown to the reader once. */
+  /** Ends the iteration. If `fault` is given, it is thrown to the reader once. */
   end(fault?: unknown): void {
     if (this.#isOver) return;
     this.#isOver = true;
@@ -72,7 +74,7 @@ export class CoalescedChanges<Value, Item> implements AsyncItems<Item> {
     return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
   }
 
-  /** The reader stopped reading, as by `break`. */
+  /** Called when the reader stops iterating, for example with `break`. */
   return(): Promise<IteratorResult<Item, undefined>> {
     this.#pending.clear();
     this.end();

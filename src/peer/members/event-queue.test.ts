@@ -1,4 +1,4 @@
-// The event queue of one reader: its order, its bound and its end.
+// Tests the event queue of one reader: its order, its size limit and how it closes.
 
 import { expect, test } from "vitest";
 import { memberDetail } from "../../../test/support/member-detail.js";
@@ -47,7 +47,7 @@ test("a full queue drops its oldest events, and reports their count before the r
   expect(await queue.next()).toEqual(given(7));
 });
 
-test("after close, queued events can still be read, and every later read is done", async () => {
+test("after close, queued events can still be read, and then every read reports done", async () => {
   const { queue, closed } = newQueue(1);
   queue.push(eventNo(1));
   queue.push(eventNo(2));

@@ -4,24 +4,24 @@ import { onAbort } from "../../base/abort-listeners.js";
 import type { AsyncItems } from "../../base/async-items.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";
 
-/** Some events were dropped, since their reader was too far behind. */
+/** Emitted in place of events that were dropped because the reader fell too far behind. */
 export interface EventsDropped {
-  /** The tag of the union. */
+  /** Identifies this event as a report of dropped events. */
   readonly type: "events-dropped";
-  /** How many events were dropped, oldest first. `members()` still has the present state. */
+  /** How many events were dropped. The oldest events are dropped first. Call `members()` to get the current state. */
   readonly count: number;
 }
 
-/** An event with its time. */
+/** A membership event, together with the time at which it happened. */
 export type TimedEvent = MemberEvent & {
-  /** When, in milliseconds since 1970 by the peer's wall clock. */
+  /** When the event happened, in milliseconds since 1970 by the peer's wall clock. */
   readonly at: number;
 };
 
-/** An event of {@link Peer.events}. */
+/** An item that {@link Peer.events} yields: a membership event, or a notice that events were dropped. */
 export type PeerEvent = TimedEvent | EventsDropped;
 
-/** The queue of one reader, as the iterator that it reads from. */
+/** The bounded event queue of one reader, which is also the async iterator that the reader consumes. */
 export class EventQueue implements AsyncItems<PeerEvent> {
   readonly #maxQueued: number;
   readonly #onClose: (queue: EventQueue) => void;
@@ -40,7 +40,7 @@ export class EventQueue implements AsyncItems<PeerEvent> {
     return this.#events.length;
   }
 
-  /** Adds an event. Returns the number of events dropped to make room. */
+  /** Adds an event. Returns the number of events that were dropped because the queue was full. */
   push(event: TimedEvent): number {
     if (this.#isClosed) return 0;
     const waiting = this.#waiting.shift();
@@ -76,7 +76,7 @@ export class EventQueue implements AsyncItems<PeerEvent> {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** The reader stopped reading, as by `break`. */
+  /** Called when the reader stops iterating, for example with `break`. */
   return(): Promise<IteratorResult<PeerEvent, undefined>> {
     this.#events = [];
     this.#dropped = 0;
@@ -122,7 +122,8 @@ export class EventReaders {
 
   onEvent(event: MemberEvent): void {
     if (this.#queues.size === 0) return;
-    // The spread comes last: V8 is several times slower where a key follows it. And a worker's event has its own time.
+    // The spread comes last, because V8 is several times slower if a key follows it, and because an event from a worker
+    // thread already has its own time.
     const timed = { at: this.#wallClockMs(), ...event };
     for (const queue of this.#queues) this.dropped += queue.push(timed);
   }

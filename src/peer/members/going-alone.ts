@@ -1,4 +1,4 @@
-// The option `aloneAfterMs`: a peer whose seeds have been absent for that long stops waiting for them.
+// Implements the option `aloneAfterMs`: a peer whose seeds have not answered for that long stops waiting for them.
 
 import { warnOnce } from "../../base/logger.js";
 import { WakeUpTimer } from "../../base/wake-up-timer.js";
@@ -18,15 +18,17 @@ interface Context {
   readonly environment: Environment;
   readonly join: Join;
   readonly seeds: Seeds;
-  /** The handshakes that failed for a wrong key, including those with members that are no seeds. */
+  /**
+   * The number of handshakes that failed because of a wrong key, including handshakes with members that are not seeds.
+   */
   wrongKeyCount(): number;
 }
 
-/** Decides when one peer goes on alone. */
+/** Decides when a peer stops waiting for its seeds and continues without a cluster. */
 export class GoingAlone {
   readonly #context: Context;
   readonly #timer: WakeUpTimer;
-  /** Undefined while the peer does not seek. */
+  /** The time since which no seed has answered. Undefined unless the join is in the `seeking` stage. */
   #absentSinceMs: number | undefined;
   #wrongKeyCount = 0;
   #isStopped = false;
@@ -37,12 +39,12 @@ export class GoingAlone {
       try {
         this.look();
       } catch {
-        // Only a worker that has died throws here, and the peer has stopped with it.
+        // This throws only if the worker thread has died, in which case the peer has stopped too.
       }
     });
   }
 
-  /** Call when the peer may have begun to seek. */
+  /** Checks whether to continue alone. Call it whenever the join may have entered the `seeking` stage. */
   look(): void {
     const { options, environment, join, seeds } = this.#context;
     const { aloneAfterMs, minMembers, logger } = options;
@@ -55,7 +57,7 @@ export class GoingAlone {
     const wrongKeyCount = this.#context.wrongKeyCount();
     const isAnswered = seeds.haveAnswer || wrongKeyCount > this.#wrongKeyCount;
     this.#wrongKeyCount = wrongKeyCount;
-    // A member that has refused this peer may only be restarting, so the time counts anew.
+    // Any answer restarts the timer, even a refusal, because the member that refused this peer may only be restarting.
     if (isAnswered || this.#absentSinceMs === undefined) this.#absentSinceMs = now;
     if (isAnswered || !seeds.areAllTried || now < this.#absentSinceMs + aloneAfterMs)
       return this.#timer.set(now + LOOK_PERIOD_MS);

@@ -80,7 +80,7 @@ export function checkAskTimeout({ timeoutMs = ASK_LINKS_TIMEOUT_MS }: AskLinksOp
   throw new GossipError("INVALID_OPTION", message);
 }
 
-/** Throws for a member that cannot be asked for links. */
+/** Throws if the member cannot be asked for its links, because it is dead or is a legacy peer. */
 function checkHasLinks({ address, status, dialect }: MemberDetail): void {
   if (status !== "live") {
     const message = `${address} has ${status}: only a live member can be asked for its links`;

@@ -20,7 +20,9 @@ import {
 import type { Environment } from "../../transport/host/environment.js";
 import { type Change, CoalescedChanges } from "./coalesced-changes.js";
 
-/** How one member changed since the reader last saw it. A reader first gets one change for each current member. */
+/**
+ * How one member changed since the reader last saw it. A new reader first receives one change for each current member.
+ */
 export interface MemberChange {
   readonly address: string;
   /** The member as the reader last saw it; undefined if it is new to the reader. */
@@ -31,7 +33,7 @@ export interface MemberChange {
 
 /** Options of {@link Peer.watch}. */
 export interface WatchOptions {
-  /** Which members. Default: all. */
+  /** Selects the members to watch. Default: all. */
   readonly where?: MemberFilter | undefined;
   /** Ends the iteration when it is aborted. */
   readonly signal?: AbortSignal | undefined;
@@ -40,15 +42,14 @@ export interface WatchOptions {
 /** Options of {@link Peer.moves}. */
 export interface MovesOptions extends OwnerOptions {
   /**
-   * The keys whose changes of owner to report. An array, a Set or a Map is read again at each change of owners,
-   * so it may change. An iterator is read once.
+   * The keys whose changes of owner are reported. An array, a Set or a Map is read again whenever the owners change, so
+   * you may modify it. An iterator is read only once.
    */
   readonly keys: Iterable<string> | ReadonlyMap<string, unknown>;
   /** Ends the iteration when it is aborted. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The dependencies of {@link ListWatchers}. */
 export interface WatchersContext {
   members(): MemberMap;
   readonly ownership: Ownership;
@@ -73,7 +74,10 @@ export class ListWatchers {
     this.#waits = new Waits(context.environment);
   }
 
-  /** A member changed. The watchers check once the current step has finished. */
+  /**
+   * Schedules a check of all watchers after a member has changed. The check runs in a microtask, after the current
+   * step.
+   */
   onChanged(): void {
     if (this.#isAsked || this.#watchers.size + this.#waits.size === 0) return;
     this.#isAsked = true;
@@ -110,7 +114,8 @@ export class ListWatchers {
       const present = ownership.setOf(where);
       if (present.epoch === previous.epoch) return;
       const watched = readKeys();
-      // A key that was added since the last change also moves from its previous owner.
+      // Compute both owners from the current keys, so that a key that was added since the last change is also reported
+      // with its previous owner.
       changes.update(ownersOf(watched, present), ownersOf(watched, previous));
       previous = present;
     });
@@ -130,7 +135,10 @@ export class ListWatchers {
     return members;
   }
 
-  /** The peer has stopped. Readers get their pending changes, and then the end. */
+  /**
+   * Ends all watchers because the peer has stopped. Readers still receive their pending changes before their iteration
+   * ends.
+   */
   stop(): void {
     this.#isOver = true;
     this.#waits.stop();
@@ -180,7 +188,7 @@ function keyReader(keys: MovesOptions["keys"]): () => readonly string[] {
   return () => [...collection] as string[];
 }
 
-/** Snapshots are rebuilt each time, so they are compared by content. */
+/** Member objects are rebuilt on each read, so they are compared by content. */
 function areSame(a: Member | undefined, b: Member | undefined): boolean {
   if (a === undefined || b === undefined) return false;
   return (

@@ -1,30 +1,39 @@
-// Decides whether a seed leads to no peer but this one, which may then become the first member.
+// Decides whether a seed is "lone", which means that it leads to no peer except this one. This peer may then become the
+// first member.
 
 import type { SeedFinding } from "../../membership/core/discovery/seed-failures.js";
 
-/** How long a seed must lead only to this peer: other replicas may be starting too. */
+/**
+ * How long a seed must resolve only to this peer before it counts as lone, because other replicas may be starting too.
+ */
 const SOLE_REPLICA_MS = 3_000;
-/** How long its other addresses must refuse connections, as old pods without a peer do in the first rollout. */
+/**
+ * If the seed has other addresses, how long they must refuse connections before it counts as lone. In a first rollout,
+ * the old pods run no peer and so refuse connections.
+ */
 const FIRST_ROLLOUT_MS = 10_000;
-/** `localhost` names both loopback addresses, and a peer listens on one. */
+/** `localhost` resolves to both loopback addresses, but a peer listens on only one of them. */
 const LOOPBACK = /^(127\.0\.0\.1|\[::1\]):/;
 
-/** The findings at one seed's addresses, over time. */
+/** Tracks the dial results at one seed's addresses over time. */
 export class LoneSeed {
   isLone = false;
-  /** A long list is dialled in samples, so findings outlast their attempt. */
+  /**
+   * The latest finding at each address. Findings are kept across attempts, because a long address list is dialled in
+   * samples.
+   */
   findings: ReadonlyMap<string, SeedFinding> = new Map();
   readonly #hasMemory: boolean;
   readonly #soleReplicaMs: number;
   #sinceMs: number | undefined;
 
-  /** `hasMemory`: the peer has saved members or maps, so a cluster has existed and may only be restarting. */
+  /** `hasMemory` means that the peer has saved members or maps, so a cluster has existed and may only be restarting. */
   constructor(hasMemory: boolean, isDev = false) {
     this.#hasMemory = hasMemory;
     this.#soleReplicaMs = isDev ? 0 : SOLE_REPLICA_MS;
   }
 
-  /** Whether it is lone, or will be unless its findings change. */
+  /** Whether the seed is lone, or will become lone unless its findings change. */
   get seemsLone(): boolean {
     return this.#sinceMs !== undefined;
   }
@@ -35,7 +44,7 @@ export class LoneSeed {
     return finding === "self" || finding === "closed";
   }
 
-  /** An attempt has ended. `listed` has all addresses of a source. */
+  /** Updates the findings after an attempt. For a seed source, `listed` holds all addresses that it returned. */
   onAttempt(found: ReadonlyMap<string, SeedFinding>, listed: readonly string[], now: number): void {
     const addresses = listed.length > found.size ? listed : [...found.keys()];
     const findingAt = (address: string) => found.get(address) ?? this.findings.get(address);

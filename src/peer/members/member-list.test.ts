@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Member } from "../../membership/core/table/member.js";
 import { memberMap } from "../../membership/member-map.js";
 
-test("a member list is a map, and shows its members as JSON", () => {
+test("a member list is a map by address, and serializes to JSON as an array of members", () => {
   const members = ["10.0.0.1:1", "10.0.0.2:1"].map(
     (address): Member => ({ address, info: { name: address }, status: "live" }) as Member,
   );

@@ -15,7 +15,7 @@ export class MemberList {
   readonly #callReports: CallReports;
   readonly #checkWake: () => void;
   #live: MemberMap | undefined;
-  /** The state of the other members; undefined until there has been one. */
+  /** The state of the other members. Undefined until this peer has known another member. */
   #others: "present" | "left" | "failed" | undefined;
 
   /** `checkWake` is called on every read. */
@@ -25,7 +25,7 @@ export class MemberList {
     this.#checkWake = checkWake;
   }
 
-  /** The state of the other members. Failed ones that are no longer remembered count as left. */
+  /** The state of the other members. Failed members that have been forgotten count as left. */
   get others(): "none" | "present" | "failed" | "left" {
     if (this.#engine.listSize > 1) return "present";
     if (this.#others === "failed" && !this.#remembersFailed) return "left";
@@ -36,7 +36,7 @@ export class MemberList {
     return this.#engine.details().some((member) => member.status === "failed");
   }
 
-  /** The live members, or those that the filter picks. */
+  /** The live members, or only the live members that match the filter. */
   live(where?: MemberFilter): MemberMap {
     this.#checkWake();
     this.#live ??= memberMap(
@@ -65,9 +65,9 @@ export class MemberList {
   }
 
   /**
-   * A known member, live or dead.
+   * Returns the details of a known member, live or dead.
    *
-   * @throws GossipError UNKNOWN_MEMBER.
+   * @throws GossipError UNKNOWN_MEMBER if the address is not a known member.
    */
   known(address: string): MemberDetail {
     const member = this.detail(address);
@@ -80,7 +80,7 @@ export class MemberList {
   /**
    * Removes a dead member from the list.
    *
-   * @throws GossipError UNKNOWN_MEMBER, or MEMBER_LIVE.
+   * @throws GossipError UNKNOWN_MEMBER if the address is not a known member, or MEMBER_LIVE if the member is live.
    */
   forget(address: string): void {
     if (this.known(address).status === "live") {

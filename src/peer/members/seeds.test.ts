@@ -4,7 +4,7 @@ import { Seeds } from "./seeds.js";
 
 const [SEED, OTHER] = ["10.0.0.5:7946", "b:1"];
 
-test("the latest attempt at each seed is reported, in the order of the seeds", () => {
+test("reports the outcome of the latest attempt at each seed, in the order in which the seeds were added", () => {
   let now = 1_000;
   const seeds = new Seeds({ address: "a:1", addSeed: () => true }, 2, {
     wallClockMs: () => now,

@@ -13,32 +13,32 @@ import type { ResolvedOptions } from "../options/options.js";
 import { checkDialAddress } from "../options/options.js";
 import { LoneSeed } from "./lone-seed.js";
 
-/** A seed, and how the latest attempt at it ended. */
+/** A seed, and the outcome of the latest attempt to reach it. */
 export interface SeedAttempt {
-  /** As it was given: `host:port`, or the name of a source. */
+  /** The seed as it was given: a `host:port`, or the name of a seed source. */
   readonly seed: string;
-  /** Undefined while the first attempt goes on. */
+  /** The outcome of the latest completed attempt. Undefined while the first attempt is in progress. */
   readonly ended: SeedEnd | undefined;
-  /** For a source: its latest answer and error. */
+  /** For a seed source, its latest addresses and error. */
   readonly source?: SourceState;
 }
 
-/** How an attempt at a seed ended. */
+/** The outcome of an attempt to reach a seed. */
 export type SeedEnd =
   | {
-      /** The tag of the union. */
+      /** The seed answered. */
       readonly type: "answered";
-      /** When, in milliseconds since 1970. */
+      /** When the seed answered, in milliseconds since 1970. */
       readonly atMs: number;
     }
   | {
-      /** The tag of the union. */
+      /** The attempt to reach the seed failed. */
       readonly type: "failed";
-      /** When, in milliseconds since 1970. */
+      /** When the attempt failed, in milliseconds since 1970. */
       readonly atMs: number;
-      /** A readable reason. */
+      /** Why the attempt failed, as human-readable text. */
       readonly reason: string;
-      /** When the seed is tried again at the latest, in milliseconds since 1970. */
+      /** The latest time by which the seed will be retried, in milliseconds since 1970. */
       readonly nextByMs: number;
     };
 
@@ -74,7 +74,7 @@ export class Seeds {
     this.#environment = environment;
   }
 
-  /** Each seed once, in the order in which they were given. */
+  /** The latest attempt at each seed, in the order in which the seeds were given. */
   get latest(): readonly SeedAttempt[] {
     return Array.from(this.#ends, ([seed, ended]) => {
       const source = this.#pollers.get(seed)?.state;
@@ -92,7 +92,10 @@ export class Seeds {
     return faults.join("; ");
   }
 
-  /** Whether any seed leads to another peer. A seed list that all peers share includes our own address. */
+  /**
+   * Whether any seed may lead to another peer. Our own address does not count, because a seed list that all peers share
+   * includes it.
+   */
   get leadToOthers(): boolean {
     return [...this.#ends.keys()].some(
       (seed) => seed !== this.#engine.address && this.#lone.get(seed)?.isLone !== true,
@@ -108,7 +111,7 @@ export class Seeds {
     return ![...this.#ends.values()].includes(undefined);
   }
 
-  /** Whether a program answered the latest attempt at a seed, if only with a refusal. */
+  /** Whether any program answered the latest attempt at a seed, even if only with a refusal. */
   get haveAnswer(): boolean {
     return [...this.#lone.values()].some(({ findings }) =>
       [...findings.values()].includes("other"),
@@ -120,14 +123,14 @@ export class Seeds {
     return this.#lone.get(seed)?.findings ?? new Map();
   }
 
-  /** Starts dialling a seed. Returns false if there are too many. */
+  /** Starts dialling a seed. Returns false if the seed limit is reached. */
   dial(seed: string): boolean {
     const isAdded = this.#engine.addSeed(seed);
     if (isAdded) this.#ends.set(seed, this.#ends.get(seed));
     return isAdded;
   }
 
-  /** Polls a source from now on, and has its answers dialled. */
+  /** Starts polling a seed source, and dials the addresses that it returns. */
   poll(source: SeedSource, setup: PollSetup, members: () => ReadonlyMap<string, unknown>): void {
     const { options, environment, network } = setup;
     const { address } = this.#engine;
@@ -152,7 +155,7 @@ export class Seeds {
     this.#pollers.set(seed, poller);
   }
 
-  /** Unique, and never a `host:port`. */
+  /** The seed name for a source. It is unique, and never has the form `host:port`. */
   #nameOf({ name }: SeedSource): string {
     const label = `source ${this.#pollers.size + 1}`;
     if (typeof name !== "string" || name === "") return label;
@@ -204,7 +207,7 @@ export class Seeds {
     this.#waits.look();
   }
 
-  /** Ends the polls, and rejects the waiting callers. */
+  /** Stops polling the sources, and rejects the waiting callers. */
   stop(): void {
     for (const poller of this.#pollers.values()) poller.stop();
     this.#waits.stop();
