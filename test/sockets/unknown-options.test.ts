@@ -1,4 +1,4 @@
-// No call silently ignores an option, also where another call takes that option.
+// Checks that every call warns about an option that it ignores, even if another call accepts that option.
 
 import { createServer } from "node:http";
 import { defineRequest, type Peer } from "gossip";
@@ -83,7 +83,7 @@ test.each(Object.entries(CALLS))("%s warns of an option that it ignores", async 
   ]);
 });
 
-test("an option without the one that it depends on causes one warning", async () => {
+test("an option that has no effect without another option causes one warning", async () => {
   const { peer, warnings } = await loggingPeer();
   peer.handle("job", { maxWaiting: 1 }, nothing);
   for (const where of ["a=b", "c=d"]) await peer.request(peer.address, "job", 1, { where });
@@ -93,7 +93,7 @@ test("an option without the one that it depends on causes one warning", async ()
   ]);
 });
 
-test("without a logger, one process warning suggests the likely option", () => {
+test("without a logger, a misspelt option causes one process warning that suggests the right name", () => {
   const emit = vi.spyOn(process, "emitWarning").mockReturnValue();
   onTestFinished(() => emit.mockRestore());
   for (const name of ["a", "b"]) defineRequest(name, { shema: 1 });
@@ -101,7 +101,7 @@ test("without a logger, one process warning suggests the likely option", () => {
   expect(emit.mock.calls).toEqual([[message, "GossipWarning"]]);
 });
 
-test("a server in place of a shutdown's options causes one warning", async () => {
+test("passing a server in place of the shutdown options causes one warning", async () => {
   const { peer, warnings } = await loggingPeer();
   shutDownOnSignal(peer, createServer())();
   await shutDown(peer, createServer());

@@ -1,4 +1,5 @@
-// `detector: "worker"`. The project `worker` of vitest.config.ts runs the other scenarios with it.
+// Tests `detector: "worker"`. The `worker` project in vitest.config.ts also runs the other socket tests with this
+// option.
 
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -20,19 +21,22 @@ beforeAll(async () => {
   await import(BUILT.href);
 }, 180_000);
 
-/** Does not give way to the event loop. */
+/** Blocks the thread for 10 ms, without yielding to the event loop. */
 function nap(): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
 }
 
-/** Blocks this thread until the worker has noticed; no timeout of the test could end that. */
+/**
+ * Blocks this thread until the worker reports it as not serving. The loop is bounded, because the test's timeout cannot
+ * fire while the thread is blocked.
+ */
 function blockUntilNoticed(peer: Peer): void {
   const health = () => peer.detail(peer.address)?.health;
   for (let naps = 0; naps < 2_000 && health() !== "not-serving"; naps += 1) nap();
   expect(health()).toBe("not-serving");
 }
 
-test("a blocked application stays listed, does not serve, and misses no message", async () => {
+test("a peer whose application thread is blocked stays listed as not serving, and misses no message", async () => {
   const watcher = await startPeer();
   await using child = startNode([BLOCKED_PEER, watcher.address]);
   const other = () => [...watcher.members().values()][1];
@@ -58,7 +62,7 @@ test("leave() hands over the maps if the worker joined while the application was
   expect(stayer.map("flags").keys()).toEqual(["key"]);
 });
 
-test("a blocked application gets the message of a member that has left meanwhile", async () => {
+test("a blocked application later receives the message of a member that left during the block", async () => {
   const publisher = await startPeer();
   await using child = startNode([BLOCKED_PEER, publisher.address]);
   await eventually(() => expect([...publisher.members().values()][1]?.health).toBe("not-serving"));
@@ -68,7 +72,7 @@ test("a blocked application gets the message of a member that has left meanwhile
   await eventually(() => expect(child.stdout).toBe("farewell"));
 });
 
-test("a peer reads its own writes at once, and can be read after it has stopped", async () => {
+test("a peer with a worker sees its own changes immediately, and its state can be read after it has stopped", async () => {
   const peer = await startPeer({ detector });
   expect(peer.isOwner("key")).toBe(true);
   void peer.cordon();
@@ -78,7 +82,7 @@ test("a peer reads its own writes at once, and can be read after it has stopped"
   expect([peer.members().size, peer.stats().faults, peer.health().isJoined]).toEqual([1, 0, false]);
 });
 
-test("an error of the worker keeps its code and its cause", async () => {
+test("an error thrown in the worker keeps its code and its cause", async () => {
   const { address } = await startPeer();
   await expect(startPeer({ address, detector })).rejects.toMatchObject({
     code: "ADDRESS_IN_USE",
@@ -86,16 +90,16 @@ test("an error of the worker keeps its code and its cause", async () => {
   });
 });
 
-test("a seed that cannot be looked up is told of as without a worker", async () => {
+test("a seed whose name cannot be resolved gives the same error as without a worker", async () => {
   const peer = await startPeer({ detector });
-  // No server is asked for such a name (RFC 7686).
+  // Resolvers reject .onion names without querying any server (RFC 7686).
   await expect(peer.addSeed("nobody.onion:1")).rejects.toMatchObject({
     code: "SEED_UNREACHABLE",
     cause: { name: "GossipError", code: "LOOKUP_FAILED" },
   });
 });
 
-test("an event has the time at which it happened, not that at which a block ended", async () => {
+test("an event's timestamp is the time at which it happened, not the time at which the blocked thread resumed", async () => {
   const peer = await startPeer({ detector });
   const events = peer.events();
   blockUntilNoticed(peer);
@@ -106,14 +110,14 @@ test("an event has the time at which it happened, not that at which a block ende
   expect(event.at).toBeLessThanOrEqual(seenAt);
 });
 
-test("a peer that is alone is not-serving while it is blocked, and serves afterwards", async () => {
+test("a sole peer is not-serving while its thread is blocked, and serves again afterwards", async () => {
   const peer = await startPeer({ detector, pingPeriodMs: 1_000 });
   blockUntilNoticed(peer);
   await eventually(() => expect(peer.detail(peer.address)?.health).toBe("serving"));
   await eventually(() => expect(peer.isOwner("key")).toBe(true));
 });
 
-test("a peer that has stopped still explains what became of a member", async () => {
+test("explain() still returns a member's history after the peer has stopped", async () => {
   const peer = await startPeer({ detector });
   const other = await startPeer({ seeds: [peer.address] });
   await peer.waitFor(({ size }) => size === 2);
@@ -123,14 +127,14 @@ test("a peer that has stopped still explains what became of a member", async () 
   expect(peer.explain(other.address)).not.toEqual([]);
 });
 
-test("certificates may come in an object that holds more", async () => {
+test("reloadTls accepts an object with extra properties that cannot be sent to the worker", async () => {
   const tls = await (await TestAuthority.make()).issue();
   const peer = await startPeer({ detector, tls });
   const renewed = { ...tls, renew: () => {} };
   await expect(peer.reloadTls(renewed)).resolves.toBeUndefined();
 });
 
-test("NODE_OPTIONS are not for the worker, and a process ends once its peer has left", async () => {
+test("NODE_OPTIONS is not applied to the worker, and the process exits after its peer has left", async () => {
   const program = `const { Peer } = await import(${JSON.stringify(BUILT.href)});
     await (await Peer.start({ address: "127.0.0.1:0", detector: "worker" })).leave();`;
   const env = { NODE_OPTIONS: "--input-type=module" };
@@ -138,14 +142,14 @@ test("NODE_OPTIONS are not for the worker, and a process ends once its peer has 
   expect((await child.ended).code).toBe(0);
 });
 
-test("the worker loads nothing but Node's own modules", () => {
+test("the worker's bundle requires only Node's built-in modules", () => {
   const code = readFileSync(new URL("peer/worker/worker-main.cjs", BUILT), "utf8");
   expect(code.match(/require\("(?!node:)[^"]*/g)).toBeNull();
 });
 
-test("a peer whose worker dies while it stops has stopped", async () => {
+test("stop() resolves if the worker dies while the peer is stopping", async () => {
   const [[worker], peer] = await Promise.all([once(process, "worker"), startPeer({ detector })]);
-  // The worker has ended by the time it is told to close, and nobody knows yet.
+  // Terminate the worker in place of delivering the close request, so that it dies before the peer can notice.
   const post = MessagePort.prototype.postMessage;
   const spy = vi.spyOn(MessagePort.prototype, "postMessage");
   onTestFinished(() => spy.mockRestore());
@@ -156,7 +160,7 @@ test("a peer whose worker dies while it stops has stopped", async () => {
   await expect(peer.stop()).resolves.toBeUndefined();
 });
 
-test("a peer whose worker has died says so, and can be left", async () => {
+test("a peer whose worker has died throws an explanatory error, and leave() still resolves", async () => {
   const [[worker], peer] = await Promise.all([once(process, "worker"), startPeer({ detector })]);
   await worker.terminate();
   expect(() => peer.details()).toThrow("start a new peer");
@@ -167,8 +171,11 @@ test.each([
   [{ allow: () => true }, "allow would run"],
   [{ lookup: async () => [] }, "lookup would run"],
   [{ failureDetection: "immediate" }, "cannot report a blocked thread"],
-  // The sources have no built file for the worker beside them, as a bundle has none.
+  // When run from source, there is no built worker file next to the module, just as in an application's bundle.
   [{}, "out of your bundle"],
-] as const)("what cannot work says why: %o", async (options, why) => {
-  await expect(Peer.start({ address: "127.0.0.1:0", detector, ...options })).rejects.toThrow(why);
-});
+] as const)(
+  "a setup that cannot work with a detector worker is rejected with an explanation: %o",
+  async (options, why) => {
+    await expect(Peer.start({ address: "127.0.0.1:0", detector, ...options })).rejects.toThrow(why);
+  },
+);

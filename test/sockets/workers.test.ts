@@ -1,4 +1,4 @@
-// Workers of node:cluster and PM2, which share one port and one data directory.
+// Tests workers of node:cluster and PM2, which are configured with the same port and data directory.
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import { testFolder } from "../support/folder.js";
@@ -13,25 +13,28 @@ async function workerOptions() {
   return { address: `127.0.0.1:${port}`, cluster: "shop" };
 }
 
-test.each(["main", "worker"])("a reload keeps the data (detector %s)", async (detector) => {
-  const options = { ...(await workerOptions()), detector, dataDir: testFolder() };
-  let old = await startPeer(options);
-  expect(old.seeds()).toEqual([]);
-  for (const release of [1, 2, 3]) {
-    const next = await startPeer(options);
-    await next.ready();
-    expect(next.members().size).toBe(2);
-    await next.map("config").set("release", Uint8Array.of(release));
+test.each(["main", "worker"])(
+  "a rolling reload of workers keeps the data (detector: %s)",
+  async (detector) => {
+    const options = { ...(await workerOptions()), detector, dataDir: testFolder() };
+    let old = await startPeer(options);
+    expect(old.seeds()).toEqual([]);
+    for (const release of [1, 2, 3]) {
+      const next = await startPeer(options);
+      await next.ready();
+      expect(next.members().size).toBe(2);
+      await next.map("config").set("release", Uint8Array.of(release));
+      await old.leave();
+      old = next;
+    }
     await old.leave();
-    old = next;
-  }
-  await old.leave();
-  const config = (await startPeer(options)).map("config");
-  await config.ready();
-  expect(config.get("release")?.[0]).toBe(3);
-});
+    const config = (await startPeer(options)).map("config");
+    await config.ready();
+    expect(config.get("release")?.[0]).toBe(3);
+  },
+);
 
-test("without /proc, a worker at the first port finds a sibling that has moved", async () => {
+test("without /proc, a worker on the configured port finds a sibling that has moved to another port", async () => {
   needsPosix("sockets in a directory");
   pretendPlatform("darwin");
   const options = await workerOptions();
@@ -45,7 +48,7 @@ test("without /proc, a worker at the first port finds a sibling that has moved",
 });
 
 test.each([{ cluster: "" }, { listenRetryMs: 0 }, { advertiseAddress: "127.0.0.1:1" }])(
-  "a worker with %j does not move",
+  "a worker with %j fails with ADDRESS_IN_USE instead of moving to another port",
   async (more) => {
     const options = { ...(await workerOptions()), ...more };
     await startPeer(options);

@@ -1,21 +1,21 @@
-// An agent as a process of its own, with its log.
+// Runs an agent as a child process, and collects its log.
 
 import { type CommandSetup, gossipChild } from "./command.js";
 import { eventually } from "./eventually.js";
 
-/** A line of its log. */
+/** One parsed line of the agent's JSON log. */
 type LogLine = Readonly<Record<string, unknown>> & { readonly msg: string };
 
 /** A running agent. */
 export interface TestAgent extends AsyncDisposable {
   readonly address: string;
-  /** Where its admin service listens. */
+  /** The address of the agent's admin service. */
   readonly admin: string;
   readonly log: readonly LogLine[];
   signal(name: NodeJS.Signals): void;
-  /** Waits for a line of the log with that text. */
+  /** Waits for a log line whose message equals or matches `text`. */
   says(text: string | RegExp): Promise<LogLine>;
-  /** Waits until it has ended; gives its exit code. */
+  /** Waits until the agent has exited, and returns its exit code. */
   ended(): Promise<number | null>;
 }
 

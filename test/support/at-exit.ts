@@ -20,7 +20,10 @@ function listen(method: "on" | "off"): void {
   for (const signal of SIGNALS) process[method](signal, onSignal);
 }
 
-/** In reverse order, so that a namespace is deleted after the processes in it. */
+/**
+ * Runs the cleanups in reverse order of registration, so that a network namespace is deleted after the processes in it
+ * have ended.
+ */
 function runAll(): void {
   for (const run of [...pending].reverse()) run();
 }

@@ -1,5 +1,5 @@
-// Certificates for tests, made by the library of `gossip certs`: sound ones, and one for each way in
-// which a certificate can be wrong.
+// Creates certificates for tests with the library behind `gossip certs`: valid certificates, and each kind of invalid
+// certificate.
 
 import { KeyObject, webcrypto } from "node:crypto";
 import {
@@ -13,14 +13,14 @@ import type { TlsMaterial } from "../../src/transport/tls/transport-tls.js";
 
 const HOUR_MS = 3_600_000;
 
-/** What a test's certificate says; by default it is sound, and for this machine. */
+/** The contents of a test certificate. By default it is valid now, and names the loopback addresses. */
 export interface TestSubject extends Partial<Omit<CertificateSubject, "notBefore" | "notAfter">> {
-  /** In milliseconds from now. */
+  /** The start of the validity period, in milliseconds from now. `to` is its end. */
   readonly from?: number;
   readonly to?: number;
 }
 
-/** An authority, and the certificates that it signs. */
+/** A certificate authority for tests. */
 export class TestAuthority {
   readonly keys: CertificateAndKey;
 
@@ -32,7 +32,10 @@ export class TestAuthority {
     return new TestAuthority(await makeAuthority(name, validity({})));
   }
 
-  /** A certificate of this authority, for a peer that trusts this authority, or those given. */
+  /**
+   * Issues a certificate and its key. The returned `ca` contains the authorities in `trusted`, by default only this
+   * one.
+   */
   async issue(
     subject: TestSubject = {},
     trusted: readonly TestAuthority[] = [this],
@@ -41,9 +44,12 @@ export class TestAuthority {
     return { ca, ...(await issueCertificate(this.keys, subjectOf(subject))) };
   }
 
-  /** A certificate that this authority did not sign, nor any other, for a peer that trusts it. */
+  /**
+   * Creates a self-signed certificate and its key. The returned `ca` is this authority, which has not signed the
+   * certificate.
+   */
   async selfSigned(subject: TestSubject = {}): Promise<TlsMaterial> {
-    // Loaded after the library above, which provides the reflection that it needs.
+    // Import this lazily: it needs the reflection polyfill that the certificate library imported above installs.
     const { X509CertificateGenerator } = await import("@peculiar/x509");
     const signingAlgorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
     const keys = await webcrypto.subtle.generateKey(signingAlgorithm, true, ["sign", "verify"]);

@@ -1,5 +1,5 @@
-// Child processes for tests and benchmarks. A child never outlives its parent, and a wait for its
-// output fails when it ends. This file does not import Vitest, because benchmarks use it too.
+// Child processes for tests and benchmarks. A child never outlives its parent, and a wait for its output rejects when
+// the child exits. This file does not import Vitest, because benchmarks use it too.
 
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { constants, setPriority } from "node:os";
@@ -24,7 +24,6 @@ export interface Ended {
   readonly stderr: string;
 }
 
-/** Starts a program. */
 export function start(program: string, args: readonly string[] = [], options: ChildOptions = {}) {
   return new Child([program, ...args], options);
 }
@@ -108,12 +107,14 @@ export class Child<Message = unknown> implements AsyncDisposable {
     return this.process.exitCode !== null || this.process.signalCode !== null;
   }
 
-  /** Keeps the machine's other work out of a measurement, where that is allowed. */
+  /**
+   * Raises the child's scheduling priority if that is permitted, so that other processes disturb a measurement less.
+   */
   raisePriority(): void {
     try {
       setPriority(this.pid, constants.priority.PRIORITY_HIGHEST);
     } catch {
-      // Only root may. For other users the machine has to be quiet.
+      // Only root may raise priorities. Other users need an otherwise idle machine.
     }
   }
 
@@ -175,8 +176,8 @@ export class Child<Message = unknown> implements AsyncDisposable {
 }
 
 /**
- * In a forked child: answers the parent's `call`s, and exits when the parent ends. Calls that arrive
- * earlier wait, so the child can start its peers first.
+ * Used in a forked child. Answers the parent's `call`s with `functions`, and exits when the parent disconnects. Calls
+ * that arrive before `serve` runs are queued, so the child can start its peers first.
  */
 export function serve(functions: Readonly<Record<string, (...args: never[]) => unknown>>): void {
   process.on("disconnect", () => process.exit());

@@ -1,4 +1,4 @@
-// The built command line as a process of its own: what it prints, and with which code it ends.
+// Runs the built `gossip` command as a child process, and captures its output and exit code.
 
 import type { ChildProcessByStdio } from "node:child_process";
 import type { Readable } from "node:stream";
@@ -10,20 +10,20 @@ const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 /** On a busy machine, a command and an agent that have just started can miss the default timeout. */
 const ENV = { TZ: "UTC", GOSSIP_TIMEOUT: "20s" };
 
-/** What came of a command. */
+/** The exit code and output of a command. */
 export interface Ended {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** What a command is run with besides its arguments. */
+/** The environment and input of a command. */
 export interface CommandSetup {
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
-  /** Its standard input. */
+  /** The command's standard input. */
   readonly input?: string | Uint8Array;
-  /** How many files it may have open. */
+  /** The limit on the command's open file descriptors. */
   readonly descriptors?: number;
 }
 

@@ -1,4 +1,4 @@
-// Sharded counters, and what tests of shards expect of them.
+// Sharded counters and related assertions for the tests of shards.
 
 import type { GossipError, Peer, ShardsOptions } from "gossip";
 import { expect } from "vitest";

@@ -1,4 +1,4 @@
-// A name server of a test's own, on loopback: it knows the addresses that it was given, or says nothing.
+// A DNS server on loopback for tests. It answers with the records that the test supplies, or does not answer.
 
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
@@ -7,13 +7,13 @@ import { onTestFinished } from "vitest";
 const TYPES: Readonly<Record<number, 4 | 6>> = { 1: 4, 28: 6 };
 const NOT_FOUND = 3;
 
-/** What it answers to a question; undefined for nothing at all. */
+/** Returns the IP addresses for a query, or undefined to send no response. */
 export type DnsAnswer = (name: string, family: 4 | 6) => readonly string[] | undefined;
 
 /** SRV records by name, each as `target:port`. */
 export type SrvRecords = Readonly<Record<string, readonly string[]>>;
 
-/** Starts one; gives where it is asked, as `Resolver.setServers` takes it. */
+/** Starts a DNS server, and returns its address in the format of `Resolver.setServers`. */
 export async function startDnsServer(
   answer: DnsAnswer,
   services: SrvRecords = {},
@@ -57,7 +57,7 @@ function responseTo(query: Buffer, answer: DnsAnswer, services: SrvRecords): Buf
   ]);
 }
 
-/** A record for the name of the question, which begins at byte 12. */
+/** Encodes an A or AAAA record. Its name is a pointer to the question's name at byte 12. */
 function recordOf(address: string): Buffer {
   const bytes = address.includes(":") ? ipv6Bytes(address) : address.split(".").map(Number);
   const head = Buffer.from([0xc0, 12, 0, bytes.length === 4 ? 1 : 28, 0, 1, 0, 0, 0, 60, 0]);
@@ -74,7 +74,7 @@ function srvRecordOf(address: string): Buffer {
   return Buffer.from([0xc0, 12, 0, 33, 0, 1, 0, 0, 0, 60, 0, data.length, ...data]);
 }
 
-/** Of an address whose zeros are in one place, such as fd00::1. */
+/** Converts an IPv6 address, such as fd00::1, to its 16 bytes. */
 function ipv6Bytes(address: string): number[] {
   const [before = [], after = []] = address
     .split("::")

@@ -1,4 +1,4 @@
-// The events of a peer, collected as they come.
+// Collects the events of a peer for assertions.
 
 import type { Peer, PeerEvent } from "gossip";
 import { expect } from "vitest";
@@ -7,19 +7,19 @@ import { eventually } from "./eventually.js";
 /** Reads a peer's events from now on until the peer stops. */
 export class EventLog {
   readonly events: PeerEvent[] = [];
-  /** Resolves when the reader came to its end. */
+  /** Resolves when the event stream has ended. */
   readonly ended: Promise<void>;
 
   constructor(peer: Peer) {
     this.ended = this.#read(peer.events());
   }
 
-  /** The events so far of what becomes of members, as lines such as `member-joined peer1`. */
+  /** The events so far as lines such as `member-joined peer1`, without suspicions, refutations and warnings. */
   get lines(): string[] {
     return this.events.filter((event) => !isOfDoubt(event)).map(lineOf);
   }
 
-  /** The lines about one member, found by its address. */
+  /** Like `lines`, but only for the member with the given address. */
   about(address: string): string[] {
     const events = this.events.filter(
       (event) => event.type !== "events-dropped" && event.member.address === address,
@@ -27,7 +27,7 @@ export class EventLog {
     return events.filter((event) => !isOfDoubt(event)).map(lineOf);
   }
 
-  /** Waits until the line has come, and gives its event. */
+  /** Waits for an event with the given line, and returns that event. */
   waitFor(line: string, boundMs?: number): Promise<PeerEvent> {
     return eventually(() => {
       expect(this.events.map(lineOf)).toContain(line);
@@ -39,7 +39,8 @@ export class EventLog {
     const blocked = new Set<string>();
     for await (const event of events) {
       if (event.type === "member-updated") {
-        // On a busy machine, a worker reports its application as blocked, and then as serving again.
+        // Skip the updates in which a worker reports its application as blocked and then as serving again. They occur
+        // at random on a busy machine.
         const { address, reason } = event.member;
         const wasBlocked = blocked.delete(address);
         if (reason === "its event loop is blocked") blocked.add(address);
@@ -50,7 +51,7 @@ export class EventLog {
   }
 }
 
-/** Whether a member is suspected on the way to what becomes of it is up to chance. */
+/** Returns whether an event is a suspicion, refutation or warning. Whether these occur depends on timing. */
 function isOfDoubt({ type }: PeerEvent): boolean {
   return (
     type === "member-suspected" ||

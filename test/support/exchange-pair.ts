@@ -1,5 +1,5 @@
-// Two tables that hold exchanges with each other, without the rest of their peers: each frame goes
-// through `carry` and is then taken in by the other side.
+// Runs anti-entropy exchanges between two membership tables, without the rest of a peer. Each frame passes through
+// `carry`, and is then handled by the other side.
 
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { NodeCounters } from "../../src/base/core/node-counters.js";
@@ -13,13 +13,13 @@ import { PeerStatistics } from "../../src/membership/core/table/peer-statistics.
 import type { SharedMembers } from "../../src/membership/core/table/shared-members.js";
 import { seededRandom } from "./seeded-random.js";
 
-/** One side of a pair. */
+/** One side of an `ExchangePair`. */
 export class ExchangeSide {
   readonly table: MembershipTable;
   readonly exchanges: Exchanges;
   readonly counters = new NodeCounters();
   readonly link: LinkState;
-  /** What a busy peer named. */
+  /** The addresses in the last "busy" probe answer that this side received. */
   named: readonly string[] | undefined;
   readonly sent: Frame[] = [];
 
@@ -62,7 +62,7 @@ export class ExchangeSide {
   }
 }
 
-/** Two sides, and the exchanges that the first one begins. */
+/** Two sides, of which `one` starts each exchange. */
 export class ExchangePair {
   readonly one: ExchangeSide;
   readonly two: ExchangeSide;
@@ -75,7 +75,7 @@ export class ExchangePair {
     this.#carry = carry;
   }
 
-  /** Holds one exchange; returns the types of the frames, in their order, and the rounds they took. */
+  /** Runs one exchange. Returns the types of the frames in order, and the number of one-way rounds. */
   exchange(now: number): { readonly frames: readonly string[]; readonly rounds: number } {
     this.#seq += 1;
     const frames: string[] = [];

@@ -1,4 +1,4 @@
-// A folder of a test's own, removed when the test ends. Its path is short enough for sockets in it.
+// Temporary folders that are removed when the test ends. Their paths are short enough to hold Unix sockets.
 
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, renameSync, rmSync } from "node:fs";
@@ -15,16 +15,16 @@ export function testFolder(): string {
   return folder;
 }
 
-/** Makes a named pipe, which nobody has opened. */
+/** Creates a named pipe without opening it. */
 export function makePipe(path: string): void {
   needsPosix("mkfifo");
   execFileSync("mkfifo", [path]);
 }
 
-/** Leaves a socket at a path that nobody listens on, as kill -9 does. */
+/** Creates a stale Unix socket file at `path`, as kill -9 leaves behind. */
 export async function leaveSocket(path: string): Promise<void> {
   needsPosix("sockets in a directory");
-  // Bound, and then moved, so that its end does not remove it.
+  // Bind to another path and rename the file, so that closing the server does not remove it.
   const server = createServer().listen(`${path}-made`);
   await new Promise((resolve) => server.once("listening", resolve));
   renameSync(`${path}-made`, path);

@@ -1,11 +1,14 @@
-// A hosting platform on loopback. Its replicas run a program of the manual, at default options and without disks.
+// Simulates a hosting platform on loopback. Its replicas run a program from the manual, with default options and
+// without disks.
 
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, onTestFinished } from "vitest";
 import { startNode } from "./child.js";
 import { freePorts } from "./hosts.js";
 
-/** Replicas that start within ten seconds of the oldest one belong to its release. */
+/**
+ * The wait between releases. Replicas that start within ten seconds of the oldest replica count as part of its release.
+ */
 const RELEASE_GAP_MS = 11_000;
 export const GRACE_MS = 5_000;
 
@@ -13,7 +16,7 @@ export const GRACE_MS = 5_000;
 export class Platform {
   serving = [];
   readonly all = [];
-  /** What the next replica runs: the text of a module, and further variables. */
+  /** The module source and extra environment variables with which new replicas are started. */
   release;
   #releasedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -33,7 +36,7 @@ export class Platform {
       PORT: `${port}`,
       SECRET: "a secret",
       GOSSIP_LISTEN: address,
-      // In production, a peer without seeds warns. So the first replica names itself.
+      // In production, a peer without seeds logs a warning, so the first replica uses its own address as its seed.
       GOSSIP_SEEDS: this.serving.map((replica) => replica.address).join() || address,
       ...this.release.env,
     };
@@ -49,7 +52,10 @@ export class Platform {
     return replica;
   }
 
-  /** Starts as many replicas as there are, and returns both groups once the new one is healthy. */
+  /**
+   * Starts one new replica for each serving replica, and returns the old and the new group when all new replicas are
+   * healthy.
+   */
   async startRelease() {
     await pause(Math.max(0, this.#releasedAtMs + RELEASE_GAP_MS - performance.now()));
     const old = [...this.serving];
@@ -73,7 +79,7 @@ export class Platform {
     await Promise.all(replicas.map(({ child }) => child.stop()));
   }
 
-  /** Asks any replica. Returns the JSON of its answer, and the cookie that it has set. */
+  /** Sends a request to a random serving replica. Returns the JSON body of the response, and the cookie that it set. */
   async request(path, cookie = "", method = "GET") {
     const { url, requests } = this.serving[Math.floor(Math.random() * this.serving.length)];
     const request = fetch(url + path, { method, headers: { cookie } }).then(async (response) => {

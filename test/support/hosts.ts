@@ -1,5 +1,5 @@
-// Things that a peer may find where it expects another peer: a host that has vanished, a port that
-// nobody listens on, and a road between the two that can be cut.
+// Network fixtures that stand where a peer expects another peer: unresponsive hosts, unused ports, and a proxy that can
+// be cut.
 
 import { randomInt } from "node:crypto";
 import { connect, createServer, type Server, type Socket } from "node:net";
@@ -9,7 +9,10 @@ import { startNode } from "./child.js";
 import { eventually } from "./eventually.js";
 import { needsLinux } from "./platform.js";
 
-/** Listens, and accepts nobody until it is told to: two are let in by the system, and then nobody. */
+/**
+ * A program that listens, but accepts no connection until it reads a byte from stdin. The kernel completes two
+ * connections for its backlog, and drops further attempts.
+ */
 const FULL_HOST = `
   const net = require("node:net");
   const server = net.createServer();
@@ -20,18 +23,18 @@ const FULL_HOST = `
 
 const PORTS_PER_WORKER = 1_000;
 const FIRST_PORT = 12_000 + PORTS_PER_WORKER * (Number(process.env["VITEST_POOL_ID"] ?? 0) % 20);
-/** Starts at random, because two runs of Vitest share the ranges. */
+/** Starts at a random offset, because concurrent runs of Vitest use the same port ranges. */
 let lastOffset = randomInt(PORTS_PER_WORKER);
 
-/** A TCP port that accepts and never says a word. */
+/** A TCP port that accepts connections and never sends anything. */
 export interface SilentHost {
   readonly address: string;
   close(): Promise<void>;
 }
 
 /**
- * Starts a host that accepts connections and never says a word, as if it had vanished behind a
- * router. It is closed when the test ends, unless the test did it.
+ * Starts a host that accepts connections and never sends anything, as if it had vanished behind a router. It is closed
+ * when the test ends, unless the test has closed it.
  */
 export async function startSilentHost(address = "127.0.0.1:0"): Promise<SilentHost> {
   const listener = new TcpListener(() => {});
@@ -41,12 +44,12 @@ export async function startSilentHost(address = "127.0.0.1:0"): Promise<SilentHo
   return host;
 }
 
-/** An address that connections are attempted to without end, as to a host that has vanished. */
+/** Returns an address at which connection attempts hang, as they do for a host that has vanished. */
 export async function startFullHost(): Promise<string> {
   return (await startSlowHost()).address;
 }
 
-/** A host that lets nobody in until it is told to. */
+/** Starts a host with a full backlog, so that connection attempts hang until `open` is called. */
 export async function startSlowHost(): Promise<{ readonly address: string; open(): void }> {
   needsLinux("a full backlog that drops connection attempts");
   const child = startNode(["-e", FULL_HOST], { stdio: ["pipe", "ignore", "inherit", "ipc"] });
@@ -63,8 +66,8 @@ export async function startSlowHost(): Promise<{ readonly address: string; open(
 }
 
 /**
- * Free ports of loopback. No other test takes them meanwhile: each worker has a range of its own, below the ports
- * that the system assigns to port 0 and to outgoing connections.
+ * Returns free loopback ports. Other tests do not take them before they are used: each Vitest worker has its own range,
+ * below the ports that the system assigns to port 0 and to outgoing connections.
  */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports: number[] = [];
@@ -101,8 +104,8 @@ export function portOf(address: string): number {
 }
 
 /**
- * A road to a peer: what comes in at its `address` goes on to the target. A peer that advertises
- * the road's address is reached by it alone, so that it can be cut off without being stopped.
+ * A TCP proxy that forwards connections from its `address` to a target peer. If the peer advertises the proxy's
+ * address, a test can cut off connections to the peer without stopping it.
  */
 export class Road {
   readonly #listener: TcpListener;
@@ -122,18 +125,18 @@ export class Road {
     return road;
   }
 
-  /** Where the road leads; has to be set before anyone comes along. */
+  /** Sets the target. Call it before the first connection arrives. */
   leadTo(address: string): void {
     this.#targetPort = portOf(address);
   }
 
-  /** Breaks the connections there are, and lets no others pass. */
+  /** Breaks the existing connections, and closes new connections immediately. */
   cut(): void {
     this.#state = "cut";
     this.#listener.breakConnections();
   }
 
-  /** Keeps connections, and accepts new ones, but nothing comes through any more. */
+  /** Keeps the existing connections and accepts new ones, but stops forwarding data. */
   fallSilent(): void {
     this.#state = "silent";
     for (const onward of this.#onward) onward.destroy();

@@ -1,5 +1,5 @@
-// Run as a process of its own: starts a hundred peers and ends them in every way, then prints what
-// they left behind as one line of JSON. It has nothing that would keep it from ending by itself.
+// Runs as a separate process. Starts a hundred peers, stops them in every possible way, and prints what they left
+// behind as one line of JSON. The script itself holds nothing that keeps the process alive.
 
 import { createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -7,20 +7,22 @@ import { Peer, type PeerOptions } from "gossip";
 
 /** What the process prints. */
 export interface Leftovers {
-  /** Peers that were started. */
+  /** The number of peers that were started. */
   readonly peers: number;
-  /** Promises that were given out. */
+  /** The number of promises that were tracked. */
   readonly promises: number;
-  /** Kinds of resources that keep a process alive, as many times as they were there. */
+  /** The types of the active resources that keep a process alive, with one entry for each resource. */
   readonly resourcesBefore: readonly string[];
   readonly resourcesAfter: readonly string[];
-  /** What the promises that never settled were for. */
+  /** The purposes of the promises that never settled. */
   readonly pending: readonly string[];
-  /** Errors other than the expected one. */
+  /** Errors that were not expected. */
   readonly unexpected: readonly string[];
 }
 
-/** Resources go with the events that end them, some turns after `stop` has resolved. */
+/**
+ * How long to wait for resources to be released, which happens a few event-loop iterations after `stop` has resolved.
+ */
 const SETTLE_BOUND_MS = 10_000;
 
 const pending = new Map<Promise<unknown>, string>();
@@ -28,7 +30,7 @@ const unexpected: string[] = [];
 let peers = 0;
 let promises = 0;
 
-/** Notes a promise that has to settle. */
+/** Tracks a promise that must settle before the script ends. */
 function track<T>(purpose: string, promise: Promise<T>): Promise<T> {
   promises += 1;
   pending.set(promise, purpose);
@@ -41,7 +43,7 @@ async function start(options: Partial<PeerOptions> = {}): Promise<Peer> {
   const peer = await Peer.start({
     address: "127.0.0.1:0",
     pingPeriodMs: 250,
-    // A busy machine is no reason to give anybody up.
+    // Use long timeouts, so that no member is declared failed on a busy machine.
     exchangeTimeoutMs: 10_000,
     pingTimeoutMs: 10_000,
     ...options,
@@ -54,7 +56,10 @@ function startMany(count: number, options: Partial<PeerOptions> = {}): Promise<P
   return Promise.all(Array.from({ length: count }, () => start(options)));
 }
 
-/** Reads events until the peer stops; and has two reads wait, as nobody should. */
+/**
+ * Reads events until the peer stops. Also leaves two concurrent `next` calls pending on a second iterator, which is a
+ * misuse that must still settle.
+ */
 function read(peer: Peer): void {
   const readAll = async (): Promise<void> => {
     for await (const event of peer.events()) if (event.type === "events-dropped") break;
@@ -76,7 +81,7 @@ function addSeed(peer: Peer, seed: string): void {
 const stop = (peer: Peer): Promise<void> => track("stop", peer.stop());
 const leave = (peer: Peer): Promise<void> => track("leave", peer.leave());
 
-/** Twenty peers in a cluster, half of which leave, one after another, while the others stop. */
+/** Forms a cluster of twenty peers, and then ends them one after another, alternating between `leave` and `stop`. */
 async function runCluster(): Promise<void> {
   const first = await start();
   const others = await startMany(19, { seeds: [first.address] });
@@ -86,7 +91,7 @@ async function runCluster(): Promise<void> {
   for (const [index, peer] of all.entries()) await (index % 2 === 0 ? leave(peer) : stop(peer));
 }
 
-/** A cluster that ends all at once, so that nobody is there to be told. */
+/** Ends all peers of a cluster at the same time, so that no member remains to receive a leave announcement. */
 async function runSuddenEnd(): Promise<void> {
   const first = await start();
   const all = [first, ...(await startMany(19, { seeds: [first.address] }))];
@@ -95,7 +100,7 @@ async function runSuddenEnd(): Promise<void> {
   await Promise.all(all.map((peer, index) => (index % 2 === 0 ? leave(peer) : stop(peer))));
 }
 
-/** Peers that are stopped before they could do anything. */
+/** Ends peers immediately after they have started. */
 async function runStillborn(): Promise<void> {
   const seeds = ["127.0.0.1:1", "localhost:1"];
   for (const end of [stop, leave]) {
@@ -103,7 +108,7 @@ async function runStillborn(): Promise<void> {
   }
 }
 
-/** Peers that are in the middle of dials: to a host that is silent, and to one that refuses. */
+/** Ends peers while they are dialling a silent host and a port that refuses connections. */
 async function runMidDial(silent: string): Promise<void> {
   const seeds = [silent, "127.0.0.1:1", silent.replace("127.0.0.1", "localhost")];
   const all = await startMany(40, { seeds });
@@ -120,7 +125,7 @@ async function runMidDial(silent: string): Promise<void> {
   );
 }
 
-/** Starts that fail. */
+/** Attempts starts that fail because the address is in use. */
 async function runFailures(): Promise<void> {
   const holder = await start();
   for (let attempt = 0; attempt < 10; attempt += 1) {
@@ -142,7 +147,10 @@ async function run(): Promise<void> {
   await new Promise((resolve) => silentHost.close(resolve));
 }
 
-/** Looks from within a timer both times, since looking takes resources itself. */
+/**
+ * Lists the active resources. Always samples from a timer callback, so that the resources of sampling itself are the
+ * same before and after.
+ */
 async function resources(): Promise<string[]> {
   await sleep(20);
   return process.getActiveResourcesInfo().sort();

@@ -1,4 +1,6 @@
-/** Puts a peer into a container, of which its stores' cells and `otherBytes` are used. */
+/**
+ * Simulates a container with a memory limit for a peer. The used memory is that of the stores' slabs plus `otherBytes`.
+ */
 export function limitMemory(peer, limitBytes) {
   const { memory } = peer.runtime.setup.environment;
   const { allocate } = memory;
@@ -9,7 +11,7 @@ export function limitMemory(peer, limitBytes) {
       usedBytes += core.usage.slabs.bytes;
     return { usedBytes, limitBytes: container.limitBytes };
   };
-  // The peak must not depend on how often the guard looks.
+  // Record the peak at each allocation, so that it does not depend on how often the memory guard polls.
   memory.allocate = (bytes) => {
     container.mostBytes = Math.max(container.mostBytes, memory.resident().usedBytes + bytes);
     return allocate(bytes);

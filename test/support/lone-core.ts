@@ -1,4 +1,5 @@
-// One legacy core in virtual time, for tests of its limits. Its calls wait until the test answers them.
+// A single legacy protocol core in virtual time, for tests of its limits. Its calls stay pending until the test answers
+// them.
 
 import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
 import type { PeerRecord } from "../../src/base/core/record.js";
@@ -48,12 +49,15 @@ export class LoneCore {
     }
   }
 
-  /** Another peer begins an exchange with these records. */
+  /** Delivers an exchange request with `records` from another peer. */
   ask(...records: readonly PeerRecord[]): void {
     this.#handle({ type: "exchange-request", requestId: 1, records });
   }
 
-  /** Makes the core list a member: it hears of the member, dials it and gets an answer. */
+  /**
+   * Makes the core list a member: delivers the member's record, and answers the exchange that the core then starts with
+   * it.
+   */
   meet(member: PeerRecord): void {
     this.ask(member);
     const call = this.exchanges.findLast(({ address }) => address === member.address);
@@ -62,7 +66,7 @@ export class LoneCore {
     this.#handle({ type: "exchange-answer", callId: call.callId, records, complete: true });
   }
 
-  /** Ends the look-up of a seed's name. */
+  /** Completes the DNS lookup of a seed with the given addresses. */
   resolve(seed: string, ...addresses: readonly string[]): void {
     this.#handle({ type: "seed-resolved", seed, addresses, reason: "no such name" });
   }

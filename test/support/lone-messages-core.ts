@@ -1,4 +1,4 @@
-// A messages core by itself, told of a few members, with what it says to them.
+// A single messages core with a mocked membership, for tests that inspect its effects.
 
 import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
 import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
@@ -14,22 +14,22 @@ import { DEFAULT_RETENTION } from "../../src/topics/core/topic-log.js";
 import { WholeCore } from "./mesh-core.js";
 import { seededRandom } from "./seeded-random.js";
 
-/** When all of them began. */
+/** The default generation of all members. */
 export const GENERATION = 1_000;
 export const OWN = "10.0.0.1:7946";
 export const OTHER = "10.0.0.2:7946";
 const OTHER_PROCESS = 2;
 
-/** The core, and all that it asked for and told. */
+/** Wraps a messages core. Most methods deliver one input and return the resulting effects. */
 export class LoneMessagesCore {
   readonly core: WholeCore;
   readonly statuses = new Map<string, PeerStatus>([[OTHER, "live"]]);
-  /** When each of the others began. */
+  /** The generation of each other member. */
   readonly generations = new Map<string, number>([[OTHER, GENERATION]]);
-  /** Who is linked to whom. */
+  /** The neighbours of each member, by address. */
   overlay: Readonly<Record<string, readonly string[]>> = {};
   neighbours: ReadonlySet<string> = new Set([OTHER]);
-  /** Members that lack some of this release's capabilities. */
+  /** The capabilities of members that lack some of this release's capabilities. */
   readonly capabilities = new Map<string, number>();
   liveMembers = new Map([[OTHER, { generation: GENERATION, capabilities: OWN_CAPABILITIES }]]);
   now = 1_000;
@@ -62,7 +62,7 @@ export class LoneMessagesCore {
     return this.core.effects(this.now);
   }
 
-  /** A link to another is there. */
+  /** Notifies the core that a link to `address` is ready. */
   link(linkId = 1, address = OTHER, capabilities = 3) {
     return this.tell("onLinkReady", { linkId, address, process: 2, capabilities });
   }
@@ -71,14 +71,14 @@ export class LoneMessagesCore {
     return this.tell("onMessage", linkId, message);
   }
 
-  /** The application asks; returns the id of the question, and what the core asks for and tells. */
+  /** Asks a question as the application would. Returns the question's ID and the resulting effects. */
   ask(targets: readonly string[], question: Partial<Question> = {}) {
     const asked = { name: "task", payload: NO_PAYLOAD, timeoutMs: 10_000, ...question, targets };
     const id = this.core.requests.outgoing.ask(asked, this.now);
     return { id, effects: this.core.effects(this.now) };
   }
 
-  /** The application publishes, and its turn ends. */
+  /** Publishes a message as the application would, and runs the update that follows at the end of its tick. */
   publish(topic: string, content: MessageContent, retention: Retention | undefined) {
     const id = this.core.topics.publish(topic, content, retention, this.now);
     this.core.topics.update(this.now);
@@ -89,7 +89,7 @@ export class LoneMessagesCore {
     return this.core.topics.subscribe({ name, isPattern: false }, from, () => {}, this.now);
   }
 
-  /** Time passes. */
+  /** Advances time, runs the core's timeouts, and returns the effects. */
   wait(forMs: number) {
     this.now += forMs;
     this.core.onTimeout(this.now);
@@ -97,7 +97,7 @@ export class LoneMessagesCore {
   }
 }
 
-/** A request of the other peer. */
+/** Builds a request from the peer `OTHER`. */
 export function requestOf(id: number, request: Partial<Request> = {}): Request {
   return {
     type: "request",
@@ -118,7 +118,10 @@ export type PlainMessage = MessageContent & { readonly clock: number; readonly a
 
 const ONE_BYTE: PlainMessage = { clock: 1, ageMs: 0, encoding: "bytes", payload: Uint8Array.of(1) };
 
-/** A run with a batch for each message. By default it is its publisher's first message, of one byte. */
+/**
+ * Builds a run of topic messages with one batch for each message. By default it holds its publisher's first message, of
+ * one byte.
+ */
 export function runOf({
   messages = [ONE_BYTE],
   ...run

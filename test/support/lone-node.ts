@@ -1,5 +1,5 @@
-// One core of the native protocol with made-up time and seeded chance, and forged peers at the other
-// ends of its links: frames are handed in, and what the core does is taken out.
+// A single core of the native protocol with virtual time, seeded randomness, and forged peers at the other ends of its
+// links. Tests feed it frames and inspect its effects.
 
 import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
 import type { Rejection, RejectionReason } from "../../src/base/core/rejection.js";
@@ -18,12 +18,12 @@ import { wholeRecord } from "../../src/membership/core/table/own-member.js";
 import { olderHello } from "./older-hello.js";
 import { seededRandom } from "./seeded-random.js";
 
-/** Any time will do; this one shows whoever takes time to begin at 0. */
+/** An arbitrary start time. It is not 0, so that code which assumes that time starts at 0 fails. */
 const START_MS = 123_456;
 const MAX_STEPS = 100_000;
-/** When boots begin unless told otherwise, in milliseconds since 2024. */
+/** The default generation of all members, in milliseconds since 2024. */
 export const GENERATION = 60_000_000_000;
-/** The same in minutes, and the minutes of a day. */
+/** `GENERATION` in minutes. */
 export const GENERATION_MINUTES = GENERATION / 60_000;
 export const DAY_MINUTES = 1_440;
 
@@ -36,7 +36,10 @@ interface LoneNativeOptions {
   readonly onTableChange?: (change: TableChange) => void;
 }
 
-/** A record as a forger writes it: of a first boot, live, and without a word, unless said otherwise. */
+/**
+ * Builds a member record. By default the member is live, with the generation `GENERATION`, incarnation 0 and no
+ * metadata.
+ */
 export function forged(address: string, what: Partial<MemberRecord> = {}): MemberRecord {
   const { status = "live" } = what;
   return {
@@ -52,11 +55,13 @@ export function forged(address: string, what: Partial<MemberRecord> = {}): Membe
   };
 }
 
-/** A peer that is only a link: it says what the test has it say, and answers probes. */
+/**
+ * The scripted other end of one link. It sends the frames that the test specifies, and answers probes automatically.
+ */
 export class ForgedPeer {
   readonly address: string;
   readonly linkId: number;
-  /** What the core sent it, in order. */
+  /** The frames received from the core, in order. */
   readonly received: Frame[] = [];
   readonly #say: (frame: Frame) => void;
 
@@ -66,7 +71,7 @@ export class ForgedPeer {
     this.#say = say;
   }
 
-  /** Tells rumors. */
+  /** Sends records as rumors. */
   tells(...records: readonly MemberRecord[]): void {
     this.#say({
       type: "rumors",
@@ -76,24 +81,24 @@ export class ForgedPeer {
     });
   }
 
-  /** Gives records as in an anti-entropy round. */
+  /** Sends records as the last frame of an anti-entropy exchange. */
   exchanges(...records: readonly MemberRecord[]): void {
     this.#say({ type: "records", seq: 0, records, last: true });
   }
 
-  /** Sends any other frame. */
+  /** Sends an arbitrary frame. */
   sends(frame: Frame): void {
     this.#say(frame);
   }
 
-  /** The core sent it something: probes are answered at once. */
+  /** Records a frame from the core, and immediately answers it if it is a probe. */
   onFrame(frame: Frame): void {
     this.received.push(frame);
     if (frame.type !== "probe") return;
     this.#say({ type: "probe-answer", seq: frame.seq, comparison: { type: "same" } });
   }
 
-  /** The latest word that it was told of an address. */
+  /** Returns the latest record about `address` that was received from the core. */
   heardOf(address: string): MemberRecord | undefined {
     const records = this.received.flatMap((frame) =>
       frame.type === "rumors" || frame.type === "records" ? [...frame.records] : [],
@@ -102,21 +107,21 @@ export class ForgedPeer {
   }
 }
 
-/** A core, and what it did. */
+/** Wraps a membership core, and records its effects. */
 export class LoneNode {
   readonly core: Node;
   now = START_MS;
-  /** All that it told its application, in order. */
+  /** The events that the core emitted, in order. */
   readonly events: MemberEvent[] = [];
-  /** Why it refused links, in order. */
+  /** The reasons for which the core refused links, in order. */
   readonly refusals: string[] = [];
-  /** What came of asking others for their links, in order. */
+  /** The results of the core's `askLinks` requests, in order. */
   readonly inquiries: LinkInquiryEnded[] = [];
-  /** Whom it opened links to, in order. */
+  /** The addresses to which the core opened links, in order. */
   readonly opened: string[] = [];
   readonly #rejections: Rejection[] = [];
   readonly #peers = new Map<number, ForgedPeer>();
-  /** The latest link that it opened to each. */
+  /** The ID of the latest outbound link to each address. */
   readonly #outbound = new Map<string, number>();
   #lastInboundId = 0;
 
@@ -141,7 +146,7 @@ export class LoneNode {
     );
   }
 
-  /** Another opens a link and says hello. */
+  /** Makes a forged peer at `address` open a link to the core and send its hello. */
   meets(address: string, cluster = "", generation = GENERATION, clock = 0): ForgedPeer {
     this.#lastInboundId -= 1;
     const linkId = this.#lastInboundId;
@@ -151,7 +156,7 @@ export class LoneNode {
     return peer;
   }
 
-  /** The core dials that seed, and is answered. */
+  /** Adds `address` as a seed, and answers the link that the core opens with a hello. */
   joins(address: string): ForgedPeer {
     this.act((core, now) => core.addSeed(address, now));
     const linkId = this.#outbound.get(address);
@@ -161,7 +166,10 @@ export class LoneNode {
     return peer;
   }
 
-  /** Members that introduced themselves, and to whom there is no link any more. */
+  /**
+   * Makes the core list these members without keeping a link to them. Each member connects, announces itself, and says
+   * goodbye.
+   */
   knows(...addresses: readonly string[]): void {
     for (const address of addresses) {
       const peer = this.meets(address);
@@ -170,13 +178,13 @@ export class LoneNode {
     }
   }
 
-  /** Does something to the core at the present time, and carries out what comes of it. */
+  /** Calls `what` with the core and the current time, and processes the resulting effects. */
   act(what: (core: Node, now: number) => void): void {
     what(this.core, this.now);
     this.#settle();
   }
 
-  /** Lets time pass; the core is woken whenever it asked to be. */
+  /** Advances time, and runs each of the core's timeouts when it falls due. */
   advance(ms: number): void {
     const endMs = this.now + ms;
     for (let step = 0; step < MAX_STEPS; step += 1) {
@@ -192,12 +200,12 @@ export class LoneNode {
     throw new Error(`the core asks to be woken at ${this.now} ms for ever`);
   }
 
-  /** What is held of an address. */
+  /** Returns the core's record for `address`. */
   record(address: string): MemberRecord | undefined {
     return this.core.records().find((record) => record.address === address);
   }
 
-  /** How often something was not taken in for that reason. */
+  /** Returns how many items the core has rejected for `reason`. */
   rejected(reason: RejectionReason): number {
     const concerned = this.#rejections.filter((rejection) => rejection.reason === reason);
     return concerned.reduce((sum, rejection) => sum + rejection.count, 0);
@@ -220,7 +228,7 @@ export class LoneNode {
     for (const effect of this.core.takeEffects()) this.#note(effect);
   }
 
-  /** Nobody answers the links that it opens but for {@link joins}: they stay on their way. */
+  /** Records or carries out one effect. An outbound link stays unanswered unless {@link joins} answers it. */
   #note(effect: NodeEffect): void {
     switch (effect.type) {
       case "send":

@@ -1,5 +1,5 @@
-// The modules of one core, wired as in a node but without its timers: a test sets up links and members
-// by hand, delivers a frame or a fact, and sees what the modules make of it.
+// The modules of one membership core, wired as in a node but without timers. A test sets up links and members by hand,
+// delivers a frame or a fact, and inspects the result.
 
 import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
 import { DEFAULT_TIMING } from "../../src/base/core/shared-timing.js";
@@ -14,7 +14,7 @@ import { seededRandom } from "./seeded-random.js";
 export const ALICE = "10.0.0.2:7946";
 export const BOB = "10.0.0.3:7946";
 
-/** Those of a peer that is started at the time 0. */
+/** Creates the modules of a peer that starts at time 0. */
 export function loneParts(limits: Partial<Limits> = {}) {
   const parts = wire(
     {
@@ -37,21 +37,21 @@ export function loneParts(limits: Partial<Limits> = {}) {
 
 type LoneParts = ReturnType<typeof loneParts>;
 
-/** A ready link that we opened. */
+/** Adds an outbound link to `address`, and marks it as ready. */
 export function readyLink(parts: LoneParts, address: string, now = 0): LinkState {
   const link = parts.links.addOutbound(address, now);
   parts.links.setReady(link, address, GENERATION);
   return link;
 }
 
-/** Lists a member, and gives a ready link to it. */
+/** Lists a member, and returns a ready link to it. */
 export function linkedMember(parts: LoneParts, address: string): LinkState {
   parts.table.merge(forged(address));
   parts.dispatcher.drain(0);
   return readyLink(parts, address);
 }
 
-/** What was sent on that link so far. */
+/** Returns the frames sent on a link so far. */
 export function framesOn({ effects }: LoneParts, { id }: LinkState): Frame[] {
   return effects.flatMap((effect) =>
     effect.type === "send" && effect.linkId === id ? [effect.frame] : [],

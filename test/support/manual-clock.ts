@@ -28,7 +28,7 @@ export class ManualClock implements Clock {
     return () => this.#schedule.cancel(timer);
   }
 
-  /** Fires one timer. Returns false if none is due by then. */
+  /** Fires the next timer that is due by `untilMs`. Returns false if there is none. */
   async step(untilMs = this.nowMs): Promise<boolean> {
     await setImmediate();
     const timer = this.#schedule.take(untilMs);

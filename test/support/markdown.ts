@@ -1,11 +1,11 @@
-// Reading the Markdown of the documents.
+// Helpers that read and parse the project's Markdown documents.
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { posix } from "node:path";
 
 /**
- * The rows of the Markdown tables whose first column is headed by `heading`, as their cells without
- * the marks of code.
+ * Returns the rows of all Markdown tables whose first column has the header `heading`. Each row is an array of cells,
+ * with backticks removed.
  */
 export function tableRows(markdown: string, heading: string): string[][] {
   const rows: string[][] = [];
@@ -32,12 +32,12 @@ export function tableRows(markdown: string, heading: string): string[][] {
 
 const ROOT = new URL("../../", import.meta.url);
 
-/** Every document, by its path from the root. */
+/** The paths of all Markdown documents, relative to the repository root. */
 export const DOCUMENTS = [...readdirSync(ROOT), ...filesBelow("docs")].filter((path) =>
   path.endsWith(".md"),
 );
 
-/** The files in a folder and its subfolders, by their paths from the root. */
+/** Returns the paths of all files in a folder and its subfolders, relative to the repository root. */
 export function filesBelow(folder: string): string[] {
   return readdirSync(new URL(folder, ROOT), { withFileTypes: true }).flatMap((entry) => {
     const path = `${folder}/${entry.name}`;
@@ -45,7 +45,7 @@ export function filesBelow(folder: string): string[] {
   });
 }
 
-/** The text of a file, by its path from the root. */
+/** Reads a text file. `path` is relative to the repository root. */
 export function read(path: string): string {
   return readFileSync(new URL(path, ROOT), "utf8");
 }
@@ -54,7 +54,7 @@ export function exists(path: string): boolean {
   return existsSync(new URL(path, ROOT));
 }
 
-/** The blocks of code of that language, in the document at that path from the root. */
+/** Returns the code blocks of the given language in a document. `document` is relative to the repository root. */
 export function blocksOf(document: string, language: string): string[] {
   const blocks = read(document).matchAll(/^```(\w*)\n([\s\S]*?)^```$/gm);
   return Array.from(blocks).flatMap(([, of, text = ""]) => (of === language ? [text] : []));
@@ -63,12 +63,12 @@ export function blocksOf(document: string, language: string): string[] {
 interface Link {
   readonly document: string;
   readonly to: string;
-  /** The file that it leads to, from the root. */
+  /** The link's target file, relative to the repository root. */
   readonly file: string;
   readonly heading: string | undefined;
 }
 
-/** Without what stands in blocks of code. */
+/** Returns the text of a document without its code blocks. */
 function proseOf(document: string): string {
   return read(document).replace(/^```[\s\S]*?^```$/gm, "");
 }
@@ -84,7 +84,7 @@ export function linksOf(document: string): Link[] {
     });
 }
 
-/** As they are written in links. */
+/** Returns the headings of a document as the anchors that links use. */
 export function headingsOf(document: string): Set<string> {
   const headings = Array.from(proseOf(document).matchAll(/^#+ (.+)$/gm), ([, text = ""]) => text);
   return new Set(

@@ -1,8 +1,8 @@
-// A member as lists for people have it.
+// Builds `MemberDetail` values for tests.
 
 import type { MemberDetail } from "../../src/membership/core/table/member.js";
 
-/** A live one, but for what is said to be different. */
+/** Returns the details of a live member, with the fields in `different` overridden. */
 export function memberDetail(different: Partial<MemberDetail> = {}): MemberDetail {
   return {
     address: "10.0.0.1:7946",

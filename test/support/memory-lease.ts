@@ -1,4 +1,4 @@
-// A lease store in memory, whose calls a test can make fail or hang.
+// An in-memory lease store. Each call awaits `gate`, so that a test can make it fail or hang.
 
 import type { Lease, StoredLease } from "gossip";
 

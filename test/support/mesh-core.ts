@@ -1,4 +1,4 @@
-// The services of all features in one core, without a driver.
+// A mesh core with the registry, request, topic and map services, but without a driver.
 
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
@@ -38,7 +38,10 @@ export class WholeCore extends MeshCore {
     for (const service of [registry, this.requests, this.topics, this.maps]) this.add(service);
   }
 
-  /** What requests report to the application stands among the other effects. */
+  /**
+   * Runs a step and returns its effects. Callbacks from the request service to the application are returned as effects
+   * too.
+   */
   effects(now) {
     this.concern();
     return this.step(now).map((effect) => (effect.type === "call" ? effect.call() : effect));
@@ -51,7 +54,7 @@ export function encodeMessage(message, codec = wholeCodec()) {
   return writer.taken();
 }
 
-/** The codec of these services. */
+/** Returns a codec for the messages of all services in `WholeCore`. */
 export function wholeCodec(limits = {}) {
   const all = { ...DEFAULT_LIMITS, ...limits };
   const codecs = [registryCodec, requestCodec, topicCodec, mapCodec];

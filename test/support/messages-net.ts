@@ -1,5 +1,5 @@
-// Whole messages cores without membership, joined by links in virtual time. Every frame goes through the
-// codec. A node's neighbours are the nodes that it has a link to.
+// A network of messages cores in virtual time, with a mocked membership. Every frame passes through the codec. A node's
+// neighbours are the nodes that it has a link to.
 
 import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
@@ -14,7 +14,10 @@ const START_WALL_MS = 1e11;
 const LATENCY_MS = 0.5;
 const RETRANSMISSION_MS = 200;
 
-/** Whether the nodes `a < b` of `count` start with a link. */
+/**
+ * For each topology, a function that returns whether nodes `a` and `b` start with a link. `a` is less than `b`, and
+ * `count` is the number of nodes.
+ */
 const SHAPES = {
   mesh: () => true,
   line: (a, b) => b === a + 1,
@@ -26,7 +29,7 @@ const SHAPES = {
 export class MessagesNet {
   nodes = [];
   now = 1_000_000;
-  /** The frames that were sent, and their bytes, since {@link resetTraffic}. */
+  /** The frames sent since {@link resetTraffic}. `bytes` is their total size. */
   frames = [];
   bytes = 0;
   readonly #random;
@@ -67,13 +70,13 @@ export class MessagesNet {
     for (const other of linked) this.link(index, other);
   }
 
-  /** Sets whether the other nodes list this one as live. */
+  /** Sets whether the other nodes list the node at `index` as live. */
   setListed(index, isListed) {
     this.nodes[index].isListed = isListed;
     for (const node of this.nodes) node.members = undefined;
   }
 
-  /** Fills the send queues of all links, or makes room in them. */
+  /** Marks the send queues of all links as full or not full. */
   setFull(isFull) {
     this.#isFull = isFull;
     for (const node of this.nodes) {
@@ -110,7 +113,7 @@ export class MessagesNet {
     for (const [a, b] of this.pairs) if (isLeft(a) !== isLeft(b)) this.cut(a, b);
   }
 
-  /** Hands `to` a frame at once, over its link to `from`. */
+  /** Delivers `message` to node `to` immediately, as if it came over its link from node `from`. */
   deliver(from, to, message) {
     const node = this.nodes[to];
     node.core.onMessage(node.pipes.get(from).linkId, message, this.now);
@@ -122,7 +125,7 @@ export class MessagesNet {
     this.bytes = 0;
   }
 
-  /** Sends what the test's calls to the cores have caused, and lets time pass. */
+  /** Sends the frames that the test's calls to the cores have produced, and advances time. */
   run(durationMs) {
     const endMs = this.now + durationMs;
     for (const node of this.nodes) this.#drain(node);
@@ -131,7 +134,7 @@ export class MessagesNet {
       next.run?.();
     }
     this.now = endMs;
-    // Maps are pruned at any step of a peer, and set no timer for it.
+    // Run one more step at each node, because maps are pruned during any step and set no timer of their own.
     for (const node of this.nodes) this.#drain(node);
   }
 
@@ -224,7 +227,7 @@ export class MessagesNet {
     this.bytes += bytes.length;
     const lateMs = this.#random() < this.#loss ? RETRANSMISSION_MS : 0;
     const atMs = this.now + LATENCY_MS * (1 + this.#random()) + lateMs;
-    // No frame overtakes an earlier one.
+    // Keep the frames of a link in order.
     pipe.busyUntilMs = Math.max(pipe.busyUntilMs, atMs);
     this.#schedule.add(pipe.busyUntilMs, () => {
       if (node.pipes.get(to) !== pipe) return;
@@ -233,7 +236,10 @@ export class MessagesNet {
   }
 }
 
-/** Takes all that waits for a subscriber, as text: a message's payload, or `n0!2` for a gap of two. */
+/**
+ * Drains a subscriber's queue, and returns each item as text: a message's payload, or `n0!2` for a gap of two messages
+ * from node n0.
+ */
 export function heardBy(reader) {
   const heard = [];
   for (let item = reader.take(); item !== undefined; item = reader.take()) {

@@ -1,5 +1,5 @@
-// Records of the native protocol for tests: plain ones, and ones drawn from few values, so that ties
-// are common.
+// Native protocol records for tests: simple builders, and arbitraries that draw from few values so that ties are
+// common.
 
 import fc from "fast-check";
 import type { Random } from "../../src/base/core/random.js";
@@ -9,12 +9,12 @@ import {
   type RecordStatus,
 } from "../../src/membership/core/table/member-record.js";
 
-/** The address of the member of that number. */
+/** Returns a distinct member address for each index. */
 export function addressOf(index: number): string {
   return `10.${(index >> 16) & 255}.${(index >> 8) & 255}.${index & 255}:7946`;
 }
 
-/** A live record, but for what is said to be different. */
+/** Builds a live record, with the fields in `different` overridden. */
 export function nativeRecord(
   address: string,
   different: Partial<Omit<MemberRecord, "address" | "metadata">> & {
@@ -36,7 +36,7 @@ export function nativeRecord(
   };
 }
 
-/** What a member may have become of, with the time at which it is forgotten. */
+/** Generates a member's status, together with the expiry time of its tombstone. */
 const lives = fc.oneof(
   fc.constant({ status: "live" as const, expiresAt: 0 }),
   fc.record({
@@ -45,7 +45,7 @@ const lives = fc.oneof(
   }),
 );
 
-/** Records of one member. */
+/** Generates records that all belong to the same member. */
 export const recordsOfOne: fc.Arbitrary<MemberRecord> = fc
   .tuple(
     fc.constantFrom(0, 1, 2),
@@ -63,7 +63,10 @@ export const recordsOfOne: fc.Arbitrary<MemberRecord> = fc
     return nativeRecord(addressOf(1), { generation, incarnation, version, ...info, ...life });
   });
 
-/** The record after something happened to it that makes it win against what it was. */
+/**
+ * Returns the record after a random event (a restart, failure, refutation or update) that gives it precedence over
+ * `record`.
+ */
 export function changed(record: MemberRecord, random: Random): MemberRecord {
   const { generation, incarnation, version } = record;
   const chance = random();

@@ -1,8 +1,9 @@
-// The hello of a version that knows no cluster ids: such a peer is taken for one of the cluster.
+// Builds the hello frame of an older release that has no cluster IDs. A peer that sends it is assumed to belong to the
+// cluster.
 
 import type { Hello } from "../../src/membership/core/links/frames.js";
 
-/** That of a peer at that address, which tells no time. */
+/** Returns such a hello for the peer at `address`. It carries no clock value. */
 export function olderHello(address: string, generation: number): Hello {
   return {
     type: "hello",

@@ -1,4 +1,5 @@
-// Peers for tests: on a free port of loopback, fast, and stopped when the test ends.
+// Starts peers for tests. They listen on a free loopback port, use a short ping period, and are stopped when the test
+// ends.
 
 import {
   type FailureDetection,
@@ -12,33 +13,38 @@ import { beforeEach, describe, expect, onTestFinished } from "vitest";
 import { eventually } from "./eventually.js";
 import { Road, unusedAddress } from "./hosts.js";
 
-/** Options of a test's peer: all have defaults, and `name` is short for `info`. */
+/** The options of a test peer. All have defaults, and `name` is shorthand for `info.name`. */
 export interface TestPeerOptions extends Partial<PeerOptions> {
   readonly name?: string;
 }
 
 /**
- * As long as a busy machine may keep the whole process from running: nobody is to be given up for
- * that. What is really dead refuses connections, and is found out at once; a test of silence sets
- * timeouts of its own.
+ * Timeouts that are longer than a busy machine may stall the whole process, so that no member is declared failed
+ * because of such a stall. A member that is really dead refuses connections, and is still detected immediately. Tests
+ * of unresponsive members set their own timeouts.
  */
 const PATIENCE = { probeTimeoutMs: 2_000, exchangeTimeoutMs: 10_000, pingTimeoutMs: 10_000 };
 
-/** The project `worker` of vitest.config.ts runs tests once more, with each peer's engine in a worker. */
+/**
+ * The `worker` project in vitest.config.ts runs the tests a second time, with each peer's engine in a worker thread.
+ */
 const IN_WORKER = process.env["TEST_DETECTOR"] === "worker";
 
-/** A worker runs built code, and only the built library finds that. */
+/**
+ * Starts a peer from the built library in `dist`, because only that library can find the built file that its worker
+ * runs.
+ */
 async function startInWorker(options: PeerOptions): Promise<Peer> {
   const built = new URL("../../dist/index.js", import.meta.url);
   return await (await import(built.href)).Peer.start({ ...options, detector: "worker" });
 }
 
-/** What peers are started with that are not given it. */
+/** The `failureDetection` of peers that do not specify it. Set by `forEachFailureDetection`. */
 let failureDetection: FailureDetection | undefined;
 
 /** Declares tests once for each kind of failure detection, the default first. */
 export function forEachFailureDetection(declare: (kind: FailureDetection) => void): void {
-  describe.each(["suspicion", "immediate"] as const)("failureDetection %s", (kind) => {
+  describe.each(["suspicion", "immediate"] as const)("with failureDetection %s", (kind) => {
     beforeEach(() => {
       failureDetection = kind;
       return () => {
@@ -49,7 +55,7 @@ export function forEachFailureDetection(declare: (kind: FailureDetection) => voi
   });
 }
 
-/** Starts a peer that is stopped when the test ends, unless the test did it. */
+/** Starts a peer. It is stopped when the test ends, unless the test has stopped it. */
 export async function startPeer({ name, ...options }: TestPeerOptions = {}): Promise<Peer> {
   const isNative = (options.failureDetection ?? failureDetection) !== "immediate";
   const start =
@@ -67,8 +73,8 @@ export async function startPeer({ name, ...options }: TestPeerOptions = {}): Pro
 }
 
 /**
- * Starts a peer at an address that another has just left. Until the system has given the port
- * free, or while a passing outgoing connection holds it, it tries again.
+ * Starts a peer at an address that another peer has just released. Retries until the operating system has freed the
+ * port, which an outgoing connection may also hold briefly.
  */
 export function restartPeer(
   address: string,
@@ -91,7 +97,7 @@ export async function startCluster(
   return peers;
 }
 
-/** Starts a peer that others reach by a road alone; see {@link Road}. */
+/** Starts a peer that other peers can reach only through a proxy; see {@link Road}. */
 export async function startPeerBehindRoad(
   options: Omit<TestPeerOptions, "address" | "advertiseAddress"> = {},
 ): Promise<{ readonly peer: Peer; readonly road: Road }> {
@@ -104,7 +110,7 @@ export async function startPeerBehindRoad(
   return { peer, road };
 }
 
-/** What a peer lists: the names by address. */
+/** Returns the names of the members that a peer lists, by address. */
 export function namesSeenBy(peer: Peer): Record<string, string> {
   const entries = Array.from(peer.members().values(), nameByAddress);
   return Object.fromEntries(entries);
@@ -115,24 +121,24 @@ export function addressesSeenBy(peer: Peer): string[] {
   return Array.from(peer.members().keys()).sort();
 }
 
-/** Each of the peers lists all of them, by the name that each has now, and nobody else. */
+/** Asserts that each of `peers` lists exactly these peers, under their current names. */
 export function expectAllSeeAll(peers: readonly Peer[]): void {
   const names = Object.fromEntries(peers.map((peer) => [peer.address, peer.info.name]));
   for (const peer of peers) expect(namesSeenBy(peer)).toEqual(names);
 }
 
-/** How often another answered that peer. */
+/** Returns how many of a peer's exchanges and probes have been answered. */
 export function countAnswered(peer: Peer): number {
   const { exchangesAnswered, probesTimely } = peer.stats();
   return exchangesAnswered + probesTimely;
 }
 
-/** The code of the GossipError by which `promise` rejects; fails when it does not. */
+/** Returns the code of the GossipError that `promise` rejects with. Fails the test if it resolves. */
 export async function errorCodeOf(promise: Promise<unknown>): Promise<GossipErrorCode> {
   return (await errorOf(promise)).code;
 }
 
-/** The GossipError by which `promise` rejects; fails when it does not. */
+/** Returns the GossipError that `promise` rejects with. Fails the test if it resolves. */
 export async function errorOf(promise: Promise<unknown>): Promise<GossipError> {
   const error: unknown = await promise.then(
     () => expect.fail("was not rejected"),

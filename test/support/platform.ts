@@ -1,4 +1,4 @@
-// What a test needs of the operating system. Where that is missing, the test is skipped with the reason.
+// Helpers that skip a test, with a reason, on an operating system that lacks what the test needs.
 
 import { onTestFinished, TestRunner } from "vitest";
 
@@ -8,7 +8,7 @@ export function needsLinux(what: string): void {
   TestRunner.getCurrentTest()?.context.skip(process.platform !== "linux", `needs Linux: ${what}`);
 }
 
-/** Any system but Windows. */
+/** Skips the current test on Windows. */
 export function needsPosix(what: string): void {
   TestRunner.getCurrentTest()?.context.skip(IS_WINDOWS, `needs POSIX: ${what}`);
 }

@@ -1,4 +1,4 @@
-// What `gossip/pubsub` uses of a peer. The test plays the registry, the topics and the clock.
+// A mock of the parts of a peer that `gossip/pubsub` uses. The test controls the registry, the topics and the clock.
 
 import { PassThrough } from "node:stream";
 import { vi } from "vitest";
@@ -19,11 +19,11 @@ export class ScriptedPeer {
     ["b", "live"],
   ]);
   knowsSubscribers = true;
-  /** Its own registry entries. */
+  /** This peer's own registry entries. */
   entries = {};
-  /** What it has sent, as "receivers: values". */
+  /** The parcels that this peer has sent, each formatted as "receivers: values". */
   parcels = [];
-  /** What a send waits for. */
+  /** The value that each send returns. Set it to a promise to simulate backpressure. */
   backlog = undefined;
   errors = [];
   readonly #observers = {};
@@ -68,12 +68,15 @@ export class ScriptedPeer {
   events = () => this.ownEvents;
   callOut = (what, call) => call().catch(({ message }) => this.errors.push(`${what}: ${message}`));
 
-  /** A member announces its number of clients. Without a count, its entry is gone. */
+  /**
+   * Simulates a registry entry in which the member `owner` announces its number of subscribed clients. Without `count`,
+   * the entry is deleted.
+   */
   hear(owner, kind, key, count?) {
     this.#observers[SUBSCRIPTION_TABLES[kind]](key, owner, count && Buffer.from(String(count)));
   }
 
-  /** The outcome of a call after that time: its value, its error, or "pending". */
+  /** Advances the clock by `ms`, and returns the promise's value, its error, or "pending". */
   async outcomeOf(promise, ms = 0) {
     const outcome = Promise.resolve(promise).catch((error) => error);
     await this.environment.advance(ms);

@@ -1,21 +1,24 @@
-// Tests of random runs, by their seeds.
+// Declares tests that play the simulator's random runs for a range of seeds.
 
 import { expect, test } from "vitest";
 import type { PlannedKind } from "../../src/verification/faults/fault-plan.js";
 import { type RandomRunResult, runRandom } from "../../src/verification/random-run.js";
 import { replayCommand, shrink } from "../../src/verification/shrink.js";
 
-/** Runs in one test, so that a run that hangs is found out soon. */
+/** The number of runs in each test. It is small, so that a run that hangs is noticed soon. */
 const RUNS_PER_TEST = 5;
 
-/** The command that repeats what is left of a failed run, and what it breaks. */
+/** Shrinks a failed run, and returns the command that replays it, followed by the violated invariant. */
 async function failureOf(result: RandomRunResult): Promise<string> {
   const smallest = await shrink(result);
   const [first] = smallest.violations;
   return `${replayCommand(smallest)}  # ${first?.invariant}: ${first?.message}`;
 }
 
-/** Makes the tests that all those runs keep all invariants; gives the kinds of faults that will have happened. */
+/**
+ * Declares tests that the runs with seeds `first` to `last` keep all invariants. Returns a set that is filled with the
+ * kinds of faults that fired, as those tests run.
+ */
 export function randomRuns(first: number, last: number): ReadonlySet<PlannedKind> {
   const fired = new Set<PlannedKind>();
   const batches = Array.from({ length: (last - first + 1) / RUNS_PER_TEST }, (_, batch) => ({

@@ -1,4 +1,4 @@
-// A gRPC client that sends whatever bytes it is given: what a hostile or broken peer may do.
+// A gRPC client that sends arbitrary bytes, as a hostile or broken peer might.
 
 import { fromBinary } from "@bufbuild/protobuf";
 import { Client, credentials, type ServiceError, status } from "@grpc/grpc-js";
@@ -6,17 +6,17 @@ import { onTestFinished } from "vitest";
 import { type PeerData, PeerDataSchema } from "../gen/gossip_pb.js";
 import { type PeerDataFields, peerData } from "./wire.js";
 
-/** The path of an exchange. */
+/** The gRPC method of an exchange in the legacy protocol. */
 export const SHARE_DATA = "/GossipService/ShareData";
 
-/** How a call ended: its gRPC status, and what came back before that. */
+/** The result of a call: its gRPC status, and the messages received before it. */
 export interface RawAnswer {
   readonly code: status;
   readonly details: string;
   readonly messages: readonly Buffer[];
 }
 
-/** What {@link RawClient.call} may do otherwise than a well-behaved caller. */
+/** Options with which {@link RawClient.call} can deviate from a well-behaved caller. */
 export interface RawCallOptions {
   /** Whether the caller closes its side once it has sent everything. Default true. */
   readonly halfCloses?: boolean;
@@ -24,7 +24,7 @@ export interface RawCallOptions {
   readonly deadlineMs?: number;
 }
 
-/** Calls one peer; closed when the test ends. */
+/** A client of one peer. It is closed when the test ends. */
 export class RawClient {
   readonly #client: Client;
 
@@ -35,7 +35,7 @@ export class RawClient {
     onTestFinished(() => this.#client.close());
   }
 
-  /** One call that sends `messages`, as they are. */
+  /** Makes one call that sends `messages` unchanged. */
   call(
     method: string,
     messages: readonly Buffer[],
@@ -57,7 +57,7 @@ export class RawClient {
     });
   }
 
-  /** An exchange that sends these records; gives the status and the records that come back. */
+  /** Runs a legacy exchange that sends `records`, and returns the status and the records in the answer. */
   async share(
     records: readonly PeerDataFields[],
     options: RawCallOptions = {},

@@ -1,14 +1,14 @@
-// A gRPC server that answers with whatever bytes it is given: a hostile or broken peer that others
-// dial. It answers pings as any peer does.
+// A gRPC server that answers exchanges with arbitrary bytes, as a hostile or broken peer might. It answers pings
+// normally.
 
 import { Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
 import { onTestFinished } from "vitest";
 import { SHARE_DATA } from "./raw-client.js";
 
-/** Serves one exchange: may write messages and end the call, or not. */
+/** Handles one exchange. It may write any messages, and need not end the call. */
 export type ServeExchange = (call: ServerDuplexStream<Buffer, Buffer>) => void;
 
-/** Starts a server, and gives its address; it is closed when the test ends. */
+/** Starts a server and returns its address. The server is closed when the test ends. */
 export async function startRawServer(serve: ServeExchange): Promise<string> {
   const server = new Server();
   for (const [path, handler] of [
@@ -28,7 +28,7 @@ export async function startRawServer(serve: ServeExchange): Promise<string> {
   return `127.0.0.1:${port}`;
 }
 
-/** An exchange that reads nothing of what comes, and answers with these messages. */
+/** Returns an exchange handler that ignores the request and answers with `messages`. */
 export function answerWith(messages: readonly Buffer[]): ServeExchange {
   return (call) => {
     call.on("data", () => {});

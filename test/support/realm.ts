@@ -1,5 +1,5 @@
-// The package once more, in a realm of its own: as test runners load it that give each file of tests a
-// context of node:vm. What Node's modules throw there, and what this realm hands over, is of other classes.
+// Loads a second copy of the package in its own JavaScript realm, as test runners do that give each test file a node:vm
+// context. In that realm, errors from Node's modules and values from this realm are instances of foreign classes.
 
 import { createRequire } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -8,13 +8,16 @@ import { build } from "esbuild";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
-/** Another realm, and what a script gives in it. */
+/** Another realm: the exports of the loaded source, and a function that evaluates a script in it. */
 export interface Realm<T> {
   readonly exports: T;
   run(script: string): unknown;
 }
 
-/** Loads `source`, which exports from the files of the package by paths like "./src/index.ts". */
+/**
+ * Bundles `source` and loads it in a new realm. `source` re-exports from the package's files by paths such as
+ * "./src/index.ts".
+ */
 export async function loadInRealm<T>(source: string): Promise<Realm<T>> {
   const { outputFiles } = await build({
     stdin: { contents: source, resolveDir: ROOT },
@@ -36,7 +39,7 @@ export async function loadInRealm<T>(source: string): Promise<Realm<T>> {
   return { exports: module.exports as T, run: (script) => runInContext(script, context) };
 }
 
-/** As such runners do: what the context has no class or function of its own for, it gets of this realm. */
+/** Exposes each global of this realm that the context lacks, as such test runners do. */
 function lendGlobals(context: object): void {
   const own = new Set<string>(runInContext("Object.getOwnPropertyNames(globalThis)", context));
   for (const name of Object.getOwnPropertyNames(globalThis).filter((name) => !own.has(name))) {

@@ -1,15 +1,13 @@
-// A logger that keeps what it was told, for tests to look into.
+// A logger that records its lines for tests to inspect.
 
 import type { Logger } from "gossip";
 
-/** One line of a log. */
 export interface LogLine {
   readonly level: keyof Logger;
   readonly fields: Readonly<Record<string, unknown>>;
   readonly message: string;
 }
 
-/** Keeps every line. */
 export class RecordingLogger implements Logger {
   readonly lines: LogLine[] = [];
 

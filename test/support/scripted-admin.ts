@@ -1,4 +1,4 @@
-// An admin service that answers what a test tells it to, over HTTP/1.1.
+// A mock admin service over HTTP/1.1, whose methods the test supplies.
 
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -7,12 +7,12 @@ import type { ServiceImpl } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { AdminService } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 
-/** Where it listens, and how it ends. */
+/** A running mock admin service. Disposing of it closes the server. */
 export interface ScriptedAdmin extends AsyncDisposable {
   readonly address: string;
 }
 
-/** Serves the methods that are given; the others are unimplemented, but for the health. */
+/** Serves the given methods. `getHealth` has a default implementation, and all other methods are unimplemented. */
 export async function serveAdmin(
   methods: Partial<ServiceImpl<typeof AdminService>>,
   port = 0,

@@ -1,5 +1,5 @@
-// A generator whose numbers are the same at every run, for tests of what depends on chance. The
-// core takes it in place of the real one.
+// A seeded random generator, which tests pass to a core in place of the real generator to make its behaviour
+// reproducible.
 
 import type { Random } from "../../src/base/core/random.js";
 

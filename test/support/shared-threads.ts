@@ -1,21 +1,24 @@
-// The threads that Node has for files and look-ups, and that the whole process shares: taken, as by an application
-// that asks for names which no server knows.
+// Occupies the libuv thread pool, which the whole process shares for file access and DNS lookups. An application does
+// the same when its lookups hang.
 
 import { closeSync, constants, open, openSync } from "node:fs";
 import { join } from "node:path";
 import { makePipe, testFolder } from "./folder.js";
 
-/** As many as Node has unless told otherwise, and some more. */
+/** More than the four threads of Node's default pool. */
 const THREADS = 8;
 
-/** Takes all of them; the returned function lets them go, and rejects where one was free before. */
+/**
+ * Blocks all threads of the pool. The returned function releases them, and rejects if any of the blocking calls had
+ * already returned.
+ */
 export function takeSharedThreads(): () => Promise<void> {
   const pipe = join(testFolder(), "pipe");
   makePipe(pipe);
   let opened = 0;
   const opening = Array.from({ length: THREADS }, () => {
     return new Promise<void>((resolve, reject) => {
-      // Waits for somebody who writes.
+      // Opening a pipe for reading blocks until a writer opens it.
       open(pipe, constants.O_RDONLY, (error, file) => {
         if (error !== null) return reject(error);
         opened += 1;

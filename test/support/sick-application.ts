@@ -1,14 +1,17 @@
-// Gives a peer every fault that an application's work can have.
+// Makes a peer's shards, singletons, leases, maps and stores all report problems, as a broken application would.
 
 import type { Peer } from "gossip";
 
-/** The peer's option `limits`, with which the map is nearly full. */
+/** The `limits` option to start the peer with, so that the map that `sicken` writes is nearly full. */
 export const SMALL_MAPS = { maxMapBytes: 70_000 };
 
 const fail = (message: string) => () => Promise.reject(new Error(message));
 const onError = () => {};
 
-/** Resolves once every fault exists. The peer must be the only candidate for these names. */
+/**
+ * Causes each problem, and resolves after the last one. The peer must be the only candidate for the shards and
+ * singletons used here.
+ */
 export async function sicken(peer: Peer): Promise<void> {
   peer.shards("carts", { count: 8, open: fail("the database refuses the password"), onError });
   peer.singleton("billing", fail("no such column"), { onError });

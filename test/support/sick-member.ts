@@ -1,4 +1,4 @@
-// Makes one of five simulated members sick, and times the store calls of the other four.
+// Degrades one of five simulated members, and times the store calls of the other four.
 
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { forkRandom } from "../../src/simulator/world/random.js";
@@ -19,7 +19,7 @@ interface Patient {
 
 interface Sickness {
   readonly hold?: boolean;
-  /** The memory guard leaves small stores alone. */
+  /** The minimum number of large values to write first, because the memory guard does not restrict small stores. */
   readonly leastPages?: number;
   begin(patient: Patient): unknown;
 }
@@ -50,7 +50,10 @@ export const SICKNESSES: Record<string, Sickness> = {
   },
 };
 
-/** Counts the calls that begin within `forMs`, after the sickness has lasted ten seconds. */
+/**
+ * Degrades a member, waits ten seconds, and then measures the other members' calls that start within `forMs`. Returns
+ * their failures and latency quantiles.
+ */
 export async function callsBeside(
   { hold = true, leastPages = 0, begin }: Sickness,
   { seed = 1, shards = 64, pages = 160, forMs = 20_000, callEveryMs = 20 } = {},
@@ -121,7 +124,10 @@ function loadedKeyAt(atMs: number): string {
   return `loaded-${Math.floor(atMs / 1_000)}`;
 }
 
-/** Virtual time stands still within a step, so an append occupies the CPU and puts the process's clock ahead. */
+/**
+ * Simulates a disk whose appends block for `appendMs`. Virtual time does not advance within a step, so each append
+ * occupies the CPU and moves the process's clock ahead instead.
+ */
 function blockingDiskOf({ files, host }: SimPeer): Patient["disk"] {
   const pace = { appendMs: 0 };
   const attach = files.attach.bind(files);

@@ -1,23 +1,23 @@
-// Names as a test has them: each look-up waits until the test says what there is.
+// A mock DNS resolver. Each lookup stays pending until the test supplies its result.
 
 import { NameResolver } from "../../src/transport/dns/name-resolver.js";
 import { eventually } from "./eventually.js";
 
 type OnEnd = (addresses: readonly string[], code: string | undefined) => void;
 
-/** A name that is being looked up. */
+/** A pending lookup of one name. */
 interface TestLookup {
   readonly name: string;
   readonly onEnds: Map<4 | 6, OnEnd>;
   isCancelled: boolean;
 }
 
-/** The look-ups that wait, and the resolver by which they were asked for. */
+/** A resolver together with its pending lookups. */
 export class TestNames {
   readonly lookups: TestLookup[] = [];
   readonly resolver: NameResolver;
 
-  /** `hosts` is what the hosts file has. */
+  /** `hosts` is the content of the mocked hosts file. */
   constructor(hosts: Readonly<Record<string, readonly string[]>> = {}) {
     this.resolver = new NameResolver({
       files: { addressesOf: (name) => hosts[name] ?? [], candidatesOf: (name) => [name] },
@@ -40,7 +40,10 @@ export class TestNames {
     });
   }
 
-  /** Ends the look-up that waits, with these addresses, or as failed when there are none. */
+  /**
+   * Waits for the oldest pending lookup, and completes it with `addresses`. Without addresses, the lookup fails with
+   * ENOTFOUND.
+   */
   async find(...addresses: readonly string[]): Promise<void> {
     const { onEnds } = await eventually(() => {
       const lookup = this.lookups.shift();

@@ -1,4 +1,4 @@
-// Peers with TLS for tests: each has a certificate of an authority of the test.
+// Starts test peers with TLS, using certificates from a test authority.
 
 import type { Peer, TlsOptions } from "gossip";
 import { expect } from "vitest";
@@ -6,7 +6,7 @@ import { eventually } from "./eventually.js";
 import { expectAllSeeAll, startPeer, type TestPeerOptions } from "./peers.js";
 import { RecordingLogger } from "./recording-logger.js";
 
-/** A peer, and what it logged. */
+/** A peer and the logger that records its log. */
 export interface LoggedPeer {
   readonly peer: Peer;
   readonly logger: RecordingLogger;
@@ -21,7 +21,9 @@ export async function startTlsPeer(
   return { peer: await startPeer({ ...options, tls, logger }), logger };
 }
 
-/** Starts peers that find each other through the first, each with certificates of its own. */
+/**
+ * Starts one peer for each set of certificates, with the first peer as the seed, and waits until all list each other.
+ */
 export async function startTlsCluster(
   certificates: readonly [TlsOptions, ...TlsOptions[]],
 ): Promise<[LoggedPeer, ...LoggedPeer[]]> {
@@ -36,7 +38,7 @@ export async function startTlsCluster(
   return all;
 }
 
-/** Waits for a warning that holds that text. */
+/** Waits until the peer has logged a message that contains `text`. */
 export async function expectWarning(of: LoggedPeer, text: string): Promise<void> {
   await eventually(() => {
     expect(of.logger.messages.filter((message) => message.includes(text))).not.toEqual([]);

@@ -1,4 +1,4 @@
-// A peer to be mistreated, with a friend that has to notice nothing of it.
+// A peer that a test sends bad input to, and a second peer that must be unaffected by it.
 
 import type { Peer, PeerOptions, RejectionReason } from "gossip";
 import { expect } from "vitest";
@@ -34,8 +34,8 @@ export class Victim {
   }
 
   /**
-   * Exactly so many things were rejected, for exactly these reasons, and the log has a line for
-   * each of these reasons.
+   * Asserts that the victim's rejection counters equal `counts` exactly, and that its log has a warning for each of
+   * these reasons.
    */
   expectRejected(counts: Partial<Record<RejectionReason, number>>): void {
     const rejected = Object.entries(this.peer.stats().rejected).filter(([, count]) => count > 0);
@@ -50,8 +50,8 @@ export class Victim {
   }
 
   /**
-   * The victim still serves, and still lists exactly itself and its friend (and `others`), nobody of
-   * whom it ever gave up; and both still hear of each other's updates.
+   * Asserts that the victim still answers calls, and lists exactly itself, its friend and `others`. It must never have
+   * removed a member, and the victim and its friend must still receive each other's updates.
    */
   async expectUnharmed(others: readonly Peer[] = []): Promise<void> {
     const all = [this.peer, this.friend, ...others];

@@ -1,6 +1,6 @@
-// The wire's `PeerData` by hand, so that a test can say what no well-behaved peer would.
+// Encodes the legacy protocol's `PeerData` message by hand, so that a test can send what no well-behaved peer would.
 
-/** The fields of a `PeerData`; those left out are not sent. */
+/** The fields of a `PeerData` message. Omitted fields are not encoded. */
 export interface PeerDataFields {
   readonly addr?: string | Uint8Array;
   readonly version?: number;
@@ -11,7 +11,7 @@ export interface PeerDataFields {
 const VARINT = 0;
 const LENGTH_DELIMITED = 2;
 
-/** The bytes of one `PeerData`. Text may be given as bytes, which then need not be UTF-8. */
+/** Encodes one `PeerData` message. Text fields may be given as bytes, which need not be valid UTF-8. */
 export function peerData({ addr, version, deleted, name }: PeerDataFields): Buffer {
   const parts: Uint8Array[] = [];
   if (addr !== undefined) parts.push(...text(1, addr));
@@ -30,7 +30,7 @@ function tag(field: number, wireType: number): Uint8Array {
   return varint(field * 8 + wireType);
 }
 
-/** A negative number is sent as one of 64 bits, in ten bytes. */
+/** Encodes a protobuf int32. A negative number is sign-extended to 64 bits, and takes ten bytes. */
 function int32(value: number): Uint8Array {
   if (value >= 0) return varint(value);
   const groups = [0, 7, 14, 21].map((shift) => ((value >> shift) & 0x7f) | 0x80);

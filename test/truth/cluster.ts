@@ -1,52 +1,53 @@
-// One scenario for a simulated and a real cluster: sixteen peers in four processes, and what is
-// timed of them.
+// Defines the scenario that is run on both a simulated and a real cluster: sixteen peers in four processes, and the
+// durations that are measured.
 
-/** How many peers there are, and how many share a process. */
+/** The number of peers in the cluster. */
 export const PEERS = 16;
 export const PEERS_PER_PROCESS = 4;
 
 /**
- * What every peer is started with. Default timeouts: a busy machine is no fault to be found. By the
- * legacy rule, whose times are long: the native protocol joins, updates and notices a crash within
- * milliseconds, of which a shared machine adds more than that by itself.
+ * The options of every peer. The timeouts keep their defaults, so that a busy machine causes no false failure.
+ *
+ * The scenario uses the legacy protocol, because its durations are long enough to measure. The native protocol joins,
+ * spreads an update and detects a crash within milliseconds, which is less than the noise of a shared machine.
  */
 export const PEER_OPTIONS = { pingPeriodMs: 200, failureDetection: "immediate" } as const;
 
-/** Those whose process is paused. */
+/** The indexes of the peers whose process is paused. */
 export const PAUSED = [12, 13, 14, 15] as const;
-/** Those that crash: in different processes, and at the same moment. */
+/** The indexes of the peers that crash. They run in different processes, and crash at the same moment. */
 export const CRASHED = [5, 10, 15] as const;
-/** Those that write a new info, one after another. */
+/** The indexes of the peers that update their info, one after another. */
 export const UPDATED = [1, 6, 11, 12, 0] as const;
 
 /** CPU time of a process's main thread, in milliseconds. */
 export interface CpuTime {
   readonly spentMs: number;
-  /** How long it could have run and did not, since others had the CPU. */
+  /** The time for which the thread was runnable, but had to wait for a CPU. */
   readonly waitedMs: number;
 }
 
-/** What is timed, in milliseconds. */
+/** The measured durations, in milliseconds. */
 export interface Times {
-  /** From the start of all but the seed until each lists all. */
+  /** From the start of all peers except the seed until every peer lists all peers. */
   readonly join: readonly number[];
-  /** From an update until all list it. */
+  /** From an update until every peer has received it. */
   readonly update: readonly number[];
-  /** From the begin of a process's pause until none of the others lists one of its peers. */
+  /** For each paused peer, from the start of the pause until no peer of another process lists it. */
   readonly pause: readonly number[];
-  /** From the end of the pause until all list such a peer again. */
+  /** For each paused peer, from the end of the pause until every peer lists it again. */
   readonly resume: readonly number[];
-  /** From a crash until none of the others lists the crashed peer. */
+  /** From a crash until no surviving peer lists the crashed peer. */
   readonly crash: readonly number[];
 }
 
-/** The parts of the scenario. */
+/** The name of one stage of the scenario. */
 export type Stage = keyof Times;
 
-/** Something of each part for each process. */
+/** For each stage, an array with one value per process. */
 export type OfStages<T> = Readonly<Record<Stage, readonly T[]>>;
 
-/** What each peer lists: names by address, by the peer's index. */
+/** The member list of each peer, by the peer's index. Each list maps addresses to names. */
 export type Lists = readonly ReadonlyMap<string, string>[];
 
 /** True when each of the peers lists exactly `PEERS` members, itself included. */
@@ -54,28 +55,28 @@ export function listAll(lists: Lists): boolean {
   return lists.every((list) => list.size === PEERS);
 }
 
-/** True when all list that member by that name. */
+/** Returns whether every peer lists `address` under `name`. */
 export function listName(lists: Lists, address: string, name: string): boolean {
   return lists.every((list) => list.get(address) === name);
 }
 
-/** True when all list that member. */
+/** Returns whether every peer lists `address`. */
 export function listEverywhere(lists: Lists, address: string): boolean {
   return lists.every((list) => list.has(address));
 }
 
-/** True when none but those in `except` lists that member. */
+/** Returns whether no peer lists `address`, ignoring the peers whose indexes are in `except`. */
 export function listNowhere(lists: Lists, address: string, except: readonly number[]): boolean {
   return lists.every((list, index) => except.includes(index) || !list.has(address));
 }
 
-/** What a part of the scenario gave. */
+/** The durations and CPU times measured in one stage. */
 export interface StageResult<Cpu> {
   readonly times: readonly number[];
   readonly cpu: readonly Cpu[];
 }
 
-/** The results of all parts, by what they are. */
+/** Regroups the results of all stages into their durations and their CPU times. */
 export function gather<Cpu>(stages: Readonly<Record<Stage, StageResult<Cpu>>>): {
   readonly times: Times;
   readonly cpu: OfStages<Cpu>;

@@ -1,13 +1,13 @@
-// What the truth test and its worker processes say to each other.
+// The messages between the truth test and its worker processes.
 
-/** What a worker is asked to do. */
+/** A request from the test to a worker. */
 export type WorkerRequest =
   | { readonly type: "start"; readonly index: number; readonly seeds: readonly string[] }
   | { readonly type: "update"; readonly index: number; readonly name: string }
-  /** Stop a peer without a word, as a crash. */
+  /** Stops a peer without announcing it, to simulate a crash. */
   | { readonly type: "stop"; readonly index: number };
 
-/** What a worker tells; times are of the system's clock, in fractions of a millisecond. */
+/** A report from a worker to the test. Times are wall-clock milliseconds with a fractional part. */
 export type WorkerReport =
   | { readonly type: "ready" }
   | {
@@ -16,7 +16,7 @@ export type WorkerReport =
       readonly address: string;
       readonly atMs: number;
     }
-  /** What a peer lists changed: by which name it lists that member now; undefined for not at all. */
+  /** A peer's member list has changed. `name` is the member's new name, or undefined if the member was removed. */
   | {
       readonly type: "listed";
       readonly index: number;

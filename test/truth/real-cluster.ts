@@ -1,4 +1,4 @@
-// The scenario with real processes on loopback.
+// Runs the scenario with real processes on loopback.
 
 import { existsSync, readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
@@ -25,7 +25,7 @@ import type { WorkerReport, WorkerRequest } from "./messages.js";
 const WORKER_FILE = new URL("worker.ts", import.meta.url);
 const PATIENCE_MS = 60_000;
 
-/** Processes that one cluster after another runs in, so that they are warm. */
+/** The worker processes. Successive clusters reuse them, so that their code is already JIT-compiled. */
 export class RealProcesses {
   readonly #children: readonly Child<WorkerReport>[];
   readonly #onReports = new Set<(report: WorkerReport) => void>();
@@ -56,14 +56,14 @@ export class RealProcesses {
     this.of(request.index).send(request);
   }
 
-  /** The process that a peer runs in. */
+  /** Returns the process in which the peer with this index runs. */
   of(index: number): Child<WorkerReport> {
     const child = this.#children[Math.floor(index / PEERS_PER_PROCESS)];
     if (child === undefined) throw new Error(`no process for peer ${index}`);
     return child;
   }
 
-  /** The CPU time of each process so far, by Linux's account; elsewhere nothing. */
+  /** Returns the CPU time of each process so far. All values are zero on systems other than Linux. */
   cpu(): CpuTime[] {
     return this.#children.map(({ pid }) => cpuOf(pid));
   }
@@ -73,13 +73,13 @@ export class RealProcesses {
   }
 }
 
-/** The times of a run, and the CPU time that its parts took. */
+/** The durations of a run, and the CPU time of each process in each stage. */
 export interface RealRun {
   readonly times: Times;
   readonly cpu: OfStages<CpuTime>;
 }
 
-/** Forms a cluster once for nothing, so that what is timed later is compiled by then. */
+/** Forms a cluster once without measuring it, so that the code is JIT-compiled before the measured runs. */
 export async function warmUp(processes: RealProcesses): Promise<void> {
   const cluster = new RealCluster(processes);
   try {
@@ -132,7 +132,7 @@ class RealCluster {
     this.#stopListening();
   }
 
-  /** Runs a part of the scenario, and tells the CPU time that each process took. */
+  /** Runs one stage of the scenario, and returns its durations and the CPU time of each process. */
   async #measure(run: () => Promise<readonly number[]>): Promise<StageResult<CpuTime>> {
     const before = this.#processes.cpu();
     const times = await run();
@@ -159,7 +159,7 @@ class RealCluster {
     return (await this.#until("an update", (lists) => listName(lists, address, name))) - startMs;
   }
 
-  /** Pauses a process until all others have given its peers up. */
+  /** Pauses a process, and waits until all other peers have removed its peers. */
   #pause(): Promise<number[]> {
     const startMs = nowMs();
     this.#processes.of(PAUSED[0]).kill("SIGSTOP");
@@ -193,7 +193,7 @@ class RealCluster {
   }
 
   async #start(index: number, seeds: readonly string[]): Promise<void> {
-    // Before it starts, since what it lists is told as it changes from there.
+    // Create the list before the peer starts, because the worker reports only changes to it.
     const list = new Map<string, string>();
     this.#lists[index] = list;
     const { address } = await this.#ask({ type: "start", index, seeds });
@@ -221,7 +221,10 @@ class RealCluster {
     for (const onChange of this.#onChanges) onChange();
   }
 
-  /** When what is waited for came true, by the clock of whoever brought it about. */
+  /**
+   * Waits until `isReached` holds, and returns the time at which it became true, as measured by the worker that
+   * reported the last change.
+   */
   async #until(what: string, isReached: (lists: Lists) => boolean): Promise<number> {
     const giveUp = new AbortController();
     const tooLong = setTimeout(PATIENCE_MS, undefined, { signal: giveUp.signal }).then(() => {
@@ -249,7 +252,7 @@ class RealCluster {
   }
 }
 
-/** By Linux's account; elsewhere nothing. */
+/** Reads a process's CPU time from Linux's scheduler statistics. Returns zeros on other systems. */
 function cpuOf(pid: number | undefined): CpuTime {
   const file = `/proc/${pid}/schedstat`;
   if (!existsSync(file)) return { spentMs: 0, waitedMs: 0 };

@@ -1,4 +1,4 @@
-// The scenario in virtual time.
+// Runs the scenario in the simulator, in virtual time.
 
 import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
 import { Simulator } from "../../src/simulator/world/simulator.js";
@@ -22,18 +22,18 @@ import {
 } from "./cluster.js";
 
 const PATIENCE_MS = 30_000;
-/** As loopback is. */
+/** The latency of a loopback connection. */
 const LOOPBACK = { oneWayMs: 0.03, jitterMs: 0.02 } as const;
 
-/** The times of a run, and the CPU time in ms that each process was charged in each part. */
+/** The durations of a run, and the CPU time in milliseconds that each process was charged in each stage. */
 export interface SimulatedRun {
   readonly times: Times;
   readonly cpu: OfStages<number>;
 }
 
 /**
- * Runs the scenario once. `slowness` tells how many milliseconds one of charged CPU time takes in
- * each process, for want of a CPU, or on one that is not that of the table of costs.
+ * Runs the scenario once. `slowness` gives, for each stage and process, the factor by which charged CPU time is
+ * stretched. It models waiting for a CPU, or a CPU whose speed differs from the simulator's cost table.
  */
 export function runSimulated(seed: number, slowness?: OfStages<number>): SimulatedRun {
   return new SimulatedCluster(seed, slowness).run();
@@ -42,7 +42,7 @@ export function runSimulated(seed: number, slowness?: OfStages<number>): Simulat
 class SimulatedCluster {
   readonly #sim: Simulator;
   readonly #slowness: OfStages<number> | undefined;
-  /** What each peer lists, once it was asked since its last change. */
+  /** A cache of each peer's member list. An entry is cleared when that list changes. */
   readonly #lists: (ReadonlyMap<string, string> | undefined)[] = [];
   #hasChanged = true;
 
@@ -53,7 +53,7 @@ class SimulatedCluster {
       start: "stopped",
       options: PEER_OPTIONS,
       network: { latency: LOOPBACK },
-      // Peers of one process wait for each other; processes do so as `slowness` tells.
+      // The peers of one process share a CPU. Contention between processes is modelled by `slowness`.
       cpuOf: processOf,
     });
     this.#slowness = slowness;
@@ -85,7 +85,7 @@ class SimulatedCluster {
     return { times, cpu };
   }
 
-  /** What each process was charged so far. */
+  /** Returns the CPU time charged to each process so far. */
   #cpuMs(): number[] {
     const charged = new Array<number>(PEERS / PEERS_PER_PROCESS).fill(0);
     for (const { index, host } of this.#sim.peers) {
@@ -110,7 +110,7 @@ class SimulatedCluster {
     return this.#until("an update", (lists) => listName(lists, address, name));
   }
 
-  /** Pauses a process until all others have given its peers up. */
+  /** Pauses a process, and runs until all other peers have removed its peers. */
   #pause(): number[] {
     for (const index of PAUSED) this.#sim.pause(this.#sim.peer(index));
     return this.#untilEach("a pause", PAUSED, (lists, address) =>
@@ -132,7 +132,7 @@ class SimulatedCluster {
     );
   }
 
-  /** How long it takes from now until something holds of each of these peers. */
+  /** Returns, for each peer in `indexes`, the time from now until `isReached` holds for its address. */
   #untilEach(
     what: string,
     indexes: readonly number[],

@@ -1,5 +1,5 @@
-// The simulator against the truth: the same scenario in virtual time and with real processes on
-// loopback has to take about as long.
+// Validates the simulator: the same scenario must take about as long in virtual time as with real processes on
+// loopback.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { median } from "../../src/verification/experiments/statistics.js";
@@ -9,13 +9,14 @@ import { runSimulated, type SimulatedRun } from "./simulated-cluster.js";
 
 const STAGES: readonly Stage[] = ["join", "update", "pause", "resume", "crash"];
 const REPETITIONS = 5;
-/** Virtual time is cheap. */
+/** Simulated runs are cheap, so make several for each real run. */
 const SIMULATED_PER_REPETITION = 10;
 const MOST_APART = 0.25;
 /**
- * The peers of a resumed process come back after some 60 ms, or where a first answer is late, a round
- * later after some 200, of truth and model alike; and the four depend on each other. So only the first
- * of them is compared, and the median of five shows no more than whether the model is wrong by a factor.
+ * The tolerance for the resume stage, which is wider than for the other stages. The peers of a resumed process return
+ * after about 60 ms, or one round later, after about 200 ms, if the first answer is late. That holds for both real and
+ * simulated runs, and the four peers are not independent. So only the first peer to return is compared, and the median
+ * of five runs can only show an error by a large factor.
  */
 const MOST_APART_RESUMED = 1;
 
@@ -26,7 +27,9 @@ beforeAll(async () => {
 }, 150_000);
 afterAll(() => processes.stop());
 
-test("takes as long as in truth", { timeout: 180_000 }, async () => {
+test("each stage of a scenario takes about as long in the simulator as with real processes", {
+  timeout: 180_000,
+}, async () => {
   const charged = runSimulated(0).cpu;
   const real: RealRun[] = [];
   const simulated: SimulatedRun[] = [];
@@ -64,14 +67,16 @@ function expectApart(stage: Stage, ratio: number, least: number, most: number): 
 }
 
 /**
- * How much longer CPU time took than is charged for the same part of the scenario: this machine is
- * not the table's, and others use it too. That is no part of the model, so the model is told.
+ * Returns the ratio of real CPU time, including waits for a CPU, to the time that the simulator charges for the same
+ * stage. This machine differs from the one behind the cost table, and other programs share it. The simulator does not
+ * model that, so it receives these factors as input.
  */
 function slownessOf(cpu: OfStages<CpuTime>, charged: OfStages<number>): OfStages<number> {
   const slowness = (stage: Stage): number[] =>
     cpu[stage].map(({ spentMs, waitedMs }, index) => {
       const chargedMs = charged[stage][index] ?? 0;
-      // Outside Linux nothing is known, and the machine has to be quiet and like the table's.
+      // Outside Linux no CPU time is available, so the machine must be idle and about as fast as the cost table
+      // assumes.
       return spentMs === 0 || chargedMs === 0 ? 1 : (spentMs + waitedMs) / chargedMs;
     });
   return {

@@ -1,4 +1,5 @@
-// A process with some peers of the real cluster; it tells its parent when what they list changes.
+// A worker process that runs some peers of the real cluster, and reports each change of their member lists to its
+// parent.
 
 import { Peer } from "../../src/index.js";
 import { PEER_OPTIONS } from "./cluster.js";

@@ -206,7 +206,7 @@ describe.each([
     },
   );
 
-  test("count once, however many they are: each of 18,000 increments is applied exactly once", () => {
+  test("count once, however many they are (18,000 increments)", () => {
     const world = store(3);
     for (const _ of range(18_000)) world.caller.call("increment", "k", { value: 1 });
     world.net.runFor(1_000, without("answers"));

@@ -81,7 +81,7 @@ test("a handshake that the caller abandons is not logged as a certificate proble
   expect(logger.messages.join()).not.toMatch(/certificate/);
 });
 
-describe("a peer with shared keys refuses inbound and outbound links, with the reason, if the other peer uses", () => {
+describe("a peer with shared keys refuses links in both directions, with the reason, when the other peer uses", () => {
   test.each([
     [
       "a wrong key",

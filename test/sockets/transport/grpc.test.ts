@@ -1,4 +1,5 @@
-// What the transport has to do, with and without TLS. The other files of this folder have misbehaving networks and peers.
+// The conformance suite of the transport, run with and without TLS. The other files in this folder test misbehaving
+// networks and peers.
 
 import { describe, expect, test, vi } from "vitest";
 import type { GossipErrorCode } from "../../../src/base/core/errors.js";
@@ -41,41 +42,44 @@ describe.each(["plain", "TLS"])("%s", (kind) => {
   };
   describe("a call", () => describeCalls(newTransport));
   describe("a call that fails", () => describeFailures(newTransport));
-  describe("limits", () => describeLimits(newTransport));
+  describe("message limits", () => describeLimits(newTransport));
   describe("listening", () => describeListening(newTransport));
-  describe("closing", () => describeClosing(newTransport));
+  describe("closing a transport", () => describeClosing(newTransport));
   describe("a link", () => describeLinks(newTransport));
   describe("a link that ends", () => describeLinkEnds(newTransport));
   describe("a port probe", () => describePortProbes(newTransport));
 });
 
 function describeCalls(newTransport: () => Transport): void {
-  /** A caller, and the address of an echo. */
+  /** Returns a calling transport, and the address of an echo server. */
   async function callerAndEcho(): Promise<[Transport, string]> {
     const listener = newTransport();
     const address = await listenWith(listener, echo);
     return [newTransport(), address];
   }
 
-  test.each([UNARY, STREAM])("%s delivers its message, and returns the answer", async (method) => {
-    const calls: IncomingCall[] = [];
-    const listener = newTransport();
-    const address = await listenWith(listener, (call, respond) => {
-      calls.push(call);
-      respond([message("here it is")]);
-    });
-    const caller = newTransport();
+  test.each([UNARY, STREAM])(
+    "of %s delivers its message, and returns the answer",
+    async (method) => {
+      const calls: IncomingCall[] = [];
+      const listener = newTransport();
+      const address = await listenWith(listener, (call, respond) => {
+        calls.push(call);
+        respond([message("here it is")]);
+      });
+      const caller = newTransport();
 
-    const outcome = await callBy(caller, { address, method, messages: [message("give me")] });
+      const outcome = await callBy(caller, { address, method, messages: [message("give me")] });
 
-    expect(calls.map((call) => call.method)).toEqual([method]);
-    expect(calls.map(({ messages }) => toTexts(messages))).toEqual([["give me"]]);
-    expect(calls[0]?.dropped).toBe(0);
-    expect(textsOf(outcome)).toEqual(["here it is"]);
-    expect(outcome).toHaveProperty("dropped", 0);
-  });
+      expect(calls.map((call) => call.method)).toEqual([method]);
+      expect(calls.map(({ messages }) => toTexts(messages))).toEqual([["give me"]]);
+      expect(calls[0]?.dropped).toBe(0);
+      expect(textsOf(outcome)).toEqual(["here it is"]);
+      expect(outcome).toHaveProperty("dropped", 0);
+    },
+  );
 
-  test.each([0, 1, 5, 10_000])("carries %i messages each way, in their order", async (count) => {
+  test.each([0, 1, 5, 10_000])("carries %i messages in each direction, in order", async (count) => {
     const [caller, address] = await callerAndEcho();
     const messages = messagesOf(count);
     const outcome = await callBy(caller, { address, messages });
@@ -83,7 +87,7 @@ function describeCalls(newTransport: () => Transport): void {
     expect(outcome).toHaveProperty("dropped", 0);
   });
 
-  test("carries empty messages, which are not the same as none", async () => {
+  test("carries empty messages without dropping them", async () => {
     const [caller, address] = await callerAndEcho();
     const messages = [message(""), message("between"), message("")];
     expect(textsOf(await callBy(caller, { address, messages }))).toEqual(["", "between", ""]);
@@ -98,7 +102,7 @@ function describeCalls(newTransport: () => Transport): void {
     expect(Buffer.compare(outcome.messages[0] ?? message(""), big)).toBe(0);
   });
 
-  test("is not confused with concurrent calls", async () => {
+  test("gets its own answer among 300 concurrent calls", async () => {
     const [caller, address] = await callerAndEcho();
     const texts = Array.from({ length: 300 }, (_, index) => `call ${index}`);
     const outcomes = await Promise.all(
@@ -107,7 +111,7 @@ function describeCalls(newTransport: () => Transport): void {
     expect(outcomes.map(textsOf)).toEqual(texts.map((text) => [text, "end"]));
   });
 
-  test("is answered in whatever order the answers are given", async () => {
+  test("can be answered before an earlier call", async () => {
     const responds: Respond[] = [];
     const listener = newTransport();
     const address = await listenWith(listener, (_, respond) => responds.push(respond));
@@ -124,7 +128,7 @@ function describeCalls(newTransport: () => Transport): void {
     expect(textsOf(await first)).toEqual(["to the first"]);
   });
 
-  test("takes the first of two answers", async () => {
+  test("uses only the first answer if the handler responds twice", async () => {
     const listener = newTransport();
     const address = await listenWith(listener, (_, respond) => {
       respond([message("first")]);
@@ -137,7 +141,7 @@ function describeCalls(newTransport: () => Transport): void {
 }
 
 function describeFailures(newTransport: () => Transport): void {
-  test("of a method that is not served is CALL_UNSUPPORTED, and harms no other", async () => {
+  test("because its method is not served gives CALL_UNSUPPORTED, and does not affect other calls", async () => {
     const address = await listenWith(newTransport(), echo);
     const caller = newTransport();
     const [unknown, known] = await Promise.all([
@@ -153,7 +157,7 @@ function describeFailures(newTransport: () => Transport): void {
   });
 
   test.each(["", "nonsense", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:99999", "a b:1", "host:1\n"])(
-    "because %j is not a host:port is CALL_UNREACHABLE",
+    "because %j is not a host:port gives CALL_UNREACHABLE",
     async (address) => {
       const caller = newTransport();
       const outcome = await callBy(caller, { address, timeoutMs: 600_000 });
@@ -161,7 +165,7 @@ function describeFailures(newTransport: () => Transport): void {
     },
   );
 
-  test("is CALL_TIMEOUT when the handler never answers; an answer after it does no harm", async () => {
+  test("because the handler does not answer gives CALL_TIMEOUT, and a late answer does not affect the next call", async () => {
     const responds: Respond[] = [];
     const listener = newTransport();
     const address = await listenWith(listener, (_, respond) => responds.push(respond));
@@ -180,7 +184,7 @@ function describeFailures(newTransport: () => Transport): void {
     expect(textsOf(await next)).toEqual(["in time"]);
   });
 
-  test("is CALL_UNREACHABLE at once when the other side closes before it has answered", async () => {
+  test("because the server closes before it answers gives CALL_UNREACHABLE immediately", async () => {
     const listener = newTransport();
     const responds: Respond[] = [];
     const address = await listenWith(listener, (_, respond) => responds.push(respond));
@@ -193,7 +197,7 @@ function describeFailures(newTransport: () => Transport): void {
     expect(errorOf(await call).code).toBe("CALL_UNREACHABLE");
   });
 
-  test("reports its outcome once, and asynchronously", async () => {
+  test("reports its outcome exactly once, and never synchronously", async () => {
     const listener = newTransport();
     const address = await listenWith(listener, echo);
     const mute = await listenWith(newTransport(), neverRespond);
@@ -291,7 +295,7 @@ function describeLimits(newTransport: () => Transport): void {
 }
 
 function describeListening(newTransport: () => Transport): void {
-  test("on an address in use is refused with ADDRESS_IN_USE until it is free", async () => {
+  test("on an address that is in use fails with ADDRESS_IN_USE, and succeeds after the address is released", async () => {
     const first = newTransport();
     const held = await listenWith(first, echo);
     const second = newTransport();
@@ -313,7 +317,7 @@ function describeListening(newTransport: () => Transport): void {
     },
   );
 
-  test("at two addresses at once is refused", async () => {
+  test("a second time on the same transport fails with LISTEN_FAILED, and keeps the first listener", async () => {
     const transport = newTransport();
     const address = await listenWith(transport, echo);
     await expect(listenWith(transport, echo)).rejects.toMatchObject({ code: "LISTEN_FAILED" });
@@ -321,7 +325,7 @@ function describeListening(newTransport: () => Transport): void {
     expect(textsOf(outcome)).toEqual(["still here"]);
   });
 
-  test("after the close is refused with STOPPED", async () => {
+  test("on a closed transport fails with STOPPED", async () => {
     const transport = newTransport();
     await transport.close();
     await expect(listenWith(transport, echo)).rejects.toMatchObject({ code: "STOPPED" });
@@ -361,7 +365,7 @@ function describeClosing(newTransport: () => Transport): void {
     await unused.close();
   });
 
-  test("from a call's callback reports no other outcome twice", async () => {
+  test("from a call's callback still reports each call's outcome exactly once", async () => {
     const silent = (await startSilentHost()).address;
     const caller = newTransport();
     const codes: string[] = [];

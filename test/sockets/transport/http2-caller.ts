@@ -1,5 +1,5 @@
-// A caller on Node's own HTTP/2 client, which knows no gRPC: it does at each moment what a test
-// says, and notes what the server does.
+// A test caller built on Node's HTTP/2 client, without any gRPC logic. The test controls each step, and the caller
+// records what the server does.
 
 import {
   type ClientHttp2Session,
@@ -11,14 +11,14 @@ import { expect, onTestFinished } from "vitest";
 import { eventually } from "../../support/eventually.js";
 import { STREAM } from "./calling.js";
 
-/** A connection. */
+/** One HTTP/2 connection to a server. */
 export class Http2Caller {
   readonly session: ClientHttp2Session;
   pings = 0;
   hasGoaway = false;
   isClosed = false;
 
-  /** Connects; closed when the test ends. */
+  /** Connects to `address`. The connection is closed when the test ends. */
   constructor(address: string) {
     this.session = connect(`http://${address}`);
     this.session.on("error", () => {});
@@ -34,7 +34,7 @@ export class Http2Caller {
     onTestFinished(() => this.session.destroy());
   }
 
-  /** Begins a call; our side of it stays open until {@link Http2Call.end}. */
+  /** Starts a call. The request stream stays open until {@link Http2Call.end}. */
   begin(headers: Readonly<Record<string, string>> = {}): Http2Call {
     const all = {
       ":method": "POST",
@@ -51,10 +51,10 @@ export class Http2Caller {
   }
 }
 
-/** A call. */
+/** One gRPC call on an `Http2Caller`. */
 export class Http2Call {
   readonly stream: ClientHttp2Stream;
-  /** The headers and trailers that came. */
+  /** The headers and trailers received so far. */
   #headers: IncomingHttpHeaders = {};
   #hasTrailers = false;
   bytesReceived = 0;
@@ -70,7 +70,7 @@ export class Http2Call {
     stream.on("trailers", add);
   }
 
-  /** Reads the answer; until then the server can send no more than a window full of it. */
+  /** Starts reading the response. Until then, the server can send at most one flow-control window. */
   read(): this {
     this.stream.on("data", (bytes: Buffer) => {
       this.bytesReceived += bytes.byteLength;
@@ -78,19 +78,19 @@ export class Http2Call {
     return this;
   }
 
-  /** Sends one message as it stands on the wire. */
+  /** Sends `text` as one length-prefixed gRPC message. */
   send(text: string): this {
     this.stream.write(framed(Buffer.from(text)));
     return this;
   }
 
-  /** Closes our side. */
+  /** Ends the request stream. */
   end(): this {
     this.stream.end();
     return this;
   }
 
-  /** The gRPC status and message with which the server has ended the call. */
+  /** Waits until the call has ended, and returns its gRPC status code and message as one string. */
   async status(boundMs?: number): Promise<string> {
     await eventually(() => expect(this.#hasTrailers || this.stream.closed).toBe(true), boundMs);
     if (!this.#hasTrailers) return `no status, but ${this.stream.rstCode}`;
@@ -99,7 +99,7 @@ export class Http2Call {
   }
 }
 
-/** A message as gRPC frames it. */
+/** Adds gRPC's five-byte length prefix to a message. */
 export function framed(message: Uint8Array, { isCompressed = false } = {}): Buffer {
   const prefix = Buffer.alloc(5);
   prefix.writeUInt8(isCompressed ? 1 : 0, 0);

@@ -1,5 +1,5 @@
-// A server on Node's own HTTP/2, which knows no gRPC: it does with each call what a test says, and
-// notes what its callers do.
+// Test servers built on Node's HTTP/2 and TCP, without any gRPC logic. The test decides how each call is handled, and
+// the server records what its callers do.
 
 import {
   createServer,
@@ -12,10 +12,10 @@ import { onTestFinished } from "vitest";
 import { formatAddress } from "../../../src/base/core/address.js";
 import { framed } from "./http2-caller.js";
 
-/** What a server does with a call. */
+/** Handles one call at a `TestHttp2Server`. */
 export type ServeCall = (stream: ServerHttp2Stream, path: string) => void;
 
-/** Answers a call with OK and these messages, once it has come. */
+/** Returns a handler that reads the whole request, and then answers with status OK and `messages`. */
 export function answering(...messages: readonly Uint8Array[]): ServeCall {
   return (stream) => {
     stream.resume();
@@ -23,13 +23,13 @@ export function answering(...messages: readonly Uint8Array[]): ServeCall {
   };
 }
 
-/** Answers a call with OK and these messages. */
+/** Answers a call immediately with status OK and `messages`. */
 export function answerNow(stream: ServerHttp2Stream, ...messages: readonly Uint8Array[]): void {
   respondTo(stream);
   stream.end(Buffer.concat(messages.map((message) => framed(message))));
 }
 
-/** Begins the answer to a call, which has `status` once it ends. */
+/** Sends the response headers of a call, and arranges for `status` to be sent as its trailers. */
 export function respondTo(
   stream: ServerHttp2Stream,
   status: Readonly<Record<string, string>> = { "grpc-status": "0" },
@@ -38,11 +38,11 @@ export function respondTo(
   stream.on("wantTrailers", () => stream.sendTrailers(status));
 }
 
-/** A server, and who is connected to it. */
+/** An HTTP/2 server that tracks its sockets and sessions. */
 export class TestHttp2Server {
   readonly sockets = new Set<Socket>();
   readonly sessions = new Set<ServerHttp2Session>();
-  /** Connections that were ever made. */
+  /** The total number of connections accepted so far. */
   connections = 0;
   pings = 0;
   address = "";
@@ -69,7 +69,7 @@ export class TestHttp2Server {
     });
   }
 
-  /** Starts a server; it is closed when the test ends, unless the test did it. */
+  /** Starts a server. It is closed when the test ends, unless the test has closed it. */
   static async start(serve: ServeCall, port = 0): Promise<TestHttp2Server> {
     const server = new TestHttp2Server(serve);
     server.address = await listen(server.#server, port);
@@ -82,7 +82,7 @@ export class TestHttp2Server {
     for (const socket of this.sockets) socket.destroy();
   }
 
-  /** Cuts all connections with a reset. */
+  /** Cuts all connections with a TCP reset. */
   reset(): void {
     for (const socket of this.sockets) socket.resetAndDestroy();
   }
@@ -94,16 +94,16 @@ export class TestHttp2Server {
   }
 }
 
-/** A server that speaks TCP only, as a test says. */
+/** A plain TCP server whose connections are handled by the test. */
 export class TestTcpServer {
   readonly sockets = new Set<Socket>();
-  /** Connections that were ever made. */
+  /** The total number of connections accepted so far. */
   connections = 0;
   address = "";
   readonly #server: Server;
 
   private constructor(serve: (socket: Socket) => void) {
-    // Half-open, so that it is never the server that lets a connection end.
+    // Allow half-open sockets, so that the server never closes a connection by itself.
     this.#server = createTcpServer({ allowHalfOpen: true }, (socket) => {
       this.connections += 1;
       this.sockets.add(socket);

@@ -1,4 +1,4 @@
-// How much of one call is kept.
+// Tests how many messages and bytes of one call `CallInbox` keeps.
 
 import { expect, test } from "vitest";
 import { CallInbox } from "../../../src/transport/grpc/call-inbox.js";

@@ -1,5 +1,5 @@
-// After `await close()` nothing is left of a transport: no timer, socket or pending call, whatever
-// stage its connections were at.
+// Checks that after `await close()` a transport leaves no timer, socket or pending call behind, whatever state its
+// connections were in.
 
 import { once } from "node:events";
 import { connect } from "node:tls";

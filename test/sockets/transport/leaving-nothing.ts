@@ -1,5 +1,5 @@
-// Run as a process of its own, which nothing else keeps alive: opens and closes transports at every
-// stage of their calls, and sends to its parent what was left right after each close.
+// Runs as a separate process that nothing else keeps alive. Closes transports at every stage of their calls, and
+// reports to its parent which resources remained right after each close.
 
 import { once } from "node:events";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -8,30 +8,30 @@ import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
 import { type TlsMaterial, TransportTls } from "../../../src/transport/tls/transport-tls.js";
 import type { CallHandler, Link, Transport } from "../../../src/transport/transport.js";
 
-/** What the parent tells this process. */
+/** The instructions that the parent sends to this process. */
 export interface Task {
-  /** Has gRPC go over TLS. */
+  /** If given, the transports use TLS. */
   readonly tls?: TlsMaterial;
-  /** Addresses to call: one that answers, and those that do not in all ways there are. */
+  /** The addresses to call: one that answers, and others that fail to answer in different ways. */
   readonly addresses: readonly string[];
 }
 
-/** What this process tells its parent. */
+/** A message from this process to its parent. */
 export type Report =
-  /** The parent is to connect there as callers do, and to say when it has. */
+  /** Asks the parent to connect to `address` as a caller, and to send a message when it has. */
   | { readonly type: "listening"; readonly address: string }
   | {
       readonly type: "done";
       readonly rounds: number;
-      /** For each round that left something: what, beyond what was there before. */
+      /** For each round that leaked, its name and the active resources after and before it. */
       readonly leftovers: readonly string[];
-      /** Calls whose end was not told. */
+      /** The number of calls whose callback never ran. */
       readonly pendingCalls: number;
     };
 
 const METHOD = "/test.Echo/Stream";
 const LINK = "/test.Echo/Link";
-/** Of the event loop, between the beginning of calls and the close. */
+/** The numbers of event-loop iterations to wait between starting the calls and closing the transport. */
 const TURNS = [0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 15, 20, 50, 200];
 
 const leftovers: string[] = [];
@@ -46,7 +46,7 @@ function call(transport: Transport, address: string): void {
   });
 }
 
-/** Opens a link, sends a frame, and does with it as `onFrame` says. */
+/** Opens a link, sends one frame, and calls `onFrame` for each frame received. */
 function openLink(transport: Transport, address: string, onFrame = (_: Link) => {}): Link {
   const request = { address, method: LINK, timeoutMs: 600_000 };
   const link = transport.openLink(request, {
@@ -58,7 +58,7 @@ function openLink(transport: Transport, address: string, onFrame = (_: Link) => 
   return link;
 }
 
-/** Uses an address in all ways there are. */
+/** Uses an address in every way: a call, links that stay open or close at different stages, and a port probe. */
 function reachOut(transport: Transport, address: string): void {
   call(transport, address);
   openLink(transport, address);
@@ -87,7 +87,10 @@ async function listen(transport: Transport, handler: CallHandler): Promise<strin
   return `127.0.0.1:${port}`;
 }
 
-/** Looks what a round left, without giving it a turn to clear up. */
+/**
+ * Runs a round, and records the resources that it leaked. Checks immediately, so that no later event-loop iteration can
+ * clean up.
+ */
 async function look(name: string, round: () => Promise<void>): Promise<void> {
   const before = resources();
   await round();
@@ -96,7 +99,10 @@ async function look(name: string, round: () => Promise<void>): Promise<void> {
   if (after !== before) leftovers.push(`${name}: ${after}, not ${before}`);
 }
 
-/** But for files: those of this program itself are still being closed when it begins. */
+/**
+ * Lists the active resources except for file operations, because this program's own files are still being closed when
+ * it starts.
+ */
 function resources(): string {
   const kinds = process.getActiveResourcesInfo().filter((kind) => !/^(FS|File|Close)/.test(kind));
   return kinds.toSorted().join(" ");
@@ -106,7 +112,7 @@ async function turns(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn += 1) await nextTurn();
 }
 
-/** The addresses are called, and the caller closes in the middle of it. */
+/** Calls the addresses, and closes the caller while the calls are in progress. */
 async function runCaller(create: () => Transport, addresses: readonly string[]): Promise<void> {
   for (const count of TURNS) {
     await look(`caller after ${count} turns`, async () => {
@@ -118,7 +124,7 @@ async function runCaller(create: () => Transport, addresses: readonly string[]):
   }
 }
 
-/** One calls the other, and both close, in either order. */
+/** Makes one transport call two others, and closes them all, with the caller first or last. */
 async function runPair(create: () => Transport): Promise<void> {
   for (const count of TURNS) {
     for (const isListenerFirst of [true, false]) {
@@ -136,7 +142,7 @@ async function runPair(create: () => Transport): Promise<void> {
   }
 }
 
-/** A link is closed by one side or the other, and the transports are not. */
+/** Closes a link at different stages, while both transports stay open. */
 async function runLink(create: () => Transport): Promise<void> {
   const [caller, listener] = [create(), create()];
   const address = await listen(listener, () => {});
@@ -146,14 +152,14 @@ async function runLink(create: () => Transport): Promise<void> {
       const link = openLink(caller, address);
       await turns(count);
       link.close();
-      // What is left would not go away by itself.
+      // Give the close time to finish. Any resource that remains after this is a leak.
       for (let turn = 0; turn < 100_000 && resources() !== before; turn += 1) await nextTurn();
     });
   }
   await Promise.all([caller.close(), listener.close()]);
 }
 
-/** The parent connects to a listener that closes. */
+/** Closes a listener while the parent process has connections to it. */
 async function runListener(create: () => Transport): Promise<void> {
   await look("listener with callers", async () => {
     const listener = create();
@@ -164,7 +170,7 @@ async function runListener(create: () => Transport): Promise<void> {
   });
 }
 
-/** All that a transport may be used for. */
+/** Runs all rounds. */
 async function run({ addresses, tls: material }: Task): Promise<void> {
   const tls = material === undefined ? undefined : new TransportTls(material);
   const create = (): Transport => new GrpcTransport(DEFAULT_LIMITS, { tls });

@@ -1,4 +1,4 @@
-// What links have to do on every transport: the part of the conformance suite that is about them.
+// The link tests of the transport conformance suite.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
@@ -8,7 +8,7 @@ import { startSilentHost, unusedAddress } from "../../support/hosts.js";
 import { callBy, echo, listenWith, message, messagesOf, textsOf } from "./calling.js";
 import { hostLinks, LINK, type LinkHost, TestLink } from "./linking.js";
 
-/** A link's two sides, and the transports that they are of. */
+/** The two sides of a link, and their transports. */
 interface Pair {
   readonly caller: Transport;
   readonly listener: Transport;
@@ -17,7 +17,7 @@ interface Pair {
   readonly far: TestLink;
 }
 
-/** A link over which a frame has gone each way. */
+/** Returns a link over which one frame has been sent in each direction. */
 async function linked(newTransport: () => Transport): Promise<Pair> {
   const listener = newTransport();
   const host = await hostLinks(listener, (link) => link.send("welcome"));
@@ -29,18 +29,18 @@ async function linked(newTransport: () => Transport): Promise<Pair> {
   return { caller, listener, host, near, far };
 }
 
-/** The turns within which something would have come that is not to come. */
+/** Waits for enough event-loop iterations that an unwanted event would have arrived. */
 async function someTurns(): Promise<void> {
   for (let turn = 0; turn < 100; turn += 1) await nextTurn();
 }
 
-/** The code of the error in an end. */
+/** Returns the error code of a link's end. Fails the test if the end has no error. */
 function codeOf(end: LinkEnd): string {
   return "error" in end ? end.error.code : expect.fail(`no error in ${end.type}`);
 }
 
 export function describeLinks(newTransport: () => Transport): void {
-  test("accepts frames before it connects, and calls back only asynchronously", async () => {
+  test("accepts frames before it has connected, and never calls its listener synchronously", async () => {
     const host = await hostLinks(newTransport(), (link) => {
       link.react = (frame) => link.link.send(frame);
     });
@@ -51,7 +51,7 @@ export function describeLinks(newTransport: () => Transport): void {
     await eventually(() => expect(near.link.unsentBytes).toBe(0));
   });
 
-  test("carries 10,000 frames each way at once, in their order", async () => {
+  test("carries 10,000 frames in both directions at the same time, in order", async () => {
     const frames = messagesOf(10_000);
     const host = await hostLinks(newTransport(), (link) => {
       for (const frame of frames) link.link.send(frame);
@@ -81,7 +81,7 @@ export function describeLinks(newTransport: () => Transport): void {
     }
   });
 
-  test("has a connection of its own, beside that of the calls", async () => {
+  test("has its own connection, separate from other links and from calls", async () => {
     const { caller, host, near } = await linked(newTransport);
     expect(caller.connectionCount).toBe(1);
     const second = TestLink.open(caller, { address: host.address });
@@ -124,7 +124,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect([near.ends, far.ends]).toEqual([[{ type: "closed" }], []]);
   });
 
-  test("by a close on both sides at once is reported to neither", async () => {
+  test("because both sides close it at the same time is reported to neither side", async () => {
     const { caller, near, far } = await linked(newTransport);
     near.link.close();
     far.link.close();
@@ -133,7 +133,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect([near.ends, far.ends]).toEqual([[], []]);
   });
 
-  test("by a close before it connects still opens and closes at the other side", async () => {
+  test("because it is closed before it has connected still delivers its frames and its close to the other side", async () => {
     const host = await hostLinks(newTransport());
     const near = TestLink.open(newTransport(), { address: host.address });
     near.send("hello and good-bye");
@@ -145,7 +145,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
   });
 
   test.each(["wrong cluster", "100 % not ü \ud83d\ude00 that\nway"])(
-    "as refused gives the reason: %j",
+    "because the listener refuses it reports the reason %j to the dialler",
     async (reason) => {
       const host = await hostLinks(newTransport(), (link) => link.link.refuse(reason));
       const caller = newTransport();
@@ -164,7 +164,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     },
   );
 
-  test("as refused after its first frame gives the reason too", async () => {
+  test("because the listener refuses it after its first frame also reports the reason", async () => {
     const host = await hostLinks(newTransport(), (link) => {
       link.react = () => link.link.refuse("not with that");
     });
@@ -189,7 +189,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(caller.connectionCount).toBe(0);
   });
 
-  test("with the listener's transport is reported to the dialler as broken", async () => {
+  test("because the listener's transport closes is reported to the dialler as broken", async () => {
     const { caller, listener, near, far } = await linked(newTransport);
     await listener.close();
     const end = await near.ended();
@@ -201,7 +201,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(far.ends).toEqual([]);
   });
 
-  test("with the dialler's transport is reported to the listener as broken", async () => {
+  test("because the dialler's transport closes is reported to the listener as broken", async () => {
     const { caller, near, far } = await linked(newTransport);
     await caller.close();
     expect(caller.connectionCount).toBe(0);
@@ -212,7 +212,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(far.link.unsentBytes).toBe(0);
   });
 
-  test("because nobody listens there is reported as broken before its timeout", async () => {
+  test("because nothing listens at the address is reported as broken, without waiting for its timeout", async () => {
     const caller = newTransport();
     for (const address of [await unusedAddress(), "nonsense", "", "host:1\n"]) {
       const near = TestLink.open(caller, { address });
@@ -225,7 +225,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(caller.connectionCount).toBe(0);
   });
 
-  test("because the other side says nothing has timed out", async () => {
+  test("because the other side stays silent is reported as timed out", async () => {
     const mute = await hostLinks(newTransport());
     const caller = newTransport();
     for (const address of [(await startSilentHost()).address, mute.address]) {
@@ -240,7 +240,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect((await (await mute.first()).ended()).type).toBe("broken");
   });
 
-  test("with a grace is overdue first, if its connection was accepted", async () => {
+  test("by timing out is first reported as overdue, if it has graceMs and its connection was accepted", async () => {
     const { address } = await startSilentHost();
     const events: string[] = [];
     newTransport().openLink(
@@ -255,7 +255,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     await eventually(() => expect(events).toEqual(["overdue", "timed-out"]));
   });
 
-  test("with its own transport reports nothing, and no later link opens", async () => {
+  test("because its own transport closes reports nothing, and the closed transport opens no further link", async () => {
     const host = await hostLinks(newTransport(), (link) => link.send("welcome"));
     const caller = newTransport();
     const addresses = [host.address, (await startSilentHost()).address, "nonsense"];
@@ -274,7 +274,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(caller.connectionCount).toBe(0);
   });
 
-  test("can be closed, and its transport too, from its own callbacks", async () => {
+  test("can be closed from its own callbacks, as can its transport", async () => {
     const listener = newTransport();
     const host = await hostLinks(listener, (link) => {
       link.send("one", "two");

@@ -1,4 +1,4 @@
-// What the tests of links share: a link that notes what it is told, and a listener that takes links.
+// Shared helpers of the link tests: a link that records its callbacks, and a listener that accepts links.
 
 import { expect } from "vitest";
 import type {
@@ -13,16 +13,16 @@ import type {
 import { eventually } from "../../support/eventually.js";
 import { echo, listenWith, toTexts } from "./calling.js";
 
-/** The method that the tests' listeners serve links at. */
+/** The gRPC method at which the tests' listeners accept links. */
 export const LINK = "/test.Echo/Link";
 
-/** One side of a link, and what it was told. */
+/** One side of a link, which records the frames and ends that it receives. */
 export class TestLink implements LinkListener {
   readonly frames: Uint8Array[] = [];
   readonly ends: LinkEnd[] = [];
-  /** How often it was told that less waits. */
+  /** How often `onDrained` has been called. */
   drains = 0;
-  /** What to do with each frame. */
+  /** Called for each received frame. */
   react: (frame: Uint8Array) => void = () => {};
   #link: Link | undefined;
 
@@ -38,7 +38,7 @@ export class TestLink implements LinkListener {
     return toTexts(this.frames);
   }
 
-  /** Opens a link. The time that it may take is not what ends a sound one. */
+  /** Opens a link. The default timeout is long enough that a healthy link never reaches it. */
   static open(
     transport: Transport,
     request: Partial<LinkRequest> & Pick<LinkRequest, "address">,
@@ -68,7 +68,7 @@ export class TestLink implements LinkListener {
     for (const text of texts) this.link.send(new Uint8Array(Buffer.from(text)));
   }
 
-  /** The end of the link. */
+  /** Waits until the link has ended, and returns how it ended. */
   async ended(): Promise<LinkEnd> {
     await eventually(() => expect(this.ends).toHaveLength(1));
     return this.ends[0] ?? expect.fail("no end");
@@ -79,16 +79,16 @@ export class TestLink implements LinkListener {
   }
 }
 
-/** A listener that takes links. */
+/** A listener that accepts links. */
 export interface LinkHost {
   readonly address: string;
-  /** In the order in which they came. */
+  /** The accepted links, in order of arrival. */
   readonly links: readonly TestLink[];
-  /** The link that came as the first. */
+  /** Waits for the first accepted link. */
   first(): Promise<TestLink>;
 }
 
-/** Listens for links, and does with each what `onLink` says. */
+/** Listens for links, and calls `onLink` for each accepted link. */
 export async function hostLinks(
   transport: Transport,
   onLink: (link: TestLink) => void = () => {},

@@ -1,5 +1,5 @@
-// Defaults of Node, HTTP/2 and the system that are overridden, because they are too low for a peer's own timeouts and
-// bounds.
+// Tests the defaults of Node, HTTP/2 and the operating system that are overridden because they are too low for a peer's
+// timeouts and limits.
 
 import type { ServerHttp2Session } from "node:http2";
 import { Server, Socket } from "node:net";
@@ -32,15 +32,15 @@ function windowsOf(session: Pick<ServerHttp2Session, "remoteSettings" | "state">
   };
 }
 
-describe("windows", () => {
+describe("HTTP/2 flow-control windows", () => {
   const wide = { stream: WINDOW_BYTES, connection: WINDOW_BYTES };
 
-  test("a caller may send a mebibyte ahead, on a stream and on a connection", async () => {
+  test("the server grants a caller a window of one mebibyte, per stream and per connection", async () => {
     const { session } = new Http2Caller(await listenWith(newTransport(), echo));
     await eventually(() => expect(windowsOf(session)).toEqual(wide));
   });
 
-  test("a server may send as much ahead, on links and on calls", async () => {
+  test("the caller grants a server a window of one mebibyte, for links and for calls", async () => {
     const linked = await TestHttp2Server.start(() => {});
     const called = await TestHttp2Server.start(answering(message("ok")));
     TestLink.open(newTransport(), { address: linked.address });
@@ -70,7 +70,7 @@ test("Nagle's algorithm is off at both ends of a link", async () => {
   expect(delays.mock.calls.every(([noDelay]) => noDelay !== false)).toBe(true);
 });
 
-test("an HTTP/1.1 connection to the admin port is kept as long as an HTTP/2 one", async () => {
+test("an idle HTTP/1.1 connection to the admin port is kept alive for idleTimeoutMs, as an HTTP/2 connection is", async () => {
   const { admin } = await startAgent({}, { limits: { idleTimeoutMs: 45_000 } });
   const { headers } = await fetch(`${admin.url}/v1/health`);
   expect(headers.get("keep-alive")).toBe("timeout=45");

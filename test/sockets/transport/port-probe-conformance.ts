@@ -1,11 +1,14 @@
-// What port probes have to do on every transport: the part of the conformance suite that is about them.
+// The port probe tests of the transport conformance suite.
 
 import { expect, test } from "vitest";
 import type { PortProbeOutcome, Transport } from "../../../src/transport/transport.js";
 import { hasIpv6Loopback, startFullHost, unusedAddress } from "../../support/hosts.js";
 import { callBy, echo, listenWith, message, textsOf } from "./calling.js";
 
-/** A port probe with its outcome as a promise. The time it may take is not what ends a sound one. */
+/**
+ * Probes a port, and resolves with the outcome. The default timeout is long enough that a healthy probe never reaches
+ * it.
+ */
 export function portProbeBy(
   transport: Transport,
   address: string,
@@ -24,17 +27,20 @@ export function portProbeBy(
 const HOSTS = ["127.0.0.1", "localhost", ...(hasIpv6Loopback() ? ["[::1]"] : [])];
 
 export function describePortProbes(newTransport: () => Transport): void {
-  test.each(HOSTS)("is accepted where %s is listened on, and leaves no trace", async (host) => {
-    const listener = newTransport();
-    const address = await listenWith(listener, echo, { address: `${host}:0` });
-    const caller = newTransport();
-    expect(await portProbeBy(caller, address)).toBe("accepted");
-    expect(caller.connectionCount).toBe(0);
-    const outcome = await callBy(caller, { address, messages: [message("hello")] });
-    expect(textsOf(outcome)).toEqual(["hello"]);
-  });
+  test.each(HOSTS)(
+    'reports "accepted" for a listener on %s, and leaves no connection open',
+    async (host) => {
+      const listener = newTransport();
+      const address = await listenWith(listener, echo, { address: `${host}:0` });
+      const caller = newTransport();
+      expect(await portProbeBy(caller, address)).toBe("accepted");
+      expect(caller.connectionCount).toBe(0);
+      const outcome = await callBy(caller, { address, messages: [message("hello")] });
+      expect(textsOf(outcome)).toEqual(["hello"]);
+    },
+  );
 
-  test("is refused where nobody listens, and where nobody does any more", async () => {
+  test('reports "refused" for an unused port, and for a port whose listener has closed', async () => {
     const listener = newTransport();
     const address = await listenWith(listener, echo);
     const caller = newTransport();
@@ -44,7 +50,7 @@ export function describePortProbes(newTransport: () => Transport): void {
     expect(await portProbeBy(caller, address)).toBe("refused");
   });
 
-  test("that is held needs no dial budget, and is refused when the other end closes", async () => {
+  test('that holds its connection open needs no dial budget, and reports "refused" when the listener closes', async () => {
     const listener = newTransport();
     const address = await listenWith(listener, echo);
     const caller = newTransport();
@@ -57,12 +63,15 @@ export function describePortProbes(newTransport: () => Transport): void {
     expect(await long).toBe("refused");
   });
 
-  test.each(["", "nonsense", "127.0.0.1:0", "host:1\n"])("at %j is silent", async (address) => {
-    const caller = newTransport();
-    expect(await portProbeBy(caller, address)).toBe("silent");
-  });
+  test.each(["", "nonsense", "127.0.0.1:0", "host:1\n"])(
+    'reports "silent" for the invalid address %j',
+    async (address) => {
+      const caller = newTransport();
+      expect(await portProbeBy(caller, address)).toBe("silent");
+    },
+  );
 
-  test("is silent where nothing comes back", async () => {
+  test('reports "silent" if the connection attempt gets no response', async () => {
     const caller = newTransport();
     expect(await portProbeBy(caller, await startFullHost(), 300)).toBe("silent");
   });

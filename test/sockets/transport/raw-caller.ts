@@ -1,5 +1,5 @@
-// A caller that writes HTTP/2 frames by hand over TCP: what no HTTP/2 library would let it do, such
-// as leaving its side of a call open for ever, or reading nothing.
+// A caller that writes HTTP/2 frames directly to a TCP socket. It can do what an HTTP/2 library would not allow, such
+// as never ending a request, or never reading.
 
 import { connect, type Socket } from "node:net";
 import { expect, onTestFinished } from "vitest";
@@ -17,11 +17,11 @@ const DEFAULT_WINDOW = 65_535;
 /** One TCP connection to a server. */
 export class RawCaller {
   readonly socket: Socket;
-  /** All frames that came so far. */
+  /** All frames received so far. */
   readonly frames: Frame[] = [];
   isClosed = false;
   readonly #reader = new FrameReader();
-  /** The server has said that it will send no more. */
+  /** Whether the server has ended its side of the TCP connection. */
   #hasEnded = false;
 
   private constructor(socket: Socket) {
@@ -36,7 +36,7 @@ export class RawCaller {
     });
   }
 
-  /** Connects, and says nothing; closed when the test ends. */
+  /** Connects without sending anything. The socket is closed when the test ends. */
   static async connect(address: string): Promise<RawCaller> {
     const socket = connect({ host: "127.0.0.1", port: portOf(address), allowHalfOpen: true });
     const caller = new RawCaller(socket);
@@ -48,7 +48,7 @@ export class RawCaller {
     return caller;
   }
 
-  /** Connects and begins to speak HTTP/2. */
+  /** Connects, and sends the HTTP/2 preface and empty settings. */
   static async start(address: string): Promise<RawCaller> {
     const caller = await RawCaller.connect(address);
     caller.socket.write(PREFACE);
@@ -56,7 +56,7 @@ export class RawCaller {
     return caller;
   }
 
-  /** Lets the server send as much as it likes. */
+  /** Opens the flow-control windows to their maximum. */
   openWindows(): void {
     const settings = Buffer.alloc(6);
     settings.writeUInt16BE(INITIAL_WINDOW_SIZE, 0);
@@ -67,7 +67,7 @@ export class RawCaller {
     this.sendFrame(FRAME.windowUpdate, 0, 0, increment);
   }
 
-  /** Begins a call; its stream stays open on our side. */
+  /** Sends the headers of a call, and leaves its request stream open. */
   beginCall(streamId: number, headers: Readonly<Record<string, string>> = {}): void {
     const all = {
       ":method": "POST",
@@ -90,7 +90,7 @@ export class RawCaller {
     this.sendFrame(FRAME.data, 0, streamId, Buffer.concat([prefix, message]));
   }
 
-  /** Closes our side of a call. */
+  /** Ends the request stream of a call. */
   endCall(streamId: number): void {
     this.sendFrame(FRAME.data, END_STREAM, streamId, Buffer.alloc(0));
   }
@@ -99,19 +99,19 @@ export class RawCaller {
     this.socket.write(frame({ type, flags, streamId, payload }));
   }
 
-  /** The frames of one type that came on a stream. */
+  /** Returns the received frames of the given type and stream. */
   framesOf(type: number, streamId: number): Frame[] {
     return this.frames.filter((frame) => frame.type === type && frame.streamId === streamId);
   }
 
-  /** Whether the server has ended that call, with a status. */
+  /** Returns whether the server has ended the call with trailers. */
   hasEnded(streamId: number): boolean {
     return this.framesOf(FRAME.headers, streamId).some(({ flags }) => (flags & END_STREAM) !== 0);
   }
 
   /**
-   * Waits until the server has closed the connection altogether. Our side stays open; that what we
-   * send is refused shows that the server does not wait for it.
+   * Waits until the server has fully closed the connection. This side stays open and keeps writing. A failed write
+   * shows that the server has closed its socket instead of waiting for this side.
    */
   waitForClose(): Promise<void> {
     return eventually(() => {
@@ -121,7 +121,7 @@ export class RawCaller {
   }
 }
 
-/** A header field as HPACK writes it when it compresses nothing. */
+/** Encodes a header field as an uncompressed HPACK literal. */
 function literalHeader(name: string, value: string): Buffer {
   return Buffer.concat([Buffer.from([0]), ...[name, value].map(literalString)]);
 }

@@ -1,4 +1,5 @@
-// Connections that end in garbage leave nothing in memory. Node keeps an HTTP/2 session until it is destroyed.
+// Checks that connections that send garbage leak no HTTP/2 session. Node keeps a session in memory until it is
+// destroyed.
 
 import { connect as connectHttp2 } from "node:http2";
 import { queryObjects } from "node:v8";
@@ -11,7 +12,7 @@ import { RawCaller } from "./raw-caller.js";
 
 const CALLERS = 20;
 
-/** Counts the sessions that are in memory after garbage collection, of clients and servers alike. */
+/** Returns a function that counts the client and server sessions that remain in memory after garbage collection. */
 async function sessionCounter(address: string): Promise<() => number> {
   const session = connectHttp2(`http://${address}`);
   await new Promise((resolve) => session.once("connect", resolve).once("close", resolve));

@@ -1,4 +1,4 @@
-// A channel that records its frames, and has room for every page.
+// A mock store channel that records its frames, and never delays a page.
 
 export function recordingChannel(address) {
   const [sent, acks] = [[], []];
@@ -15,7 +15,7 @@ export function recordingChannel(address) {
       if (onAck) acks.push(onAck);
     },
     acknowledge: () => acks.shift()(0),
-    /** The kinds of the frames since the last call. */
+    /** Returns the kinds of the frames sent since the previous call of `take`. */
     take: () => sent.splice(0).map(({ kind }) => kind),
   };
 }

@@ -3,7 +3,7 @@
 import type { Receipt, Summary, TermMark } from "../../../src/store/core/model/store-frames.js";
 import type { StoreRecord } from "../../../src/store/core/model/store-record.js";
 
-/** By default, a value of the key `k` from term 1. */
+/** Builds a store record. By default it is a value of the key `k`, written in term 1. */
 export function record(stamp: number, fields: Partial<StoreRecord> = {}): StoreRecord {
   const { kind = "value" } = fields;
   const value = kind === "value" ? "v" : undefined;
@@ -20,7 +20,7 @@ export function mark(term: number, seen: number, forgotten = 0): TermMark {
   return { term, seen, forgotten };
 }
 
-/** By default, that of a whole copy which has seen nothing. */
+/** Builds a copy's summary. By default it describes a complete copy that has seen no writes. */
 export function summary(fields: Partial<Summary> = {}): Summary {
   return {
     isComplete: true,

@@ -1,4 +1,5 @@
-// The pure cores of a store with one shard. The test decides who holds it, and when each frame arrives.
+// A network of pure store cores with a single shard. The test decides which member holds the shard, and when each frame
+// arrives.
 
 import { textOfBytes } from "../../../src/base/core/byte-text.js";
 import { OWN_CAPABILITIES } from "../../../src/base/core/capabilities.js";
@@ -22,10 +23,15 @@ import { clockAt, hashOf } from "../../../src/store/core/model/store-frames.js";
 import { StoreCore } from "../../../src/store/core/store-core.js";
 
 const WRITER = new ByteWriter();
-/** As beside an older release, placement chooses only the backups. */
+/**
+ * Makes placement choose only the backups and never move the holder, as it does when a holder runs an older release.
+ */
 const FIXED_HOLDERS = { ...NO_EXCLUSION, dialect: { ...NO_EXCLUSION.dialect, movesByCopy: false } };
 
-/** Large values are passed beside the codec, which would take most of a test's time. */
+/**
+ * Passes a frame through the codec. Frames with large values bypass it, because encoding them would take most of a
+ * test's time.
+ */
 function overTheWire(frame) {
   const items = frame.records ?? frame.answers ?? frame.calls?.map(({ operation }) => operation);
   if (items?.some(({ value }) => value?.length > 10_000))
@@ -40,14 +46,14 @@ function overTheWire(frame) {
 
 class Member {
   side = 0;
-  /** It gets no frames and no timeouts. */
+  /** While true, the member receives no frames and no timeouts. */
   isStalled = false;
   isPaused = false;
   sleptMs = 0;
   weight = 1;
   mayWriteAlone = true;
   capabilities = OWN_CAPABILITIES;
-  /** The claim that it takes for the shard's. */
+  /** The claim that this member believes to be the shard's current claim. */
   claim = undefined;
   listing = undefined;
   reports = [];
@@ -105,7 +111,7 @@ class Member {
     return this.core.copies.all.get(0)?.copy;
   }
 
-  /** Returns the call, which gets its `result` when it ends. */
+  /** Starts a call, and returns an object whose `result` is set when the call completes. */
   call(name, key, { value, ttlMs = 0, ...rest } = {}) {
     const text = name === "set" ? JSON_MARK + value : value?.toString();
     const call = { name, shard: 0, key, hash: hashOf(key), value: text, ttlMs, ...rest };
@@ -117,14 +123,17 @@ class Member {
     return call;
   }
 
-  /** Makes a call, and returns its value once the cluster is at rest. */
+  /** Makes a call, runs the network until it is idle, and returns the call's value. */
   run(name, key, options) {
     const call = this.call(name, key, options);
     this.net.settle();
     return call.result.value?.slice(1);
   }
 
-  /** With a weight of 0 it takes no work, so its backup moves. */
+  /**
+   * Sets the member's weight. With a weight of 0 the member takes no work, so a backup copy that it has moves to
+   * another member.
+   */
   setWeight(weight) {
     this.weight = weight;
     this.net.rewire();
@@ -135,7 +144,7 @@ class Member {
     this.core.onClaimChanged(0, this.net.now);
   }
 
-  /** Its copy, as a file has it. */
+  /** Returns the member's copy as the pages that a store file would contain. */
   save() {
     const { copy } = this;
     const clock = { ms: clockAt(this.net.now) };
@@ -184,7 +193,7 @@ class Member {
 export class StoreNet {
   now = 0;
   members = [];
-  /** Each direction of each link, with the frames that are under way. */
+  /** One entry for each direction of each link, with the frames that are in flight. */
   ways = [];
   #lastId = 0;
 
@@ -231,7 +240,10 @@ export class StoreNet {
     return member;
   }
 
-  /** `unaware` goes on as before until it is told. */
+  /**
+   * Makes the given member the shard's holder. The member `unaware` is not notified, and keeps its old claim until the
+   * test calls its `follow`.
+   */
   moveTo({ address, side }, unaware?) {
     const claim = { address, id: this.#nextId(), state: "open" };
     for (const member of this.members)
@@ -244,7 +256,7 @@ export class StoreNet {
     this.members.splice(this.members.indexOf(member), 1);
   }
 
-  /** Each side that lacks the holder gets one. */
+  /** Partitions `members` from the rest. On each side that lacks the shard's holder, another holder takes over. */
   split(members, side = 1) {
     for (const member of members) member.side = side;
     for (const member of this.members)
@@ -263,7 +275,10 @@ export class StoreNet {
     this.rewire();
   }
 
-  /** Replaces its links. Their frames are lost, or with `isLate` arrive beside their repeats. */
+  /**
+   * Replaces all links of `member`. Frames in flight on the old links are lost. With `isLate`, they are still
+   * delivered, in addition to their retries.
+   */
   relink(member, isLate = false) {
     const others = this.members.filter((each) => each !== member && each.side === member.side);
     if (!isLate) this.#cut(({ from, to }) => from === member || to === member);
@@ -271,27 +286,30 @@ export class StoreNet {
     this.update();
   }
 
-  /** Delivers the next frame of some link. Returns false if none is under way. */
+  /**
+   * Delivers the next frame of a randomly chosen link, among the frames that `isWanted` accepts. Returns false if there
+   * is no such frame.
+   */
   deliver(isWanted = () => true) {
     const ways = this.ways.filter(
       (way) => way.frames.length > 0 && !way.to.isStalled && isWanted(way.frames[0], way),
     );
     const way = ways[Math.floor(this.random() * ways.length)];
     if (way === undefined) return false;
-    // The sender's clock is ours, so lifetimes do not grow by the time on the way.
+    // Set the frame's clock to the current time, so that TTLs are not extended by the time in flight.
     way.to.core.onFrame(way.back, { ...way.frames.shift(), clockMs: clockAt(this.now) }, this.now);
     this.update();
     return true;
   }
 
-  /** Lets time pass in one step. */
+  /** Advances time in one step, without delivering any frame. */
   skip(ms) {
     this.now += ms;
     for (const { core, isStalled } of this.members) if (!isStalled) core.onTimeout(this.now);
     this.update();
   }
 
-  /** Runs for that long, with those frames that `isWanted` lets pass. */
+  /** Runs for `ms`, and delivers only the frames that `isWanted` accepts. */
   runFor(ms, isWanted?) {
     for (let left = ms; left > 0; left -= 50) {
       while (this.deliver(isWanted));

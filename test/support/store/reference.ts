@@ -1,12 +1,15 @@
-// What docs/start/guarantees.md promises, as a map that never forgets. It checks the calls of one caller in their order.
+// A reference model of the store guarantees in docs/start/guarantees.md: a map that never discards tombstones. It
+// checks the results of a caller's calls in order.
 
 import { strictEqual } from "node:assert";
 import { JSON_MARK } from "../../../src/store/core/copy/operations.js";
 
 export class StoreReference {
-  /** By key: `{ value, writtenAt, touchedAt, expiresAt, isGuess }`. A delete has no value. */
+  /**
+   * Maps each key to `{ value, writtenAt, touchedAt, expiresAt, isGuess }`. The entry of a deleted key has no value.
+   */
   entries = new Map();
-  /** By the version that a read has shown: when it was written. */
+  /** Maps each version that a read has returned to the time at which that version was written. */
   versions = new Map();
   hasOpenedEmpty = false;
 
@@ -15,7 +18,7 @@ export class StoreReference {
     this.mayEvict = mayEvict;
   }
 
-  /** One side of a split. */
+  /** Returns the model for one side of a split. A side without a copy of the shard starts empty. */
   branch(hasCopy) {
     const entries = new Map(hasCopy ? this.entries : []);
     const { keys, mayEvict, versions } = this;
@@ -26,7 +29,10 @@ export class StoreReference {
     });
   }
 
-  /** The later write wins, unless it only guessed that the key was absent. */
+  /**
+   * Merges the other side of a split. The later write wins, unless it wrongly assumed that the key was absent because
+   * its side had started empty.
+   */
   merge(other, now) {
     for (const key of this.keys) {
       const [earlier, later = earlier] = [this, other]
@@ -38,7 +44,10 @@ export class StoreReference {
     this.hasOpenedEmpty = false;
   }
 
-  /** `at` is a time at which the call was under way. */
+  /**
+   * Applies a completed call to the model, and asserts that its result matches. `at` is a time at which the call was in
+   * flight.
+   */
   check(call, at) {
     const { name, key, result } = call;
     if (result.outcome === "full") return;

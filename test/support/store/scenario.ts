@@ -1,9 +1,12 @@
-// Plays a script on the store's pure cores: once to its end, and once with a crash after each step.
+// Plays a scripted scenario on the store's pure cores: one complete run, and further runs with a crash after each step.
 
 import { describe, expect, test } from "vitest";
 import { StoreNet } from "./net.js";
 
-/** A shard at rest, with a counter at 1. The members keep the names of their first roles. */
+/**
+ * An idle shard that holds a counter with the value 1. The fields `holder`, `backup` and `spare` keep naming the
+ * members that had these roles at the start.
+ */
 class Stage {
   net = new StoreNet(3);
   client = this.net.caller;
@@ -29,7 +32,7 @@ class Stage {
     }
   }
 
-  /** Each call has counted once and in its order, and every copy has the sum. */
+  /** Asserts that each increment was applied exactly once and in order, and that every copy holds the total. */
   expectRecovery(message) {
     const { net, calls } = this;
     net.settle();
@@ -62,18 +65,18 @@ function counterAt({ copy }) {
   return numberIn(copy?.records.get("counter"));
 }
 
-/** The members that send a frame in the script, without the client. */
+/** Returns the members that send a frame in the script, except for the client. */
 function holdersIn(steps) {
   const sends = (name) => steps.some((step) => typeof step === "string" && step.startsWith(name));
   return ["holder", "backup", "spare"].filter(sends);
 }
 
-/** The step in which the client makes a call. */
+/** A step in which the client increments the counter. */
 export function increment({ client, calls }) {
   calls.push(client.call("increment", "counter", { value: 1 }));
 }
 
-/** A step that checks the counter in the copies of these members. */
+/** Returns a step that checks the counter's value in the copies of the named members. */
 export function copiesAre(counters) {
   return (stage) => {
     for (const [name, counter] of Object.entries(counters))
@@ -81,16 +84,19 @@ export function copiesAre(counters) {
   };
 }
 
-/** A step that checks that the client's latest call has no answer, not even on the way. */
+/** A step that checks that the client's latest call has no answer, and that no frame to the client is in flight. */
 export function clientWaits({ net, client, calls }) {
   expect(net.ways.filter(({ to }) => to === client).flatMap(({ frames }) => frames)).toEqual([]);
   expect(calls.at(-1).result).toBeUndefined();
 }
 
-/** A step is a function, or the arrival of a link's next frame, such as "holder -> backup: writes". */
+/**
+ * Declares the tests of a script. A step is either a function, or a string such as "holder -> backup: writes", which
+ * delivers the next frame of that link and checks its kind.
+ */
 export function scenario(name, steps, victims = holdersIn(steps)) {
   describe(name, () => {
-    test("sends these frames and no others", () => {
+    test("sends exactly the scripted frames", () => {
       const stage = new Stage();
       stage.play(steps);
       expect(stage.kindsUnderWay).toEqual([]);

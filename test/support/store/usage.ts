@@ -1,4 +1,4 @@
-// The memory that a copy needs, without a store around it.
+// Creates the memory accounting that a `Copy` needs, for tests without a store.
 
 import { UNLIMITED_MEMORY } from "../../../src/base/process-memory.js";
 import type { Usage } from "../../../src/store/core/copy/copy.js";
