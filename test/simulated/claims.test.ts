@@ -93,7 +93,7 @@ describe("a forged record about the peer itself", () => {
     ["at the limit is exceeded, with a warning", 24, 1],
     ["beyond the limit is ignored, with a warning", 47, 1],
     ["minutes ahead is exceeded without a warning", 0.5, 0],
-  ])("has this effect on the peer's generation: a forged generation %s", (_, hours, warnings) => {
+  ])("with a generation %s", (_, hours, warnings) => {
     const { lone, forger } = coreAndForger();
     for (let count = 0; count < 3; count += 1) {
       forger.tells(forged(US, { generation: GENERATION + hours * HOUR_MS }));

@@ -1,11 +1,15 @@
-// Requests, rooms and shared state between two members whose link is dead, or who cannot reach each other.
+// Tests requests, unretained topic messages and shared state between two members whose link is dead, or that cannot
+// reach each other.
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 
 const FLOWS_WITHIN_MS = 5_000;
 
-/** Two members that are neighbours in a small cluster, and strangers in a large one. */
+/**
+ * Starts a cluster, and picks two members that have no link to each other. In a cluster small enough for a full mesh,
+ * it picks two neighbours.
+ */
 async function pair(seed: number, peers: number) {
   const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
   await sim.runForAsync(15_000);
@@ -21,7 +25,10 @@ const FAULTS = {
   "a cut pair": ({ sim, one, other }) => sim.partition([one], [other]),
 };
 
-/** Sends a request and a message every 100 ms, and calls `atStep` before each. */
+/**
+ * Sends a request and a topic message every 100 ms, and calls `atStep` before each pair. Asserts that all arrive once
+ * and in order, and returns the longest delay.
+ */
 async function talk({ sim, one, other }, steps, atStep) {
   const [heard, ran, answers, delaysMs] = [[], [], [], []];
   const room = ({ peer }) => peer.topic("room", { retain: false });
@@ -52,13 +59,13 @@ async function talk({ sim, one, other }, steps, atStep) {
   return Math.max(...delaysMs);
 }
 
-describe.each(Object.keys(FAULTS))("after %s", (fault) => {
+describe.each(Object.keys(FAULTS))("between two members, after %s", (fault) => {
   test.each([
     [1, 3],
     [2, 16],
     [3, 40],
   ])(
-    "requests and a room flow within 5 s, once and in order (seed %i, %i peers)",
+    "requests and topic messages arrive within 5 s, exactly once and in order (seed %i, %i peers)",
     async (seed, peers) => {
       const scene = await pair(seed, peers);
       const longestMs = await talk(scene, 100, (step) => step === 20 && FAULTS[fault](scene));
@@ -66,7 +73,7 @@ describe.each(Object.keys(FAULTS))("after %s", (fault) => {
     },
   );
 
-  test("the answer of a request that was under way arrives within 5 s", async () => {
+  test("the answer to a request that was in flight arrives within 5 s", async () => {
     const scene = await pair(1, 16);
     const { sim, one, other } = scene;
     let runs = 0;
@@ -84,7 +91,7 @@ describe.each(Object.keys(FAULTS))("after %s", (fault) => {
     expect([await answer, runs]).toEqual([1, 1]);
   });
 
-  test("all members confirm a subscription and a flush within 5 s", async () => {
+  test("a subscription's `ready` and a `flush` resolve within 5 s", async () => {
     const scene = await pair(1, 16);
     const { sim, one, other } = scene;
     const room = ({ peer }) => peer.topic("room", { retain: false });
@@ -104,7 +111,7 @@ describe.each(Object.keys(FAULTS))("after %s", (fault) => {
     expect(await confirmed).toHaveLength(3);
   });
 
-  test("claims are confirmed, and shards move with their state", async () => {
+  test("shards still move with their state", async () => {
     const scene = await pair(1, 16);
     const { sim, one, other } = scene;
     const states = new Map();
@@ -127,7 +134,7 @@ describe.each(Object.keys(FAULTS))("after %s", (fault) => {
   });
 });
 
-test("nothing is lost when the relay of a tunnel crashes, or when the cut heals", async () => {
+test("no request or message between two partitioned members is lost when their relay crashes or the partition heals", async () => {
   const scene = await pair(1, 4);
   const { sim, one, other } = scene;
   const longestMs = await talk(scene, 250, (step) => {
@@ -140,7 +147,7 @@ test("nothing is lost when the relay of a tunnel crashes, or when the cut heals"
   expect(one.peer.links().map(({ address }) => address)).toContain(other.address);
 });
 
-test("a slow handler keeps its link, and raises no suspicion", async () => {
+test("a slow request handler causes neither a new link nor a suspicion", async () => {
   const { sim, one, other } = await pair(1, 16);
   other.peer.handle(
     "slow",
@@ -156,7 +163,7 @@ test("a slow handler keeps its link, and raises no suspicion", async () => {
   expect(before).toEqual([expect.any(Number), 0]);
 });
 
-test("a link with low bandwidth is not replaced while its messages arrive", async () => {
+test("a low-bandwidth link is not replaced while its messages keep arriving", async () => {
   const { sim, one, other } = await pair(1, 16);
   other.peer.handle("last", {}, () => 1);
   const heard = other.peer.topic("room", { retain: false }).subscribe();
@@ -175,7 +182,7 @@ test("a link with low bandwidth is not replaced while its messages arrive", asyn
   ]);
 });
 
-test("an idle tunnel sends nothing", async () => {
+test("an idle tunnel through a relay sends no message frames", async () => {
   const { sim, one, other } = await pair(1, 4);
   other.peer.handle("ping", {}, () => 1);
   sim.partition([one], [other]);

@@ -1,4 +1,5 @@
-// `gossip/pubsub`. test/packed/pubsub.test.ts compares its messages and counts with those of Redis.
+// Tests `gossip/pubsub` in the simulator. test/packed/pubsub.test.ts compares its messages and counts with those of
+// Redis.
 
 import { once } from "node:events";
 import { pubSubClient } from "gossip/pubsub";
@@ -11,7 +12,7 @@ async function cluster(options = {}) {
   const got = [];
   b.on("message", (_, text) => got.push(text));
   b.on("pmessage", (_pattern, _channel, text) => got.push(text));
-  /** The outcome of a call after this long. */
+  /** Runs for `durationMs`, and returns the promise's result, or "pending" if it has not settled. */
   const after = async (durationMs, promise) => {
     await sim.runForAsync(durationMs);
     return Promise.race([promise, "pending"]);
@@ -20,7 +21,7 @@ async function cluster(options = {}) {
   return { sim, a, b, c, got, after };
 }
 
-test("a message of 32 MiB keeps its place across channels, and a larger one is not sent", async () => {
+test("a 32 MiB message stays in order with messages on other channels, and a larger message is rejected", async () => {
   const { sim, a, b, got, after } = await cluster();
   const long = "c".repeat(300_000);
   expect(await after(50, b.subscribe(long, ""))).toBe(2);
@@ -34,7 +35,7 @@ test("a message of 32 MiB keeps its place across channels, and a larger one is n
   expect(sim.peer(2).peer.topicStats(), "what reached a member without a subscriber").toEqual([]);
 });
 
-test("a paused member delays a subscribe by at most 300 ms, and a reply not at all", async () => {
+test("a paused member delays `subscribe` by at most 300 ms, and does not delay a reply on the new channel", async () => {
   const { sim, a, b, got, after } = await cluster();
   a.on("message", (_, replyTo) => a.publish(replyTo, "answer"));
   await after(50, a.subscribe("questions"));
@@ -45,7 +46,7 @@ test("a paused member delays a subscribe by at most 300 ms, and a reply not at a
   expect(await after(280, subscribed)).toBe(1);
 });
 
-test("a message from before the join reaches the subscribers", async () => {
+test("a message published before the peer has joined reaches the subscribers", async () => {
   const { sim, b, got, after } = await cluster();
   await after(50, b.subscribe("news"));
   sim.restart(sim.peer(2));
@@ -53,7 +54,7 @@ test("a message from before the join reaches the subscribers", async () => {
   expect([await after(6_000, published), got]).toEqual([1, ["early"]]);
 });
 
-test("a member that was away is told that it missed messages", async () => {
+test("a subscriber that was declared failed while paused gets gap events for the messages that it missed", async () => {
   const { sim, a, b, got, after } = await cluster();
   const gaps = {};
   b.on("gap", ({ reason, isCertain }) => Object.assign(gaps, { [reason]: isCertain }));
@@ -67,7 +68,7 @@ test("a member that was away is told that it missed messages", async () => {
   expect([gaps, got]).toEqual([{ "declared-failed": false, "not-retained": true }, ["later"]]);
 });
 
-test("quit delivers what is on its way, past a listener that throws, and disconnect does not", async () => {
+test("`quit` delivers the messages in flight even if a listener throws, and `disconnect` drops them", async () => {
   const { a, b, c, got, after } = await cluster();
   const onMessage = vi.fn();
   b.on("message", async () => JSON.parse("{"));
@@ -84,7 +85,7 @@ test("quit delivers what is on its way, past a listener that throws, and disconn
   await expect(b.publish("news", "4")).rejects.toHaveProperty("code", "STOPPED");
 });
 
-test("a pattern with many stars does not backtrack, and a long one is refused", async () => {
+test("a pattern with many stars matches without backtracking, and a pattern of more than 4,096 characters is rejected", async () => {
   const { a, after } = await cluster();
   await after(
     50,
@@ -94,7 +95,7 @@ test("a pattern with many stars does not backtrack, and a long one is refused", 
   await expect(a.psubscribe("?".repeat(4_097))).rejects.toHaveProperty("code", "INVALID_VALUE");
 });
 
-test("another command names its counterpart, and a client ends with its peer", async () => {
+test("an unsupported Redis command fails with an error that names the gossip equivalent, and a client ends when its peer stops", async () => {
   const { sim, a, after } = await cluster();
   await expect(a.get("key")).rejects.toThrow("peer.store(name).get");
   await after(50, sim.peer(0).peer.stop());
@@ -103,7 +104,7 @@ test("another command names its counterpart, and a client ends with its peer", a
   expect(error.code).toBe("STOPPED");
 });
 
-test("a leave delivers the messages of its own tick", async () => {
+test("`leave` delivers messages that were published in the same tick", async () => {
   const { sim, a, b, got, after } = await cluster();
   await after(50, b.subscribe("news"));
   await after(50, a.publish("news", "first"));
@@ -112,7 +113,7 @@ test("a leave delivers the messages of its own tick", async () => {
   expect(got).toEqual(["first", "last"]);
 });
 
-test("publish waits for a member that lags, and only if that member wants the message", async () => {
+test("`publish` applies backpressure for a lagging member only on channels that the member subscribes to", async () => {
   const { sim, a, b, c, got, after } = await cluster();
   await after(50, Promise.all([b.subscribe("quiet"), c.subscribe("busy")]));
   await after(50, a.publish("quiet", "1"));
@@ -122,7 +123,7 @@ test("publish waits for a member that lags, and only if that member wants the me
   expect([await after(200, a.publish("quiet", "2")), got]).toEqual([1, ["1", "2"]]);
 });
 
-test("a leave just after the join delivers the messages that wait for the subscribers", async () => {
+test("a peer that leaves right after joining still delivers the messages that were waiting for its subscribers", async () => {
   const { sim, b, got, after } = await cluster();
   await after(50, b.subscribe("news"));
   sim.restart(sim.peer(2));
@@ -133,13 +134,16 @@ test("a leave just after the join delivers the messages that wait for the subscr
   expect(got).toEqual(["last"]);
 });
 
-test("subscribe waits for members that are far away, and keeps its order with unsubscribe", async () => {
+test("`subscribe` waits for members with high latency, and resolves after an earlier `unsubscribe`", async () => {
   const { b, after } = await cluster({ network: { latency: { oneWayMs: 150, jitterMs: 0 } } });
   const first = Promise.race([b.unsubscribe("news"), b.subscribe("news")]);
   expect([await after(290, first), await after(500, first)]).toEqual(["pending", 0]);
 });
 
-/** `b` subscribes while the member of `a` is paused, after a message that `b` cannot expect. */
+/**
+ * Subscribes `b` while the member of `a` is paused, so that the subscribe completes without that member's confirmation.
+ * Before that, `a` publishes a message that `b` is not entitled to.
+ */
 async function skipping({ peers = 3, method = "subscribe", name = "job:1", pausedMs = 0 }) {
   const rig = await cluster({ peers });
   const { sim, a, b, after } = rig;
@@ -161,21 +165,24 @@ test.each([
   [{ peers: 40 }, "job:1", 1],
   [{ pausedMs: 20_000 }, "job:1", 1],
   [{ pausedMs: 20_000 }, "other", 0],
-])("a skipped member (%j) that publishes on %s causes %i gaps", async (options, channel, count) => {
-  const { sim, a, gaps, got, publisher } = await skipping(options);
-  void a.publish(channel, "lost");
-  sim.resume(publisher);
-  await sim.runForAsync(8_000);
-  expect([gaps, got]).toEqual([Array(count).fill(publisher.address), []]);
-});
+])(
+  "when `subscribe` did not wait for a paused member (%j), that member's publish on %s causes %i gap events",
+  async (options, channel, count) => {
+    const { sim, a, gaps, got, publisher } = await skipping(options);
+    void a.publish(channel, "lost");
+    sim.resume(publisher);
+    await sim.runForAsync(8_000);
+    expect([gaps, got]).toEqual([Array(count).fill(publisher.address), []]);
+  },
+);
 
-test("a skipped member that never answers causes a gap", async () => {
+test("a subscriber gets a gap event if a member that `subscribe` did not wait for never answers", async () => {
   const { sim, gaps, publisher } = await skipping({});
   await sim.runForAsync(30_000);
   expect(gaps).toEqual([publisher.address]);
 });
 
-test("a new process is not asked what it has published", async () => {
+test("a subscriber sends no request to a newly started member to ask what it has published", async () => {
   const { sim, b, after } = await cluster();
   await after(1_000, [b.subscribe("news"), sim.peer(2).peer.leave()]);
   const before = sim.peer(1).peer.stats().requestsSent;
@@ -184,14 +191,14 @@ test("a new process is not asked what it has published", async () => {
   expect(sim.peer(1).peer.stats().requestsSent).toEqual(before);
 });
 
-test("a leave does not wait for the answer of a skipped member", async () => {
+test("`leave` cancels a pending request to a member that `subscribe` did not wait for", async () => {
   const { sim, after, gaps } = await skipping({});
   const { peer } = sim.peer(1);
   await after(10, peer.leave());
   expect([peer.stats().requestsSent.cancelled, gaps]).toEqual([1, []]);
 });
 
-test("while many members subscribe, each takes a few round trips", async () => {
+test("concurrent subscribes at 12 members each complete within 10 ms", async () => {
   const { sim, after } = await cluster({ peers: 12 });
   const clients = sim.peers.map(({ peer }) => pubSubClient(peer));
   for (const channel of "abc") {
@@ -200,7 +207,7 @@ test("while many members subscribe, each takes a few round trips", async () => {
   }
 });
 
-test("a channel's messages reach only the members that subscribe, and are counted under one name", async () => {
+test("a channel's messages reach only the subscribing members, and are counted under the topic gossip/pubsub/all", async () => {
   const { sim, a, b, c, after } = await cluster({ peers: 12 });
   const bystander = pubSubClient(sim.peer(3).peer);
   await after(50, [b.subscribe("news"), c.psubscribe("n*"), bystander.subscribe("other")]);
@@ -214,7 +221,7 @@ test("a channel's messages reach only the members that subscribe, and are counte
   expect(stats.slice(3).flat()).toEqual([]);
 });
 
-test("a skipped member that cannot be asked, like one of release 0.5.0, causes a gap only if it has a client", async () => {
+test("a paused member that cannot be asked for its publishes, as in release 0.5.0, causes a gap event only if it has a pub/sub client", async () => {
   const sim = new Simulator({ seed: 1, peers: 3, start: "converged" });
   const client = pubSubClient(sim.peer(0).peer);
   const [old, plain] = [sim.peer(1), sim.peer(2)];

@@ -1,4 +1,5 @@
-// The registry of a cluster that is larger than a full mesh, but small enough for a link to each member.
+// Tests the registry in a cluster that is too large for a full mesh, but small enough for a writer to keep a direct
+// link to each member.
 
 import { Simulator } from "gossip/simulator";
 import { expect, test } from "vitest";
@@ -7,7 +8,7 @@ import { CAPABILITIES } from "../../src/base/core/capabilities.js";
 const framesOf = (sim) =>
   sim.peers.reduce((sum, { peer }) => sum + peer.stats().framesOut.messages, 0);
 
-test("a change takes one frame for each of 20 members, and still reaches one that is cut off at once", async () => {
+test("a registry change in a cluster of 20 takes one frame per member, and promptly reaches a member that the writer cannot reach directly", async () => {
   const sim = new Simulator({ seed: 1, peers: 20 });
   const registries = sim.peers.map(({ peer }) => peer.runtime.features.registry);
   const write = async (key) => {
@@ -22,7 +23,7 @@ test("a change takes one frame for each of 20 members, and still reaches one tha
   expect(await write("direct")).toEqual({ readers: 20, frames: 19 });
   const before = framesOf(sim);
   await sim.runForAsync(5_000);
-  // Announcements repair a loss, and go only to neighbours and two followers.
+  // Announcements, which repair lost changes, go only to neighbours and two followers.
   expect(framesOf(sim) - before).toBeLessThanOrEqual(20 * 10);
 
   sim.partition([sim.peer(0)], [sim.peer(7)]);
@@ -31,7 +32,7 @@ test("a change takes one frame for each of 20 members, and still reaches one tha
   expect(await write("relayed")).toMatchObject({ readers: 20 });
 });
 
-test("frequent changes are announced to few members, and still soon reach those that are cut off", async () => {
+test("frequent registry changes are announced to only a few members, but still reach members that are cut off from the writer within 250 ms", async () => {
   const sim = new Simulator({ seed: 1, peers: 16, start: "converged" });
   const registries = sim.peers.map(({ peer }) => peer.runtime.features.registry);
   const write = (key) => {
@@ -49,7 +50,7 @@ test("frequent changes are announced to few members, and still soon reach those 
   expect(registries.filter(({ core }) => core.ownersOf("t", "lost").size === 0)).toEqual([]);
 });
 
-test("a confirmation that was lost with its link is repeated soon over the next one", async () => {
+test("a registry confirmation that was lost with its link is retried over the next link within 400 ms", async () => {
   const sim = new Simulator({ seed: 1, peers: 12 });
   const { registry } = sim.peer(0).peer.runtime.features;
   registry.set("t", "key", Uint8Array.of(1));
@@ -68,7 +69,7 @@ test.each([
   [12, false],
   [64, true],
 ])(
-  "with maxInboundConnections %i, members invite and keep direct links: %s",
+  "with maxInboundConnections %i, members advertise and keep direct registry links: %s",
   async (limit, isDirect) => {
     const options = { limits: { maxInboundConnections: limit } };
     const sim = new Simulator({ seed: 1, peers: 20, start: "converged", options });

@@ -1,4 +1,4 @@
-// Requests and questions run once, and report why they failed.
+// Tests that requests and questions run at most once, and report why they failed.
 
 import type { HandlerOptions } from "../../src/requests/handlers.js";
 import type { AskOptions } from "../../src/requests/requests.js";
@@ -8,7 +8,10 @@ import { type Stage, scenario } from "./support/stage.js";
 const NAME = "work";
 const TO_SERVER = { where: "name=peer-1" };
 
-/** Makes a peer answer after `workMs`. Returns the signal of each request that it ran. */
+/**
+ * Registers a handler that answers after `workMs`. Returns a list that collects the signal of each request that the
+ * handler runs.
+ */
 function serve(
   { sim }: Stage,
   { peer }: SimPeer,
@@ -23,7 +26,7 @@ function serve(
   return ran;
 }
 
-/** Asks `times` times, and counts the replies by kind as they arrive. */
+/** Asks the question `times` times. Returns an object that counts the replies by outcome as they arrive. */
 function ask({ peer }: SimPeer, options: AskOptions, times = 1): Record<string, number> {
   const counts: Record<string, number> = {};
   const count = (what: string): void => {
@@ -38,7 +41,7 @@ function ask({ peer }: SimPeer, options: AskOptions, times = 1): Record<string, 
   return counts;
 }
 
-/** Three linked peers. */
+/** Declares a test with three linked peers, of which the first asks and the second serves. */
 function trio(
   name: string,
   play: (stage: Stage, asker: SimPeer, server: SimPeer) => Promise<void>,
@@ -49,18 +52,25 @@ function trio(
   });
 }
 
-trio("a request fails as member-failed when its member restarts", async (stage, asker, server) => {
-  serve(stage, server, 5_000);
-  const replies = ask(asker, TO_SERVER);
-  await stage.sim.runForAsync(100);
-  stage.sim.restart(server);
-  const ranAgain = serve(stage, server, 1);
-  await stage.sim.runForAsync(2_000);
-  stage.equal("replies and handler runs", [replies, ranAgain.length], [{ "member-failed": 1 }, 0]);
-});
+trio(
+  "a request fails with member-failed when its target restarts, and does not run again",
+  async (stage, asker, server) => {
+    serve(stage, server, 5_000);
+    const replies = ask(asker, TO_SERVER);
+    await stage.sim.runForAsync(100);
+    stage.sim.restart(server);
+    const ranAgain = serve(stage, server, 1);
+    await stage.sim.runForAsync(2_000);
+    stage.equal(
+      "replies and handler runs",
+      [replies, ranAgain.length],
+      [{ "member-failed": 1 }, 0],
+    );
+  },
+);
 
 trio(
-  "a handler refuses requests beyond its limit, and answers the rest before its member leaves",
+  "a handler refuses requests beyond its concurrency and queue limits, and answers the accepted ones before its member leaves",
   async (stage, asker, server) => {
     const ran = serve(stage, server, 100, { concurrency: 2, maxWaiting: 3 });
     const replies = ask(asker, {}, 6);
@@ -77,7 +87,7 @@ trio(
 );
 
 scenario(
-  "a question to 30 members takes about two frames each",
+  "a question to 30 members takes about two frames per member",
   { peers: 30, isChecked: false },
   async (stage) => {
     const { sim } = stage;
@@ -85,7 +95,7 @@ scenario(
     for (const peer of sim.peers) serve(stage, peer, 2);
     const frames = () =>
       sim.peers.reduce((sum, { peer }) => sum + peer.stats().framesOut.messages, 0);
-    // The registry first spreads the names of the handlers.
+    // Wait until the registry has replicated the handlers' names.
     await sim.runForAsync(1_000);
     const before = frames();
     const replies = ask(sim.peer(0), {});

@@ -9,7 +9,7 @@ const SEEDS = [1, 2, 3, 4, 5];
 const PEERS = 60;
 
 test.each(SEEDS)(
-  "requests between a cut pair of peers go through a third member (seed %i)",
+  "requests between two peers that cannot reach each other are relayed by a third member (seed %i)",
   async (seed) => {
     const sim = cluster(seed, 4);
     const [one, other] = [sim.peer(0), sim.peer(1)];
@@ -28,7 +28,7 @@ test.each(SEEDS)(
   },
 );
 
-/** A cluster whose members count how often they answer; `takesMs` is how long each takes. */
+/** Starts a cluster in which each member answers after `takesMs`, and counts how often its handler runs. */
 async function answering(seed: number, takesMs: number) {
   const sim = new Simulator({ seed, peers: PEERS, start: "converged" });
   const runs = new Map<string, number>();
@@ -65,7 +65,7 @@ async function askAll(sim: Simulator, meanwhile: () => void): Promise<Map<string
 
 describe("a question to all members", () => {
   test.each([1, 2, 3])(
-    "is answered once by each member, although connections break (seed %i)",
+    "is answered exactly once by each member, even if connections are reset (seed %i)",
     async (seed) => {
       const { sim, runs } = await answering(seed, 50);
       const replies = await askAll(sim, () => {
@@ -80,7 +80,7 @@ describe("a question to all members", () => {
   );
 
   test.each([1, 2, 3])(
-    "reports the members that crash as failed, and ends (seed %i)",
+    "completes with a member-failed reply for each member that crashes (seed %i)",
     async (seed) => {
       const { sim, runs } = await answering(seed, 50);
       const victims = sim.peers.slice(10, 15);

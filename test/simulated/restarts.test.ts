@@ -1,15 +1,17 @@
-// A new boot replaces the old one at once. A name is only a label, but an address has one owner.
+// Tests restarts, in which a new process instance immediately replaces the old one. Several members may share a name,
+// but only one may own an address.
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { ListWatch, namesListedBy } from "./support/removals.js";
 
-// With these limits, dials of candidates find as small a part of 40 members as the defaults do of 10,000.
+// These limits scale the problem down: dialling unverified members discovers as small a share of 40 members as the
+// default limits would of 10,000.
 test.each([1, 2, 3])(
-  "restarted peers that others reach before their seed agree within 10 s (seed %i)",
+  "restarted peers get the full member list within 10 s, even if other members reach them before their seed does (seed %i)",
   (seed) => {
     const limits = { maxMembers: 40, maxCandidates: 8, maxDialsPerSecond: 1 };
-    // In a named cluster, the members that dial the previous boot are accepted.
+    // The cluster has a name, so a restarted peer accepts the members that are still dialling its previous instance.
     const options = { cluster: "shop", limits };
     const sim = new Simulator({ seed, peers: 40, start: "converged", options });
     sim.runFor(5_000);
@@ -31,27 +33,30 @@ function cluster(peers: number): Simulator {
   return sim;
 }
 
-/** The names under which the running peers list this member. */
+/** Returns the distinct names under which the running peers list this member. */
 function namesOf(sim: Simulator, { address }: SimPeer): Set<string | undefined> {
   return new Set(sim.running.map(({ peer }) => peer.members().get(address)?.info.name));
 }
 
-describe("a whole cluster that restarts", () => {
-  test.each(["at the same moment", "after a pause"])("%s forms again", (how) => {
-    const sim = cluster(20);
-    const generations = sim.peers.map((peer) => peer.native?.own.generation);
-    for (const peer of sim.peers) sim.crash(peer);
-    if (how.startsWith("after")) sim.runFor(10_000);
-    const lists = new ListWatch(sim);
-    for (const peer of sim.peers) sim.restart(peer);
-    expect(sim.expectAgreement({ withinMs: 2_000 })).toBeGreaterThan(0);
-    sim.runFor(30_000);
-    expect(sim.agrees).toBe(true);
-    expect(lists.removed).toEqual([]);
-    for (const [index, peer] of sim.peers.entries()) {
-      expect(peer.native?.own.generation).toBeGreaterThan(generations[index] ?? Infinity);
-    }
-  });
+describe("a cluster whose peers all crash and restart", () => {
+  test.each(["at the same moment", "after a pause"])(
+    "%s forms again without removing a member",
+    (how) => {
+      const sim = cluster(20);
+      const generations = sim.peers.map((peer) => peer.native?.own.generation);
+      for (const peer of sim.peers) sim.crash(peer);
+      if (how.startsWith("after")) sim.runFor(10_000);
+      const lists = new ListWatch(sim);
+      for (const peer of sim.peers) sim.restart(peer);
+      expect(sim.expectAgreement({ withinMs: 2_000 })).toBeGreaterThan(0);
+      sim.runFor(30_000);
+      expect(sim.agrees).toBe(true);
+      expect(lists.removed).toEqual([]);
+      for (const [index, peer] of sim.peers.entries()) {
+        expect(peer.native?.own.generation).toBeGreaterThan(generations[index] ?? Infinity);
+      }
+    },
+  );
 });
 
 describe("a restart at the same address with another name", () => {
@@ -117,7 +122,7 @@ test("two peers with one name are two members, and fail independently", () => {
   expect(lists.removals.length).toBe(11);
 });
 
-test("two peers that claim one address do not outbid each other through a legacy peer", () => {
+test("two peers that claim the same address do not keep raising their versions against each other through a legacy peer", () => {
   const [owner, claimant] = [2, 3];
   const sim = new Simulator({
     seed: 1,
@@ -145,7 +150,7 @@ test("two peers that claim one address do not outbid each other through a legacy
   expect(sim.peer(claimant).listSize).toBe(1);
 });
 
-test("of two peers that claim one address, the reachable one keeps it and the other yields", async () => {
+test("when two peers claim the same address, the peer that is reachable there keeps it and the other yields", async () => {
   const [owner, claimant] = [3, 4];
   const sim = new Simulator({
     seed: 1,
@@ -174,7 +179,7 @@ test("of two peers that claim one address, the reachable one keeps it and the ot
   expect(watcher.listSize).toBe(7);
   expect(watcher.peer.members().get(address)?.info.name).toBe("peer-3");
 
-  // Both peers warn and say what to do, and the one that yielded lists no other member.
+  // Both peers warn about the conflict, and the peer that yielded lists no other member.
   for (const index of [owner, claimant]) {
     const { warnings = [] } = sim.peer(index).peer.health();
     expect(warnings.join()).toContain(`another process also uses the address ${address}`);
@@ -185,7 +190,7 @@ test("of two peers that claim one address, the reachable one keeps it and the ot
     reason: expect.stringContaining("another process"),
   });
 
-  // A seed that is added now is not dialled while the conflict lasts.
+  // The peer that yielded does not dial a newly added seed while the conflict lasts.
   const failures: string[] = [];
   void sim
     .peer(claimant)
@@ -196,13 +201,13 @@ test("of two peers that claim one address, the reachable one keeps it and the ot
   expect(changes).toBe(0);
   expect(sim.peer(claimant).listSize).toBe(1);
 
-  // Once the owner has crashed, its address is no longer listed.
+  // After the owner crashes, its address is removed from the list.
   sim.crash(sim.peer(owner));
   sim.runFor(5_000);
   expect(watcher.listSize).toBe(6);
 });
 
-test("the peer that keeps its address stops warning once the other process has ended", () => {
+test("a peer stops warning about an address conflict after the other process has stopped", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 5,
@@ -214,7 +219,7 @@ test("the peer that keeps its address stops warning once the other process has e
     sim.runFor(500);
   }
   const warningsOf = (index: number) => sim.peer(index).peer.health().warnings?.length ?? 0;
-  // Longer than a warning lasts without being renewed.
+  // Run for longer than a warning lasts unless it is renewed.
   sim.runFor(1_800_000);
   expect([warningsOf(3), warningsOf(4)]).toEqual([1, 1]);
   sim.crash(sim.peer(4));

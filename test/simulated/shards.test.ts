@@ -1,4 +1,5 @@
-// Shards and singletons keep their state, and keep running, through conflicts, slow code and broken members.
+// Tests that shards and singletons keep their state and keep running despite splits, slow application code and failing
+// members.
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -11,7 +12,10 @@ const decode = (bytes) => (bytes === undefined ? {} : JSON.parse(Buffer.from(byt
 const sleep = (sim, ms) => new Promise((resolve) => sim.after(ms, resolve));
 const never = () => new Promise(() => {});
 
-/** Counters by key at every peer. `optionsOf` may replace the options of one peer. */
+/**
+ * Starts a cluster in which every peer holds shards of counters. `optionsOf` can override the shard options for each
+ * peer.
+ */
 async function counters(peers, optionsOf = (_sim, _index) => ({})) {
   const sim = new Simulator({ seed: 1, peers });
   await sim.runForAsync(3_000);
@@ -30,7 +34,7 @@ async function counters(peers, optionsOf = (_sim, _index) => ({})) {
     });
     return set;
   });
-  /** Adds to every key through one peer, and returns the distinct sums. */
+  /** Adds `amount` to every key through one peer, and returns the distinct resulting values. */
   const add = async (index, amount) => {
     const sums = KEYS.map((key) =>
       sets[index].request(key, "add", encode(amount), { timeoutMs: 30_000 }),
@@ -41,7 +45,7 @@ async function counters(peers, optionsOf = (_sim, _index) => ({})) {
   return { sim, sets, errors, add };
 }
 
-/** Cuts the first peer off, and adds 1 on its side and 100 on the other. */
+/** Isolates the first peer, adds 1 on its side and 100 on the other side, and heals the split. */
 async function split({ sim, add }) {
   sim.partition([sim.peer(0)], sim.peers.slice(1));
   await sim.runForAsync(20_000);
@@ -52,7 +56,7 @@ async function split({ sim, add }) {
 }
 
 describe("after a split", () => {
-  test("the larger side keeps its copies, and the loss of the others is reported", async () => {
+  test("the larger side's shard copies win, and the other copies are reported as STATE_LOST", async () => {
     const cluster = await counters(3);
     await cluster.add(0, 10);
     await split(cluster);
@@ -60,7 +64,7 @@ describe("after a split", () => {
     expect(cluster.errors.map(({ code }) => code)).toContain("STATE_LOST");
   });
 
-  test("merge gets the other copy once", async () => {
+  test("`merge` receives the losing copy exactly once", async () => {
     const cluster = await counters(3, (sim) => ({
       async merge(counts, lost) {
         await sleep(sim, 200);
@@ -77,7 +81,7 @@ describe("after a split", () => {
   test.each([
     ["throws", () => Promise.reject(new Error("no"))],
     ["hangs", never],
-  ])("a merge that %s is reported, and the winner keeps its state", async (_, merge) => {
+  ])("a `merge` that %s is reported, and the winning copy keeps its state", async (_, merge) => {
     const cluster = await counters(3, () => ({ merge, timeoutMs: 2_000 }));
     await split(cluster);
     expect(await cluster.add(0, 0)).toEqual([100]);
@@ -94,14 +98,14 @@ describe("a paused holder", () => {
     return { sim, add, resume: () => sim.resume(sim.peer(2)) };
   }
 
-  test.each([2_000, 5_000])("loses nothing in %i ms", async (pauseMs) => {
+  test.each([2_000, 5_000])("loses no shard state in a pause of %i ms", async (pauseMs) => {
     const { sim, add, resume } = await pauseFor(pauseMs);
     resume();
     await sim.runForAsync(10_000);
     expect(await add(0, 1)).toEqual([11]);
   });
 
-  test("yields to the member that took over", async () => {
+  test("yields its shards to the members that took them over", async () => {
     const { sim, add, resume } = await pauseFor(12_000);
     await add(0, 100);
     resume();
@@ -110,7 +114,7 @@ describe("a paused holder", () => {
   });
 });
 
-test("a crashed holder is not waited for", async () => {
+test("requests to a crashed holder's shards are answered elsewhere within 500 ms", async () => {
   const { sim, add } = await counters(3);
   sim.crash(sim.peer(2));
   const crashedAtMs = sim.nowMs;
@@ -119,7 +123,7 @@ test("a crashed holder is not waited for", async () => {
   expect(sim.nowMs - crashedAtMs).toBeLessThan(500);
 });
 
-test("a leave hands over 1,024 slow shards within the time of a shutdown", async () => {
+test("a leaving member hands over its share of 1,024 slow shards within 8 s, without losing state", async () => {
   const { sim, add, errors } = await counters(2, (sim) => ({
     count: 1_024,
     open: (_shard, bytes) => sleep(sim, 500).then(() => decode(bytes)),
@@ -134,7 +138,7 @@ test("a leave hands over 1,024 slow shards within the time of a shutdown", async
   expect(errors).toEqual([]);
 });
 
-test("an open that ends too late is closed as a conflict, and a signal ends with its shard", async () => {
+test("an `open` that finishes after its timeout is closed with the reason conflict, and each open's signal aborts when its shard closes", async () => {
   const [reasons, signals] = [[], []];
   const { sim } = await counters(1, (sim) => ({
     count: 1,
@@ -148,7 +152,7 @@ test("an open that ends too late is closed as a conflict, and a signal ends with
   expect(signals[1].aborted).toBe(true);
 });
 
-test("shards leave a member whose open keeps failing, with their state", async () => {
+test("shards move away, with their state, from a member whose `open` keeps failing", async () => {
   const broken = { open: () => Promise.reject(new Error("no database")) };
   const { sim, add } = await counters(3, (_, index) => (index === 2 ? broken : {}));
   await add(0, 5);
@@ -157,13 +161,16 @@ test("shards leave a member whose open keeps failing, with their state", async (
   expect(await add(0, 0)).toEqual([5]);
 });
 
-test("a replica with another count says so in its health", async () => {
+test("a member whose shard count differs from the other members' has a health warning", async () => {
   const { sim } = await counters(2, (_, index) => ({ count: 8 + index }));
   expect(sim.peer(1).peer.health().warnings.join()).toContain("count is 9 here and 8");
 });
 
-describe("a singleton leaves the member", () => {
-  /** The first peer holds the singleton, and is the broken one. */
+describe("a singleton moves away from a member", () => {
+  /**
+   * Starts the singleton at the first peer, which is the faulty one, and asserts that the second peer runs it after
+   * `withinMs`.
+   */
   async function runsElsewhereWithin(withinMs, work, optionsOf = (_index) => ({})) {
     const sim = new Simulator({ seed: 1, peers: 2 });
     await sim.runForAsync(3_000);
@@ -176,18 +183,18 @@ describe("a singleton leaves the member", () => {
     expect(sound.isRunning).toBe(true);
   }
 
-  test("where it keeps throwing", async () => {
+  test("at which its function keeps throwing", async () => {
     await runsElsewhereWithin(15_000, () => Promise.reject(new Error("no")));
   });
 
-  test("that alone cannot reach the store of its lease", async () => {
+  test("that is the only one unable to reach the lease store", async () => {
     const records = new Map();
     const leases = [memoryLease(records, never), memoryLease(records)];
     await runsElsewhereWithin(3_000, never, (index) => ({ lease: leases[index] }));
   });
 });
 
-test("a lease whose acquisition got no answer is released too", async () => {
+test("`stop` releases a lease even if the write that acquired it never got an answer", async () => {
   const sim = new Simulator({ seed: 1, peers: 1 });
   const records = new Map();
   const sound = memoryLease(records);
@@ -200,7 +207,7 @@ test("a lease whose acquisition got no answer is released too", async () => {
   expect([...records.values()]).toMatchObject([{ holder: "", token: 1 }]);
 });
 
-test("a runner's tokens rise even if the record of its lease is deleted", async () => {
+test("a singleton's fencing tokens keep increasing even if its lease record is deleted", async () => {
   const sim = new Simulator({ seed: 1, peers: 1 });
   const [records, tokens] = [new Map(), []];
   const options = { lease: memoryLease(records), onError() {} };
@@ -211,8 +218,8 @@ test("a runner's tokens rise even if the record of its lease is deleted", async 
   expect(tokens).toEqual([1, 2]);
 });
 
-describe("order", () => {
-  test("one caller's requests to a key run in order through a move", async () => {
+describe("the order of shard requests", () => {
+  test("one caller's requests to a key run in order during a move", async () => {
     const { sim, sets } = await counters(3);
     const answers = [];
     for (let index = 0; index < 200; index += 1) {
@@ -224,19 +231,22 @@ describe("order", () => {
     expect(sums).toEqual(sums.map((_, index) => KEYS.map(() => index + 1)));
   });
 
-  test.each(["key", "shard"])("oneAtATime %s makes an async handler safe", async (oneAtATime) => {
-    const { sim, sets } = await counters(1, () => ({ oneAtATime }));
-    sets[0].handle("slow", {}, async (counts, _task, { key }) => {
-      const count = counts[key] ?? 0;
-      await sleep(sim, 5);
-      counts[key] = count + 1;
-      return counts[key];
-    });
-    const sums = Array.from({ length: 100 }, () => sets[0].request("a", "slow"));
-    expect((await settle(sim, Promise.all(sums))).at(-1)).toBe(100);
-  });
+  test.each(["key", "shard"])(
+    "oneAtATime: %s prevents lost updates in an async handler",
+    async (oneAtATime) => {
+      const { sim, sets } = await counters(1, () => ({ oneAtATime }));
+      sets[0].handle("slow", {}, async (counts, _task, { key }) => {
+        const count = counts[key] ?? 0;
+        await sleep(sim, 5);
+        counts[key] = count + 1;
+        return counts[key];
+      });
+      const sums = Array.from({ length: 100 }, () => sets[0].request("a", "slow"));
+      expect((await settle(sim, Promise.all(sums))).at(-1)).toBe(100);
+    },
+  );
 
-  test("a handler that waits for its own key times out, and the key works again", async () => {
+  test("with oneAtATime, a handler that awaits a request to its own key times out, and the key is usable afterwards", async () => {
     const { sim, sets, add } = await counters(1, () => ({ oneAtATime: "key" }));
     sets[0].handle("loop", {}, (_counts, _task, { key }) =>
       sets[0].request(key, "add", encode(1), { timeoutMs: 500 }),

@@ -41,7 +41,7 @@ describe.each([
   });
 });
 
-test("a peer cut off from 39 others for minutes lists all of them again within seconds", () => {
+test("a peer that was cut off from 39 others for three minutes lists them all again within 5 s of the heal", () => {
   const sim = new Simulator({ seed: 1, peers: 40, start: "converged" });
   sim.runFor(5_000);
   const [lone, ...others] = sim.peers;
@@ -55,7 +55,7 @@ test("a peer cut off from 39 others for minutes lists all of them again within s
 });
 
 test.each([1, 2, 4])(
-  "a cluster that is split while it starts merges soon after healing (seed %d)",
+  "a cluster that splits while its members are starting merges within 10 s of the heal (seed %d)",
   (seed) => {
     const [peers, pauseMs] = [30, 800];
     const seedsOf = (index: number) => (index === 0 ? [] : [0]);
@@ -73,7 +73,7 @@ test.each([1, 2, 4])(
 );
 
 scenario(
-  "a split of 30 s heals, with the updates and leaves of both sides",
+  "after a split of 30 s heals, all members have the updates and leaves of both sides",
   { peers: 16 },
   (stage) => {
     const { sim } = stage;
@@ -111,7 +111,7 @@ scenario(
 );
 
 scenario(
-  "an isolated member removes the others late, and returns after the heal",
+  "an isolated member waits several seconds before it removes the others, and rejoins after the heal",
   { peers: 6, options: FAST },
   (stage) => {
     const { sim } = stage;

@@ -10,7 +10,7 @@ const SEEDS = [1, 2, 3, 4, 5];
 const KEYS = Array.from({ length: 50 }, (_, index) => `key ${index}`);
 
 test.each(SEEDS)(
-  "short splits do not make the minority blame its own network (seed %i)",
+  "repeated 4 s splits heal within 3 s each, and neither side removes its own members (seed %i)",
   (seed) => {
     const sim = cluster(seed, 6);
     const lists = new ListWatch(sim);
@@ -18,7 +18,7 @@ test.each(SEEDS)(
       sim.partition(sim.peers.slice(0, 2), sim.peers.slice(2));
       sim.runFor(4_000);
       sim.heal();
-      // Declarations that were under way at the heal take effect first.
+      // Let the failure declarations that were in flight at the heal take effect first.
       sim.runFor(1_500);
       expectWhole(sim, 1_500);
       sim.runFor(6_000);
@@ -28,7 +28,7 @@ test.each(SEEDS)(
   },
 );
 
-test("a peer that was cut off repeatedly is not joined, and owns no key, until the others list it", () => {
+test("a peer that was cut off repeatedly reports that it has not joined, and owns no key, until the others list it again", () => {
   const sim = new Simulator({ seed: 1, peers: 6, start: "converged", seedsOf: () => [] });
   sim.runFor(10_000);
   const [other, troubled] = [sim.peer(0), sim.peer(3)];
@@ -50,7 +50,7 @@ test("a peer that was cut off repeatedly is not joined, and owns no key, until t
   expect(troubled.peer.epoch).toBe(other.peer.epoch);
 });
 
-test("ready() waits again once a peer is cut off", async () => {
+test("`ready()` stays pending while a peer is cut off, even if it resolved before", async () => {
   const sim = new Simulator({ seed: 1, peers: 4, seedsOf: (index) => [index === 0 ? 1 : 0] });
   await sim.runForAsync(10_000);
   const apart = sim.peer(2);
@@ -79,7 +79,7 @@ test("ready() waits again once a peer is cut off", async () => {
 });
 
 test.each(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as const)))(
-  "a repeated split of %i of 6 peers heals within 3 s, and no side removes its own members (seed %i)",
+  "a cluster of 6 that repeatedly has %i peers split off heals within 3 s, and neither side removes its own members (seed %i)",
   (side, seed) => {
     const sim = cluster(seed, 6);
     const lists = new ListWatch(sim);
@@ -96,7 +96,7 @@ test.each(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as const)))(
 );
 
 test.each(SEEDS)(
-  "two survivors of 42 peers find each other within 10 s of a heal (seed %i)",
+  "the only two survivors of 42 peers find each other within 10 s after a split between them heals (seed %i)",
   (seed) => {
     const sim = cluster(seed, 42);
     for (const peer of sim.peers.slice(2)) sim.crash(peer);
@@ -109,7 +109,7 @@ test.each(SEEDS)(
   },
 );
 
-/** These peers hear nothing from the other half, which has the other parity. */
+/** Drops all packets to these peers from the other half of the cluster. The halves are the even and the odd indexes. */
 function cutOff(sim: Simulator, peers: readonly SimPeer[]): void {
   for (const peer of peers) {
     const otherHalf = sim.peers.filter(({ index }) => index % 2 !== peer.index % 2);
@@ -117,7 +117,7 @@ function cutOff(sim: Simulator, peers: readonly SimPeer[]): void {
   }
 }
 
-/** Each peer runs and stalls in turns, each of at most `turnMs`. */
+/** Makes each peer alternate between stalling and running, for random periods of at most `turnMs`. */
 function takeTurns(sim: Simulator, turnMs: number): void {
   const random = forkRandom(sim.seed, "turns");
   const takeTurn = (peer: SimPeer) => {
@@ -130,7 +130,10 @@ function takeTurns(sim: Simulator, turnMs: number): void {
   sim.peers.forEach(takeTurn);
 }
 
-/** Heals host by host. The lists must be whole in time, and no half may have removed one of its own. */
+/**
+ * Heals the split one host at a time. Asserts that all lists are complete within `withinMs`, and that neither half has
+ * removed one of its own members.
+ */
 function expectCleanHeal(sim: Simulator, lists: ListWatch, withinMs: number): void {
   for (const { index } of sim.peers) {
     sim.heal();
@@ -145,7 +148,7 @@ function expectCleanHeal(sim: Simulator, lists: ListWatch, withinMs: number): vo
 }
 
 test.each([2, 3, 7, 12, 14, 15])(
-  "no half removes its own members when a split heals host by host on a busy machine (seed %i)",
+  "neither half removes its own members when a split heals one host at a time while all peers stall frequently (seed %i)",
   (seed) => {
     const sim = cluster(seed, 8);
     const lists = new ListWatch(sim);
@@ -157,7 +160,7 @@ test.each([2, 3, 7, 12, 14, 15])(
 );
 
 test.each([5, 22, 23, 24, 25])(
-  "a split that heals right after its declarations is not taken for a bad line (seed %i)",
+  "a split that heals right after the halves declare each other failed is not mistaken for a lossy network (seed %i)",
   (seed) => {
     const network = { latency: { oneWayMs: 40, jitterMs: 30 } };
     const sim = new Simulator({ seed, peers: 6, network, seedsOf: () => [0, 1] });
@@ -174,29 +177,36 @@ test.each([5, 22, 23, 24, 25])(
 test.each([
   [6, 2, 4_000],
   [16, 7, 3_200],
-])("short splits of %i members leave honest reporters trusted", (peers, side, splitMs) => {
-  const sim = new Simulator({ seed: 1, peers, start: "converged" });
-  for (let split = 0; split < 5; split += 1) {
+])(
+  "repeated short splits in a cluster of %i do not make peers distrust honest failure reports",
+  (peers, side, splitMs) => {
+    const sim = new Simulator({ seed: 1, peers, start: "converged" });
+    for (let split = 0; split < 5; split += 1) {
+      sim.runFor(7_000);
+      sim.partition(sim.peers.slice(0, side), sim.peers.slice(side));
+      sim.runFor(splitMs);
+      sim.heal();
+    }
     sim.runFor(7_000);
-    sim.partition(sim.peers.slice(0, side), sim.peers.slice(side));
-    sim.runFor(splitMs);
-    sim.heal();
-  }
-  sim.runFor(7_000);
-  sim.crash(sim.peer(peers - 1));
-  sim.runFor(3_000);
-  for (const { peer } of sim.running) expect(peer.stats().rejected["reporter-often-wrong"]).toBe(0);
-});
+    sim.crash(sim.peer(peers - 1));
+    sim.runFor(3_000);
+    for (const { peer } of sim.running)
+      expect(peer.stats().rejected["reporter-often-wrong"]).toBe(0);
+  },
+);
 
-test.each([9, 24, 40])("a member that is cut off among %i reports it after a minute", (peers) => {
-  const sim = new Simulator({ seed: peers, peers, start: "converged" });
-  sim.runFor(10_000);
-  const [lone, others] = [sim.peer(1), sim.peers.filter(({ index }) => index !== 1)];
-  sim.partition([lone], others);
-  sim.runFor(55_000);
-  expect(lone.peer.members().size).toBe(peers);
-  sim.runFor(15_000);
-  expect(lone.peer.health().isCutOff).toBe(true);
-  sim.heal();
-  expectWhole(sim, 30_000);
-});
+test.each([9, 24, 40])(
+  "a member that is cut off from a cluster of %i keeps its list for a minute, and then reports isCutOff",
+  (peers) => {
+    const sim = new Simulator({ seed: peers, peers, start: "converged" });
+    sim.runFor(10_000);
+    const [lone, others] = [sim.peer(1), sim.peers.filter(({ index }) => index !== 1)];
+    sim.partition([lone], others);
+    sim.runFor(55_000);
+    expect(lone.peer.members().size).toBe(peers);
+    sim.runFor(15_000);
+    expect(lone.peer.health().isCutOff).toBe(true);
+    sim.heal();
+    expectWhole(sim, 30_000);
+  },
+);

@@ -1,4 +1,4 @@
-// A process that stalls or is overloaded may be removed, but it gets no other member removed.
+// Tests stalled and overloaded processes. Such a process may be removed, but must never cause another member's removal.
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
@@ -27,7 +27,7 @@ test.each([1, 2, 3])(
     sim.expectAgreement({ withinMs: 3_000 });
     sim.runFor(60_000);
     expect(lists.removed).toEqual([sleeper.name]);
-    // Each peer removes it once: it does not flap.
+    // Each peer removes the paused member exactly once, so it does not flap.
     expect(lists.removals).toHaveLength(others.length);
     expect(sim.agrees).toBe(true);
   },
@@ -44,7 +44,7 @@ test("when half of a cluster pauses, only the paused peers are removed, and all 
   for (const sleeper of sleepers) sim.resume(sleeper);
   sim.expectAgreement({ withinMs: 10_000 });
   sim.runFor(30_000);
-  // The resumed peers receive declarations about each other, and remove no peer that stayed awake.
+  // The resumed peers receive failure declarations about each other, but must not remove any peer that kept running.
   expect(lists.removed).toEqual(namesOf(sleepers));
   expect(sim.agrees).toBe(true);
 });
@@ -54,7 +54,7 @@ function namesOf(peers: readonly SimPeer[]): string[] {
 }
 
 test.each([6, 7])(
-  "evidence against a member from before a sleep does not count afterwards (seed %i)",
+  "a peer that wakes from sleep does not remove a member for probes that were missed before the sleep (seed %i)",
   (seed) => {
     const sim = new Simulator({ seed, peers: 6, start: "converged" });
     sim.runFor(2_000);
@@ -73,14 +73,17 @@ test.each([6, 7])(
   },
 );
 
-/** Twelve peers on one CPU, at rest. */
+/** Starts an idle cluster of twelve peers that share one CPU. */
 function sharedThread(options: Partial<typeof SHORT>): Simulator {
   const sim = new Simulator({ seed: 1, peers: 12, start: "converged", cpuOf: () => 0, options });
   sim.runFor(8_000);
   return sim;
 }
 
-/** Slows all work by a factor, and lets the application take turns of `turnMs`. Returns a function that ends both. */
+/**
+ * Slows all work by `factor`, and makes the application block the thread repeatedly for `turnMs`. Returns a function
+ * that ends the overload.
+ */
 function overload(sim: Simulator, factor: number, turnMs: number): () => void {
   let isOn = turnMs > 0;
   const takeTurn = (): void => {
@@ -94,7 +97,7 @@ function overload(sim: Simulator, factor: number, turnMs: number): () => void {
   };
 }
 
-/** What all peers do in the next ten seconds. */
+/** Runs for ten seconds, and returns the number of frames and dials of all peers in that time. */
 function work(sim: Simulator) {
   const total = (count: "messagesSent" | "dials"): number =>
     sim.peers.reduce((sum, { counters }) => sum + counters[count], 0);
@@ -109,24 +112,27 @@ describe("peers on an overloaded thread", () => {
     ["long turns", {}, 50, 1_500],
     ["a slow CPU and short timeouts", SHORT, 150, 0],
     ["turns of 150 ms and short timeouts", SHORT, 10, 150],
-  ])("do less work, remove nobody and calm down after %s", (_, options, factor, turnMs) => {
-    const sim = sharedThread(options);
-    const lists = new ListWatch(sim);
-    const rest = work(sim);
-    const end = overload(sim, factor, turnMs);
-    sim.runFor(10_000);
-    const overloaded = work(sim);
-    end();
-    sim.runFor(10_000);
-    const calm = work(sim);
-    expect(lists.removed).toEqual([]);
-    expect(overloaded.frames).toBeLessThan(rest.frames);
-    expect(calm.frames).toBeLessThan(1.5 * rest.frames);
-    // An exchange outside the overlay opens a link now and then.
-    expect(overloaded.dials + calm.dials).toBeLessThan(sim.peers.length);
-  });
+  ])(
+    "send fewer frames, remove no member, and return to normal traffic afterwards (overload: %s)",
+    (_, options, factor, turnMs) => {
+      const sim = sharedThread(options);
+      const lists = new ListWatch(sim);
+      const rest = work(sim);
+      const end = overload(sim, factor, turnMs);
+      sim.runFor(10_000);
+      const overloaded = work(sim);
+      end();
+      sim.runFor(10_000);
+      const calm = work(sim);
+      expect(lists.removed).toEqual([]);
+      expect(overloaded.frames).toBeLessThan(rest.frames);
+      expect(calm.frames).toBeLessThan(1.5 * rest.frames);
+      // A few dials are expected, because a peer occasionally exchanges with a member that is not a neighbour.
+      expect(overloaded.dials + calm.dials).toBeLessThan(sim.peers.length);
+    },
+  );
 
-  test("still remove a vanished host while the application takes half of the time", () => {
+  test("still remove a vanished host while the application uses half of the CPU time", () => {
     const sim = sharedThread({});
     const lists = new ListWatch(sim);
     const takeTurn = (): void => sim.peer(0).host.work(400, () => sim.after(400, takeTurn));
@@ -138,17 +144,20 @@ describe("peers on an overloaded thread", () => {
   });
 });
 
-test.each(SEEDS)("a member is listed within 2 s of each of four stalls (seed %i)", (seed) => {
-  const sim = cluster(seed, 4);
-  for (let stall = 0; stall < 4; stall += 1) {
-    sim.pause(sim.peer(3));
-    sim.runFor(7_000);
-    expect(sim.peer(0).listSize).toBe(3);
-    sim.resume(sim.peer(3));
-    expectWhole(sim, 2_000);
-    sim.runFor(3_000);
-  }
-});
+test.each(SEEDS)(
+  "a member that stalls four times for 7 s is listed again within 2 s of each resume (seed %i)",
+  (seed) => {
+    const sim = cluster(seed, 4);
+    for (let stall = 0; stall < 4; stall += 1) {
+      sim.pause(sim.peer(3));
+      sim.runFor(7_000);
+      expect(sim.peer(0).listSize).toBe(3);
+      sim.resume(sim.peer(3));
+      expectWhole(sim, 2_000);
+      sim.runFor(3_000);
+    }
+  },
+);
 
 test.each(SEEDS)(
   "five peers list each other within 5 s after two of them stalled repeatedly (seed %i)",
@@ -165,18 +174,21 @@ test.each(SEEDS)(
   },
 );
 
-test.each(SEEDS)("a stall shortly after an outage costs no back-off (seed %i)", (seed) => {
-  const sim = new Simulator({ seed, peers: 5, start: "converged" });
-  const member = sim.peer(4);
-  sim.runFor(5_000);
-  sim.partition([member], sim.peers.slice(0, 4));
-  sim.runFor(10_000);
-  sim.heal();
-  sim.expectAgreement({ withinMs: 5_000 });
-  sim.runFor(3_000);
-  sim.pause(member);
-  sim.runFor(5_000);
-  expect(isListedByNone(sim.peers.slice(0, 4), member)).toBe(true);
-  sim.resume(member);
-  sim.expectAgreement({ withinMs: 2_000 });
-});
+test.each(SEEDS)(
+  "a member that stalls shortly after a network outage rejoins without a backoff (seed %i)",
+  (seed) => {
+    const sim = new Simulator({ seed, peers: 5, start: "converged" });
+    const member = sim.peer(4);
+    sim.runFor(5_000);
+    sim.partition([member], sim.peers.slice(0, 4));
+    sim.runFor(10_000);
+    sim.heal();
+    sim.expectAgreement({ withinMs: 5_000 });
+    sim.runFor(3_000);
+    sim.pause(member);
+    sim.runFor(5_000);
+    expect(isListedByNone(sim.peers.slice(0, 4), member)).toBe(true);
+    sim.resume(member);
+    sim.expectAgreement({ withinMs: 2_000 });
+  },
+);

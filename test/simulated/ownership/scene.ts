@@ -20,7 +20,10 @@ interface Note {
   text: string;
 }
 
-/** Weights fall steeply with the index, so the candidate with the lowest index is the target of every shard. */
+/**
+ * Starts a cluster whose members' weights fall steeply with their index, so that every shard is placed at the candidate
+ * with the lowest index.
+ */
 export async function startScene(peers: number, options: Partial<PeerOptions> = {}) {
   const scene = new OwnershipScene({ seed: 1, peers, options });
   for (const [index, { peer }] of scene.peers.entries())
@@ -30,12 +33,12 @@ export async function startScene(peers: number, options: Partial<PeerOptions> = 
 }
 
 class OwnershipScene extends Simulator {
-  /** Each line begins with the index of its peer. */
+  /** A log of shard and singleton events. Each line begins with the index of the peer. */
   readonly happened: string[] = [];
   readonly errors: GossipError[] = [];
   readonly sets: Shards<Note>[] = [];
 
-  /** Makes peers candidates for one shard, whose state is a text. */
+  /** Makes these peers candidates for a set with one shard, whose state is a string. */
   async hold(indexes: number[], options: Partial<ShardsOptions<Note>> = {}): Promise<void> {
     for (const index of indexes) {
       const set = this.peer(index).peer.shards<Note>("notes", {
@@ -63,7 +66,10 @@ class OwnershipScene extends Simulator {
     }
   }
 
-  /** Resolves with the whole text, or with the reason or the code of the failure. */
+  /**
+   * Sends a request that appends `letter` to the shard's text. Resolves with the whole text, or with the error's reason
+   * or code.
+   */
   send(index: number, letter: string, { key = "key", takesMs = 0, ...options } = {}) {
     this.sets[index] ??= this.peer(index).peer.shards("notes", { count: 1 });
     return this.sets[index]
@@ -88,7 +94,7 @@ class OwnershipScene extends Simulator {
     return job;
   }
 
-  /** Cuts these peers off from the others, until both sides have taken over what they may. */
+  /** Partitions these peers from the rest, and runs long enough for both sides to finish their takeovers. */
   async splitOff(...indexes: number[]): Promise<void> {
     const side = indexes.map((index) => this.peer(index));
     this.partition(
@@ -98,7 +104,7 @@ class OwnershipScene extends Simulator {
     await this.runForAsync(20_000);
   }
 
-  /** Runs until a new line begins with the text, and returns the time that took. */
+  /** Runs until a new log line begins with `text`, and returns the elapsed time. */
   async timeUntil(text: string): Promise<number> {
     const [startMs, from] = [this.nowMs, this.happened.length];
     const hasHappened = () => this.happened.slice(from).some((line) => line.startsWith(text));

@@ -5,7 +5,7 @@ import { memoryLease } from "../../support/memory-lease.js";
 import { settle } from "../support/settle.js";
 import { fail, never, startScene } from "./scene.js";
 
-test("a function that has returned stays at its member when others join, and does not run again", async () => {
+test("a singleton whose function has returned neither moves nor runs again when a preferred candidate joins", async () => {
   const scene = await startScene(2);
   await scene.runJob(1);
   await scene.runJob(0);
@@ -16,17 +16,20 @@ test("a function that has returned stays at its member when others join, and doe
 test.each([
   ["has returned", 2_000, 2_000],
   ["has ignored its signal for timeoutMs", 60_000, 5_000],
-])("the successor starts once the function %s", async (_, runsMs, waitMs) => {
-  const scene = await startScene(2);
-  const job = await scene.runJob(0, () => scene.delay(runsMs), { timeoutMs: 5_000 });
-  await scene.runJob(1);
-  void job.stop();
-  expect(await scene.timeUntil("0 is aborted")).toBeLessThan(200);
-  expect(job.isRunning).toBe(false);
-  expect(await scene.timeUntil("1 starts")).toBeCloseTo(waitMs, -3);
-});
+])(
+  "after `stop`, the next candidate starts only when the old function %s",
+  async (_, runsMs, waitMs) => {
+    const scene = await startScene(2);
+    const job = await scene.runJob(0, () => scene.delay(runsMs), { timeoutMs: 5_000 });
+    await scene.runJob(1);
+    void job.stop();
+    expect(await scene.timeUntil("0 is aborted")).toBeLessThan(200);
+    expect(job.isRunning).toBe(false);
+    expect(await scene.timeUntil("1 starts")).toBeCloseTo(waitMs, -3);
+  },
+);
 
-test("a function that throws starts again after a growing pause, and is listed with the cause for 5 s", async () => {
+test("a singleton function that throws is restarted with increasing backoff, and `shardStats` shows the cause until it has run for 5 s", async () => {
   const scene = await startScene(2);
   let runs = 0;
   await scene.runJob(0, () => ++runs < 5 && fail());
@@ -43,7 +46,7 @@ test("a function that throws starts again after a growing pause, and is listed w
   expect(listedFault()).toBeUndefined();
 });
 
-test("a paused holder is replaced without a wait, and is aborted soon after it wakes", async () => {
+test("a singleton's paused holder is replaced without a grace period, and its function is aborted soon after it resumes", async () => {
   const scene = await startScene(3);
   for (const index of [0, 1]) await scene.runJob(index);
   scene.pause(scene.peer(0));
@@ -53,8 +56,11 @@ test("a paused holder is replaced without a wait, and is aborted soon after it w
   expect(scene.happened).not.toContain("1 is aborted");
 });
 
-describe("with a lease of the default 15 s", () => {
-  /** Peer 0 runs the function, and peer 1 stands by. Each calls its gate before it reaches the lease's store. */
+describe("a singleton with a lease of the default 15 s", () => {
+  /**
+   * Starts a singleton that peer 0 runs, with peer 1 on standby. Each peer calls its entry in `gates` before every
+   * access to the lease store, so that a test can delay or fail that access.
+   */
   async function leased(work = () => {}, options = {}) {
     const scene = await startScene(3);
     const [records, gates, jobs] = [new Map(), [], []];
@@ -65,14 +71,14 @@ describe("with a lease of the default 15 s", () => {
     return { scene, records, gates, jobs };
   }
 
-  test("one side of a split runs the function", async () => {
+  test("runs on only one side of a split", async () => {
     const { scene } = await leased();
     await scene.splitOff(0);
     await scene.runForAsync(20_000);
     expect([scene.openCounts, scene.happened]).toEqual([[1, 1, 0], ["0 starts with token 1"]]);
   });
 
-  test("the successor of a crash waits for the duration, and gets a higher token", async () => {
+  test("restarts elsewhere after a crash only when the lease has expired, and with a higher token", async () => {
     const { scene } = await leased();
     scene.crash(scene.peer(0));
     const waitedMs = await scene.timeUntil("1 starts with token 2");
@@ -80,20 +86,20 @@ describe("with a lease of the default 15 s", () => {
     expect(waitedMs).toBeLessThan(18_000);
   });
 
-  test("a step of the successor's clock does not shorten that wait", async () => {
+  test("waits the full lease duration after a crash even if the successor's wall clock jumps ahead", async () => {
     const { scene } = await leased();
     scene.crash(scene.peer(0));
     scene.after(3_000, () => scene.jumpClock(scene.peer(1), 60_000));
     expect(await scene.timeUntil("1 starts")).toBeGreaterThanOrEqual(15_000);
   });
 
-  test("a planned move releases the lease at once", async () => {
+  test("releases the lease immediately in a planned move", async () => {
     const { scene, jobs } = await leased();
     void jobs[0].stop();
     expect(await scene.timeUntil("1 starts with token 2")).toBeLessThan(500);
   });
 
-  test("the holder renews four times in each duration, until the function has ended", async () => {
+  test("renews the lease four times per duration while its function runs, even after `stop`", async () => {
     const { scene, records, jobs } = await leased(never);
     await scene.runForAsync(15_000);
     expect(records.get("job").revision).toBe("5");
@@ -102,13 +108,13 @@ describe("with a lease of the default 15 s", () => {
     expect(records.get("job").revision).toBe("9");
   });
 
-  test("the signal aborts after 80 % of the duration, even while a renewal hangs", async () => {
+  test("aborts its function after 80% of the lease duration if a renewal hangs", async () => {
     const { scene, gates } = await leased();
     gates[0] = never;
     expect(await scene.timeUntil("0 is aborted")).toBeCloseTo(12_000, -3);
   });
 
-  test("that time counts from the start of a slow renewal", async () => {
+  test("measures the lease's validity from the start of a slow renewal, and not from its completion", async () => {
     const { scene, gates } = await leased();
     gates[0] = () => {
       gates[0] = never;
@@ -117,14 +123,14 @@ describe("with a lease of the default 15 s", () => {
     expect(await scene.timeUntil("0 is aborted")).toBeCloseTo(3_750 + 12_000, -3);
   });
 
-  test("a holder whose record was taken aborts at its next renewal, and leaves the record alone", async () => {
+  test("aborts its function at the next renewal if another holder has taken the lease, and does not overwrite that record", async () => {
     const { scene, records } = await leased();
     records.set("job", { holder: "other", token: 2, durationMs: 15_000, revision: "7" });
     expect(await scene.timeUntil("0 is aborted")).toBeLessThan(4_000);
     expect(records.get("job").revision).toBe("7");
   });
 
-  test("while the store is down the function runs nowhere, and the cause is reported", async () => {
+  test("runs nowhere while the lease store is down, and reports the cause", async () => {
     const { scene, gates, jobs } = await leased();
     gates.push(fail, fail);
     await scene.runForAsync(25_000);
@@ -140,7 +146,7 @@ describe("with a lease of the default 15 s", () => {
     expect(jobs.filter(({ isRunning }) => isRunning)).toHaveLength(1);
   });
 
-  test("a member steps aside once it has not reached the store for a quarter of the duration", async () => {
+  test("moves to another member when its holder has been unable to reach the lease store for a quarter of the duration", async () => {
     const { scene, gates } = await leased();
     gates[0] = fail;
     await scene.timeUntil("0 is aborted");
@@ -150,13 +156,13 @@ describe("with a lease of the default 15 s", () => {
     expect(scene.openCounts).toEqual([0, 1, 0]);
   });
 
-  test("a function that ignores the loss of its lease loses the singleton", async () => {
+  test("moves to another member even if its function ignores the loss of the lease", async () => {
     const { scene, gates } = await leased(never, { timeoutMs: 1_000 });
     gates[0] = fail;
     expect(await scene.timeUntil("1 starts with token 2")).toBeLessThan(32_000);
   });
 
-  test("a function that ignores a planned move loses its lease", async () => {
+  test("moves to another member even if its function ignores the abort signal of a planned move", async () => {
     const { scene, jobs } = await leased(never, { timeoutMs: 1_000 });
     await settle(scene, jobs[0].stop());
     expect(await scene.timeUntil("1 starts with token 2")).toBeLessThan(18_000);

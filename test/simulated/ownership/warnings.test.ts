@@ -1,4 +1,4 @@
-// What a member tells the doctor about work that is open, but makes no progress.
+// Tests the health warnings, which the doctor shows, about shards and singletons that are open but make no progress.
 
 import { expect, test } from "vitest";
 import { fail, startScene } from "./scene.js";
@@ -11,7 +11,7 @@ test.each([
   ["a request waits behind it", [60_000, 60_000], true],
   ["only its own caller waits", [60_000], false],
 ])(
-  "a slow oneAtATime handler counts as hung if %s (timeouts %j): %s",
+  "whether a slow oneAtATime handler is reported as hung when %s (timeouts %j): %s",
   async (_, timeouts, isHung) => {
     const scene = await startScene(2);
     await scene.hold([0], { oneAtATime: "key" });
@@ -28,7 +28,7 @@ test.each([
 );
 
 test.each([2_000, 8_000, 40_000])(
-  "a singleton that throws after every %i ms is reported wherever it moves, until it is repaired",
+  "a singleton that throws after every %i ms of running causes a health warning wherever it moves, until it stops failing",
   async (runMs) => {
     const scene = await startScene(3);
     let isBroken = true;

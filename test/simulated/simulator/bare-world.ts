@@ -1,5 +1,4 @@
-// The parts of a simulation without any peers: hosts, a network and virtual time, for tests of the
-// parts themselves.
+// Simulated hosts, a network and virtual time without any peers, for testing these parts of the simulator on their own.
 
 import type { Costs } from "../../../src/simulator/world/costs.js";
 import { Host } from "../../../src/simulator/world/host.js";
@@ -13,7 +12,7 @@ import {
 } from "../../../src/simulator/world/sim-transport.js";
 import type { CallHandler, LinkService } from "../../../src/transport/transport.js";
 
-/** Nothing costs anything, so that times are those of the network alone. */
+/** All CPU and byte costs are zero, so that measured times come only from the network. */
 const NO_COSTS: Costs = {
   dialMs: 0,
   acceptMs: 0,
@@ -31,7 +30,7 @@ const NO_COSTS: Costs = {
   messageBytes: 0,
 };
 
-/** A path on which every packet takes 10 ms. */
+/** Network options with a fixed one-way latency of 10 ms. */
 export const TEN_MS: NetworkOptions = { latency: { oneWayMs: 10, jitterMs: 0 } };
 
 export interface BareWorldOptions {
@@ -44,7 +43,7 @@ export interface BareWorldOptions {
 export class BareWorld {
   readonly schedule = new Schedule();
   readonly network: Network;
-  /** What the transports told of their steps. */
+  /** The steps that the transports have reported. */
   readonly steps: { kind: StepKind; host: Host; atMs: number }[] = [];
   readonly world: SimWorld;
   readonly #hosts: Host[] = [];
@@ -68,7 +67,7 @@ export class BareWorld {
     return this.schedule.nowMs;
   }
 
-  /** A machine on which a process runs. */
+  /** Adds a host with a running process. */
   host(zone = "zone"): Host {
     const host = new Host(this.#hosts.length, zone, this.schedule);
     host.startProcess();
@@ -76,14 +75,14 @@ export class BareWorld {
     return host;
   }
 
-  /** A machine whose process answers calls in that way. */
+  /** Adds a host whose process answers calls with `handler`. */
   server(handler: CallHandler): Host {
     const host = this.host();
     this.#handlers.set(host, handler);
     return host;
   }
 
-  /** A machine whose process takes links in that way. */
+  /** Adds a host whose process accepts links with `onLink`. */
   linkServer(onLink: LinkService["onLink"]): Host {
     const host = this.host();
     this.#linkServices.set(host, { method: "/test.Links/Open", onLink });
@@ -94,25 +93,25 @@ export class BareWorld {
     return new SimTransport(this.world, host, maxConnections);
   }
 
-  /** Ends the process of a host, as a crash does: those connected to it are told. */
+  /** Crashes a host's process, which resets its inbound connections. */
   crash(host: Host): void {
     for (const connection of host.inbound) connection.resetFromFarEnd("reset");
     host.inbound.clear();
     host.endProcess();
   }
 
-  /** Lets virtual time pass. */
+  /** Advances virtual time by `durationMs`. */
   advance(durationMs: number): void {
     this.advanceTo(this.nowMs + durationMs);
   }
 
-  /** Lets virtual time pass until that time. */
+  /** Advances virtual time to `endMs`. */
   advanceTo(endMs: number): void {
     this.schedule.runUntil(endMs);
   }
 }
 
-/** Notes what happened and when, in virtual time. */
+/** Records labelled events with their virtual time. */
 export class Notes {
   readonly all: (readonly [atMs: number, what: string])[] = [];
   readonly #world: BareWorld;
@@ -121,7 +120,7 @@ export class Notes {
     this.#world = world;
   }
 
-  /** A function that notes `what` when it is called. */
+  /** Returns a callback that records `what` each time it is called. */
   noting(what: string): () => void {
     return () => this.note(what);
   }

@@ -1,4 +1,4 @@
-// What happens to a cluster while the checkers watch. A sound core passes each scenario.
+// Cluster scenarios that run under the invariant checkers. The unmodified core passes each of them.
 
 import { CheckerSet } from "../../../src/simulator/checkers/checker-set.js";
 import { forkRandom } from "../../../src/simulator/world/random.js";
@@ -9,13 +9,13 @@ import { drawShape } from "../../../src/verification/run-shape.js";
 import { StoreApplications } from "../../../src/verification/workloads/store-applications.js";
 
 export const PING_PERIOD_MS = 200;
-/** Long enough after the start for the world to count as calm. */
+/** The time after the start from which the checkers treat the cluster as settled. */
 const CALM_MS = 6_000;
 const HOUR_MS = 3_600_000;
 
 /**
- * A scenario on eight peers, which ends with a healed network and a check of agreement. It takes further
- * peer options, and returns the violations.
+ * Defines a scenario, by default on eight peers, that ends by healing the network and checking agreement. The returned
+ * function accepts further peer options, runs the scenario and returns the violations.
  */
 function scenario(act, { clusterOf, startMs = CALM_MS, ...world } = {}) {
   return (_isSought, more = {}) => {
@@ -27,18 +27,21 @@ function scenario(act, { clusterOf, startMs = CALM_MS, ...world } = {}) {
     sim.runFor(startMs);
     act(sim, checkers);
     sim.heal();
-    // Broken peers may take long to show that they never agree.
+    // Skip this check if there is a violation already, because broken peers would use up its whole timeout.
     if (checkers.violations.length === 0) checkers.checkAgreement(60_000);
     return checkers.violations;
   };
 }
 
-/** The same scenario under the legacy protocol. */
+/** Returns a variant of a scenario that uses the legacy protocol. */
 function legacy(native) {
   return (isSought) => native(isSought, { failureDetection: "immediate" });
 }
 
-/** Random runs with applications and without faults, until one shows the violation that is sought. */
+/**
+ * Defines a scenario of up to `runs` random runs with applications, by default without faults. It stops at the first
+ * violation that `isSought` matches.
+ */
 function applications(mostPeers, runs, options) {
   return async (isSought) => {
     const violations = [];
@@ -52,7 +55,7 @@ function applications(mostPeers, runs, options) {
   };
 }
 
-/** A split heals while the sides write to a store, and some of their writes are on a slow line. */
+/** Heals a split while both sides write to a store, with packet loss that delays some of the writes. */
 async function storeHeals(isSought) {
   const violations = [];
   const violate = (invariant, message) => violations.push({ invariant, message });
@@ -140,7 +143,7 @@ const NATIVE = {
       sim.runFor(1_000);
     }
   }),
-  /** The core is told to forget a live member, past the check in `Peer`. */
+  /** Makes the core forget a live member, bypassing the check in `Peer`. */
   forgetLive: scenario((sim) => {
     sim.peer(0).native.forget(sim.peer(1).address, sim.peer(0).host.monotonicMs());
     sim.runFor(3_000);
@@ -153,12 +156,13 @@ const NATIVE = {
         sim.runFor(5_000);
       }
     },
-    // In a calm cluster, the updates that find no room would count as late.
+    // Start before the cluster counts as settled. Otherwise the updates that exceed the metadata limit would be
+    // reported as late.
     { startMs: 0, options: { limits: { maxMetadataOfAllBytes: 20_000 } } },
   ),
   clockAhead: scenario((sim) => {
     sim.jumpClock(sim.peer(7), 14 * HOUR_MS);
-    // New links tell all others its clock, before that is corrected.
+    // Reset the links, so that the new hellos send the wrong clock to all other peers before it is corrected.
     sim.resetConnections(sim.peer(7));
     sim.runFor(3_000);
   }),
@@ -177,7 +181,7 @@ const NATIVE = {
       checkers.checkRecovery();
     }
   }),
-  /** These draws end the epilogue with a second pause of the first peer. */
+  /** With this constant random value, the epilogue ends by pausing the first peer a second time. */
   secondPause: scenario((sim) => {
     playEpilogue({ sim, pingPeriodMs: PING_PERIOD_MS }, () => 0.1);
     sim.resume(sim.peer(0));
@@ -187,7 +191,7 @@ const NATIVE = {
     checkers.expectOverloadEnds();
     sim.runFor(61_000);
   }),
-  /** One peer reaches only one other. */
+  /** One peer can reach only one other peer. */
   islet: scenario(
     (sim) => {
       sim.partition([sim.peer(0)], sim.peers.slice(2));
@@ -242,13 +246,13 @@ const LEGACY = {
   massCrash: NATIVE.massCrash,
   split: NATIVE.split,
   restartedOriginal: NATIVE.restartedOriginal,
-  /** Newer updates overtake the answers. */
+  /** Packet loss delays answers, so that newer updates overtake them. */
   lossyWrites: scenario((sim) => {
     sim.lose(sim.peers, sim.peers, 0.25);
     write(sim);
   }),
   lateAnswers: scenario(write, { options: { exchangeTimeoutMs: 100 }, network: LATE_PACKETS }),
-  /** Restarts within one second give one version several names. */
+  /** Several restarts within one second produce different names with the same version. */
   quickRestarts: scenario((sim) => {
     for (const name of ["zebra", "ant", "yak", "bee"]) {
       sim.restart(sim.peer(3), name);

@@ -1,5 +1,5 @@
-// The checkers can fail: each invariant catches cores that are broken on purpose, and the sound core passes
-// the same scenarios.
+// Tests that the checkers can fail. Each invariant must catch cores that are deliberately broken, and the unmodified
+// core must pass the same scenarios.
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import { RecordSum } from "../../../src/base/core/fingerprint.js";
@@ -53,7 +53,7 @@ import { SubscriberQueue } from "../../../src/topics/core/subscriber-queue.js";
 import { TopicLog } from "../../../src/topics/core/topic-log.js";
 import { PING_PERIOD_MS, SCENARIOS } from "./checker-scenarios.js";
 
-// An assertion would stop a broken core before its checker has had a turn.
+// Disable assertions, which would stop a broken core before a checker could catch it.
 vi.mock("../../../src/base/core/assert.js");
 
 /** Redefines a member of a class, or an export of a module, until the test ends. */
@@ -72,7 +72,10 @@ function descriptorOf(target, name) {
   return found ?? descriptorOf(Object.getPrototypeOf(target), name);
 }
 
-/** Replaces a method, getter or function. `broken` gets the sound one, the arguments and the instance. */
+/**
+ * Replaces a method, getter or function until the test ends. `broken` receives the original, the arguments and the
+ * instance.
+ */
 function patch(owner, name, broken) {
   redefine(owner, name, (sound, kind) => ({
     [kind](...args) {
@@ -81,7 +84,10 @@ function patch(owner, name, broken) {
   }));
 }
 
-/** Replaces a constructor. `broken` gets the sound one as a function, and the arguments. */
+/**
+ * Replaces a constructor until the test ends. `broken` receives a function that calls the original constructor, and the
+ * arguments.
+ */
 function construct(module, name, broken) {
   redefine(module, name, (Sound) => ({
     value: new Proxy(Sound, {
@@ -92,7 +98,7 @@ function construct(module, name, broken) {
 
 const stub = (owner, name, result?) => () => patch(owner, name, () => result);
 
-/** Lets `change` alter each new instance of a module of the core. */
+/** Returns a function that patches a class of the core, so that `change` is applied to each new instance. */
 const alter = (module, name, change) => () =>
   construct(module, name, (make, args) => {
     const instance = make(...args);
@@ -100,7 +106,7 @@ const alter = (module, name, change) => () =>
     return instance;
   });
 
-/** Runs `more` after a module's own handler of a fact. */
+/** Makes a module call `more` after its own handler for facts of `type`. */
 function after({ facts }, type, more) {
   const handle = facts[type];
   facts[type] = (fact, now) => {
@@ -109,7 +115,9 @@ function after({ facts }, type, more) {
   };
 }
 
-/** Emits what `replace` makes of each event of that type. */
+/**
+ * Returns a function that patches the core to emit the events that `replace` returns in place of each event of `type`.
+ */
 const emitting = (type, replace) => () =>
   construct(events, "MemberEvents", (make, [emit]) =>
     make((event) => {
@@ -132,7 +140,7 @@ function declareFailed({ table, history, wallClock, rumorSender }, address, now)
 
 function patchMerge(broken) {
   patch(merge, "mergeRecords", broken);
-  // The checker's field keeps the function that it imported first.
+  // Patch the checker too, because its `merge` field holds the function that it originally imported.
   alter(rules, "NativeRules", (checker) => Object.assign(checker, { merge: merge.mergeRecords }))();
 }
 
@@ -148,10 +156,13 @@ function sendAllRecords() {
 
 const caught = new Set();
 
-/** `saying` is part of the message, where several checks share the invariant's name. */
+/**
+ * Declares a test that breaks the core with `breakCore`, and expects a violation of `invariant` in the scenario.
+ * `saying` must occur in the violation's message, which distinguishes checks that share an invariant's name.
+ */
 function catches(invariant, fault, scenario: keyof typeof SCENARIOS, breakCore, saying = "") {
   caught.add(invariant);
-  test(`${invariant} catches a core that ${fault} (${scenario})`, async () => {
+  test(`the ${invariant} checker catches a core that ${fault} (scenario: ${scenario})`, async () => {
     breakCore();
     const isSought = (each) => each.invariant === invariant && each.message.includes(saying);
     expect(await SCENARIOS[scenario](isSought)).toContainEqual(expect.toSatisfy(isSought));
@@ -165,11 +176,11 @@ test.each(Object.entries(SCENARIOS))(
   },
 );
 
-test("every invariant is tried on a broken core", () => {
+test("every invariant is tested against a broken core", () => {
   expect(caught).toEqual(new Set(INVARIANTS));
 });
 
-// The state of native peers.
+// Invariants on the state of native peers.
 
 catches("owner-writes", "raises the versions of others", "writes", () =>
   patch(MembershipTable, "merge", (sound, [record], { own }) =>
@@ -237,7 +248,7 @@ catches("limits", "holds all metadata", "tooMuchMetadata", () =>
 );
 catches("original-unharmed", "echoes a legacy peer's record", "restartedOriginal", sendAllRecords);
 
-// The state of peers under the legacy protocol.
+// Invariants on the state of peers that use the legacy protocol.
 
 const { LegacyTable } = legacyTable;
 
@@ -289,7 +300,7 @@ catches("limits", "keeps all dead members", "legacy massCrash", () =>
 );
 catches("original-unharmed", "echoes a legacy peer", "legacy restartedOriginal", sendAllRecords);
 
-// The promises to applications and operators.
+// Guarantees to applications and operators.
 
 catches("own-words", "keeps its old name", "writes", () =>
   patch(ownMember, "writeInfo", (sound, [own, info]) => sound(own, { ...info, name: own.name })),
@@ -416,7 +427,7 @@ catches("original-lists", "tells legacy peers of no death", "crashBesideOriginal
   patch(DeadCorrections, "of", () => []),
 );
 
-// The promises about messages, owners and shared state.
+// Guarantees about messages, key owners and shared state.
 
 catches("messages", "loses a message without a gap", "applications", () =>
   patch(SubscriberQueue, "take", (sound) => {

@@ -1,5 +1,5 @@
-// The same seed gives the same run: twice in one process, in every version of Node and on every
-// machine. The hashes below are of all that happened in a run, in order and with its time.
+// Tests that a seed always produces the same run: twice in one process, in every version of Node, and on every machine.
+// Each hash below covers every event of a run, with its order and time.
 
 import { describe, expect, test } from "vitest";
 import type { FailureDetection } from "../../../src/peer/options/options.js";
@@ -8,7 +8,7 @@ import { Simulator } from "../../../src/simulator/world/simulator.js";
 import type { SimulatorOptions } from "../../../src/simulator/world/simulator-options.js";
 import { runRandom } from "../../../src/verification/random-run.js";
 
-/** Fixed, so that measuring the real costs anew changes no hash. */
+/** Fixed costs, so that re-measuring the real costs does not change the hashes. */
 const COSTS: Costs = {
   dialMs: 1.2,
   acceptMs: 0.6,
@@ -33,7 +33,7 @@ function simulator(protocol: Protocol, options: Partial<SimulatorOptions>): Simu
   return new Simulator({ seed: 42, peers: 10, costs: COSTS, ...options, options: all });
 }
 
-/** Runs that between them use every part of the simulator. */
+/** Scenarios that together exercise every part of the simulator. */
 const SCENARIOS: Readonly<Record<string, (protocol: Protocol) => Simulator>> = {
   "a quiet cluster of 50 that begins joined": (protocol) => {
     const sim = simulator(protocol, { peers: 50, start: "converged" });
@@ -88,12 +88,12 @@ const PROTOCOLS: readonly Protocol[] = [
   { failureDetection: "immediate" },
 ];
 
-describe("golden hashes", () => {
-  // A change of the core, of the wire code or of the simulator that changes what is sent, or when,
-  // changes these: look whether it was meant to, and write them anew with
-  // `npx vitest run test/simulated/simulator/determinism.slow.test.ts -u`. A difference between two machines or two
-  // versions of Node at the same sources is a bug.
-  test("of scenarios", () => {
+describe("trace hashes", () => {
+  // Any change to the core, the wire code or the simulator that affects what is sent, or when, changes these hashes.
+  // Check that the change was intended, and update them with `npx vitest run
+  // test/simulated/simulator/determinism.slow.test.ts -u`. Different hashes on two machines or two versions of Node
+  // with the same sources are a bug.
+  test("of the scripted scenarios match the recorded values", () => {
     const hashes = PROTOCOLS.flatMap((protocol) =>
       Object.entries(SCENARIOS).map(([name, run]) => {
         const { traceHash, steps } = run(protocol);
@@ -114,7 +114,7 @@ describe("golden hashes", () => {
     `);
   });
 
-  test("of random runs", async () => {
+  test("of random runs match the recorded values", async () => {
     const hashes: string[] = [];
     for (const protocol of PROTOCOLS) {
       for (const seed of SEEDS) {
@@ -142,57 +142,61 @@ describe("golden hashes", () => {
   });
 });
 
-describe.each(PROTOCOLS)("the same run, twice in one process, $failureDetection", (protocol) => {
-  test.each(Object.entries(SCENARIOS))("%s", (_name, run) => {
-    expect(run(protocol).traceHash).toBe(run(protocol).traceHash);
-  });
+describe.each(PROTOCOLS)(
+  "a simulation that is repeated in one process, with failure detection $failureDetection",
+  (protocol) => {
+    test.each(Object.entries(SCENARIOS))("%s", (_name, run) => {
+      expect(run(protocol).traceHash).toBe(run(protocol).traceHash);
+    });
 
-  test("has the same lists, counters and clocks, also between other runs", async () => {
-    const stateOf = (sim: Simulator): unknown =>
-      sim.peers.map(({ peer, host, isRunning }) => [
-        isRunning,
-        peer.stats(),
-        [...peer.members().values()],
-        host.counters,
-        host.monotonicMs(),
-      ]);
-    const run = SCENARIOS["troubled processes among originals"] ?? expect.fail("no such scenario");
-    const first = stateOf(run(protocol));
-    await runRandom({ seed: 1 });
-    expect(stateOf(run(protocol))).toEqual(first);
-  });
+    test("ends with the same lists, counters and clocks, even if another simulation runs in between", async () => {
+      const stateOf = (sim: Simulator): unknown =>
+        sim.peers.map(({ peer, host, isRunning }) => [
+          isRunning,
+          peer.stats(),
+          [...peer.members().values()],
+          host.counters,
+          host.monotonicMs(),
+        ]);
+      const run =
+        SCENARIOS["troubled processes among originals"] ?? expect.fail("no such scenario");
+      const first = stateOf(run(protocol));
+      await runRandom({ seed: 1 });
+      expect(stateOf(run(protocol))).toEqual(first);
+    });
 
-  test("differs with another seed", async () => {
-    const hashes = new Set<string>();
-    for (const seed of SEEDS) {
-      const { traceHash } = await runRandom({ seed, peers: 3, faults: [], ...protocol });
-      hashes.add(traceHash);
-    }
-    expect(hashes.size).toBe(SEEDS.length);
-  });
+    test("has a different trace hash for each seed", async () => {
+      const hashes = new Set<string>();
+      for (const seed of SEEDS) {
+        const { traceHash } = await runRandom({ seed, peers: 3, faults: [], ...protocol });
+        hashes.add(traceHash);
+      }
+      expect(hashes.size).toBe(SEEDS.length);
+    });
 
-  test("does not depend on real clocks, randomness or timers", async () => {
-    const forbidden = (): never => {
-      throw new Error("the simulator used something of the real world");
-    };
-    const random = Math.random;
-    const { now } = Date;
-    const { setTimeout: realSetTimeout, setImmediate: realSetImmediate } = globalThis;
-    const performanceNow = performance.now;
-    const { traceHash: expected } = await runRandom({ seed: 3, ...protocol });
-    let hash: string;
-    try {
-      Math.random = forbidden;
-      Date.now = forbidden;
-      performance.now = forbidden;
-      Object.assign(globalThis, { setTimeout: forbidden, setImmediate: forbidden });
-      hash = (await runRandom({ seed: 3, ...protocol })).traceHash;
-    } finally {
-      Math.random = random;
-      Date.now = now;
-      performance.now = performanceNow;
-      Object.assign(globalThis, { setTimeout: realSetTimeout, setImmediate: realSetImmediate });
-    }
-    expect(hash).toBe(expected);
-  });
-});
+    test("does not depend on real clocks, randomness or timers", async () => {
+      const forbidden = (): never => {
+        throw new Error("the simulator used something of the real world");
+      };
+      const random = Math.random;
+      const { now } = Date;
+      const { setTimeout: realSetTimeout, setImmediate: realSetImmediate } = globalThis;
+      const performanceNow = performance.now;
+      const { traceHash: expected } = await runRandom({ seed: 3, ...protocol });
+      let hash: string;
+      try {
+        Math.random = forbidden;
+        Date.now = forbidden;
+        performance.now = forbidden;
+        Object.assign(globalThis, { setTimeout: forbidden, setImmediate: forbidden });
+        hash = (await runRandom({ seed: 3, ...protocol })).traceHash;
+      } finally {
+        Math.random = random;
+        Date.now = now;
+        performance.now = performanceNow;
+        Object.assign(globalThis, { setTimeout: realSetTimeout, setImmediate: realSetImmediate });
+      }
+      expect(hash).toBe(expected);
+    });
+  },
+);

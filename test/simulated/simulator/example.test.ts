@@ -1,8 +1,8 @@
-// The examples of docs/guides/simulator.md run, and print what they are there to show.
+// Checks that the examples of docs/guides/simulator.md run and print the expected output.
 
 import { expect, test, vi } from "vitest";
 
-test("examples/simulated-application.ts: an application on a simulated cluster", async () => {
+test("examples/simulated-application.ts prints the expected leader after a start, a split, a heal and the loss of the first peer", async () => {
   const log = vi.spyOn(console, "log").mockReturnValue(undefined);
   try {
     await import("../../../examples/simulated-application.js");
@@ -20,7 +20,7 @@ test("examples/simulated-application.ts: an application on a simulated cluster",
   }
 });
 
-test("examples/checked-application.ts: a bug of an application, found by the checkers", async () => {
+test("examples/checked-application.ts shows the checkers finding the application's bug", async () => {
   const log = vi.spyOn(console, "log").mockReturnValue(undefined);
   try {
     await import("../../../examples/checked-application.js");

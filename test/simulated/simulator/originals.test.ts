@@ -6,7 +6,7 @@ import { Simulator } from "../../../src/simulator/world/simulator.js";
 const PING_PERIOD_MS = 1_000;
 
 test.each(["crash", "killHost"] as const)(
-  "a peer that finds a legacy peer dead has the others check it: %s",
+  "when one of our peers detects a legacy peer's %s, our other peers remove it within three ping periods",
   (fault) => {
     const sim = new Simulator({
       seed: 7,
@@ -23,7 +23,8 @@ test.each(["crash", "killHost"] as const)(
     sim[fault](dead);
     const firstMs = sim.runUntil(() => listing() < sim.peers.length, { withinMs: 15_000 });
     expect(firstMs).toBeDefined();
-    // By rotation alone, it would take up to twelve periods. A peer with a pending exchange waits for that first.
+    // Round-robin exchanges alone would take up to twelve periods. Three are allowed, because a peer first waits for
+    // its pending exchange.
     expect(sim.runUntil(() => listing() === 0, { withinMs: 3 * PING_PERIOD_MS })).toBeDefined();
   },
 );

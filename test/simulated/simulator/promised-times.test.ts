@@ -1,9 +1,10 @@
-// The checker of promised times asks for what can be: whom a peer lists, it lists by the advertised address.
+// Tests that the promised-times checker expects a member to be listed under its advertised address, and not under the
+// address that it listens on.
 
 import { expect, test } from "vitest";
 import { CheckerSet, Simulator } from "../../../src/simulator/index.js";
 
-test("a join counts as seen even if the other peers are known by aliases", () => {
+test("the promised-times checker accepts a join when another member is listed under a different advertised address", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 4,

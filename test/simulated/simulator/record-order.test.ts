@@ -1,6 +1,6 @@
-// What makes large clusters cheap to simulate: the codec expects a list in the order in which it came
-// last time, and looks a record up only where it errs. Seen by how much is hashed, for what comes out
-// is the same without it.
+// Tests an optimization that makes large clusters cheap to simulate: the codec predicts that records arrive in the same
+// order as last time, and looks a record up only when the prediction fails. The decoded result is the same either way,
+// so the tests count the bytes hashed.
 
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
@@ -13,7 +13,7 @@ function record(index: number, version = 1_000): PeerRecord {
   return { address: `10.0.0.${index}:7946`, version, deleted: false, name: "me" };
 }
 
-/** A codec whose memory has grown to hold these. */
+/** Returns a codec whose cache has grown large enough to hold these messages. */
 function grownCodec(messages: readonly Uint8Array[]): LegacyRecordCache {
   const codec = new LegacyRecordCache(DEFAULT_LIMITS);
   for (let count = 0; count < 3; count += 1) decode(codec, messages);
@@ -24,13 +24,13 @@ function decode(codec: LegacyRecordCache, messages: readonly Uint8Array[]): Peer
   return codec.decode(messages, new RejectionCounter());
 }
 
-/** How many bytes are hashed to decode copies of these messages, and what they are decoded to. */
+/** Decodes copies of these messages, and returns the records and the number of bytes that were hashed. */
 function hashedBytes(
   codec: LegacyRecordCache,
   messages: readonly Uint8Array[],
 ): { readonly records: PeerRecord[]; readonly bytes: number } {
   const copies = messages.map((message) => Uint8Array.from(message));
-  // Once for each byte of a hash, and nowhere else.
+  // The hash calls `Math.imul` once per byte, and nothing else calls it.
   const multiply = vi.spyOn(Math, "imul");
   const records = decode(codec, copies);
   const bytes = multiply.mock.calls.length;
@@ -46,11 +46,11 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-describe("a repeated list", () => {
+describe("decoding a list of legacy records again", () => {
   const list = Array.from({ length: 100 }, (_, index) => record(index));
   const messages = list.map(encodeRecord);
 
-  test("needs a look-up only for its first record", () => {
+  test("needs a cache lookup only for the first record", () => {
     const codec = grownCodec(messages);
     const first = decode(codec, messages);
     const again = hashedBytes(codec, messages);
@@ -59,7 +59,7 @@ describe("a repeated list", () => {
     expect(again.bytes).toBe(lengthOf(messages[0]));
   });
 
-  test("in another order is decoded correctly, and that order is expected next", () => {
+  test("in a different order gives the right records, and that order is predicted the next time", () => {
     const codec = grownCodec(messages);
     decode(codec, messages);
     const backward = messages.toReversed();
@@ -69,7 +69,7 @@ describe("a repeated list", () => {
     expect(again.bytes).toBe(lengthOf(backward[0]));
   });
 
-  test("with one record changed has the new one, which is expected next", () => {
+  test("with one changed record returns the new record, and predicts it the next time", () => {
     const codec = grownCodec(messages);
     decode(codec, messages);
     const changed = list.with(50, record(50, 1_001));
@@ -80,7 +80,7 @@ describe("a repeated list", () => {
     expect(decode(codec, messages)).toEqual(list);
   });
 
-  test("with a malformed message between two records keeps their order", () => {
+  test("with a malformed message in the middle still predicts the records after it", () => {
     const codec = grownCodec(messages);
     const bad = encodeRecord({ ...record(1), address: "no address" });
     const spoilt = messages.toSpliced(50, 0, bad);

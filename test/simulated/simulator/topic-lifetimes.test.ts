@@ -1,4 +1,5 @@
-// What subscribers are told when publishers leave, fail or forget their logs, in virtual time.
+// Tests the messages and gaps that subscribers receive when publishers leave, fail or discard their logs, in virtual
+// time.
 
 import type { Subscription } from "gossip";
 import { Simulator } from "gossip/simulator";
@@ -13,7 +14,10 @@ function cluster() {
   return { sim, publisher: sim.peer(0), reader: sim.peer(1) };
 }
 
-/** The first byte of each message, and each gap as `reason count`, with `+` if the count is unknown. */
+/**
+ * Collects a subscription's events: the first byte of each message, and each gap as `reason count`, followed by `+` if
+ * the count is unknown.
+ */
 function read(subscription: Subscription<Uint8Array>): unknown[] {
   const got: unknown[] = [];
   void (async () => {
@@ -28,7 +32,7 @@ function read(subscription: Subscription<Uint8Array>): unknown[] {
   return got;
 }
 
-test("a member without a subscriber gets no message without retention", async () => {
+test("an unretained message is not sent to a member that has no subscriber", async () => {
   const { sim, publisher, reader } = cluster();
   const got = read(reader.peer.topic("room").subscribe());
   await sim.runForAsync(1_000);
@@ -38,7 +42,7 @@ test("a member without a subscriber gets no message without retention", async ()
   expect([got, sim.peer(2).peer.stats().bytesIn.messages]).toEqual([[1], before]);
 });
 
-test("a subscriber that was cut off is told how many messages without retention it missed", async () => {
+test("a subscriber that was cut off gets gaps with the number of unretained messages that it missed", async () => {
   const { sim, publisher, reader } = cluster();
   const got = read(reader.peer.subscribe("room.*"));
   await sim.runForAsync(1_000);
@@ -58,7 +62,7 @@ test("a subscriber that was cut off is told how many messages without retention 
   expect(publisher.peer.stats().rejected.undelivered).toBe(3);
 });
 
-test("a subscriber that stalls until it is declared failed loses no message without retention", async () => {
+test("a subscriber that stalls long enough to be declared failed loses no unretained message", async () => {
   const { sim, publisher, reader } = cluster();
   const got = read(reader.peer.topic("room").subscribe());
   await sim.runForAsync(1_000);
@@ -73,7 +77,7 @@ test("a subscriber that stalls until it is declared failed loses no message with
   expect(got).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8]);
 });
 
-test("the crash of a publisher without retention is a gap of unknown count", async () => {
+test("the crash of a publisher of unretained messages causes a gap with an unknown count", async () => {
   const { sim, publisher, reader } = cluster();
   const got = read(reader.peer.topic("room").subscribe());
   await sim.runForAsync(1_000);
@@ -88,7 +92,7 @@ test.each([
   ["a data directory", { dataDir: "disk" }, MINUTE_MS],
   ["nothing", {}, 3_000],
 ])(
-  "a cursor keeps its place while a peer with %s but no seeds is alone",
+  "a resumed cursor gets no gap and no duplicate if its peer restarts isolated, without seeds and with %s",
   async (_, options, ms) => {
     const sim = new Simulator({ seed: 1, peers: 2, options: { ...options, cluster: "shop" } });
     await sim.runForAsync(3_000);
@@ -127,7 +131,7 @@ test("a restarted subscriber gets no gap for the time before its start", async (
 });
 
 test.each([true, false])(
-  "a resumed cursor counts what it missed, until the log is forgotten (retain: %s)",
+  "a resumed cursor gets a gap with an exact count, or with an unknown count after the publisher's log is discarded (retain: %s)",
   async (isRetained) => {
     const { sim, publisher, reader } = cluster();
     const topic = publisher.peer.topic("orders", { retain: isRetained && { forMs: 1_000 } });
@@ -153,7 +157,7 @@ test.each([true, false])(
 );
 
 test.each([true, false])(
-  "a rare message brings no gap and no used id, and idle logs go (retain: %s)",
+  "messages published 14 minutes apart cause no gap and get distinct IDs, and idle logs are discarded (retain: %s)",
   async (retain) => {
     const { sim, publisher, reader } = cluster();
     const got = [

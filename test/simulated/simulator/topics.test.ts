@@ -1,4 +1,4 @@
-// What topics cost a cluster, and how they spread in one, in virtual time.
+// Tests the network cost of idle topics, in virtual time.
 
 import { Simulator } from "gossip/simulator";
 import { expect, test } from "vitest";
@@ -7,12 +7,12 @@ import type { FrameCounts } from "../../../src/membership/driver/frame-counters.
 const PEERS = 12;
 const MINUTE_MS = 60_000;
 
-/** What all peers have sent, by kind of frame. */
+/** Returns the bytes that each peer has sent, by kind of frame. */
 function sentBy(sim: Simulator): FrameCounts[] {
   return sim.peers.map(({ peer }) => peer.stats().bytesOut);
 }
 
-/** A cluster that has been there for a minute, after something was done to it. */
+/** Starts a cluster, calls `act` on it, and runs it for a minute. */
 function clusterAfter(act: (sim: Simulator) => void): Simulator {
   const sim = new Simulator({ seed: 7, peers: PEERS });
   act(sim);
@@ -20,7 +20,7 @@ function clusterAfter(act: (sim: Simulator) => void): Simulator {
   return sim;
 }
 
-test("a thousand idle subscriptions a peer cost not one byte", () => {
+test("1,000 idle subscriptions per peer cause no message traffic", () => {
   const sim = clusterAfter(({ peers }) => {
     for (const { peer } of peers)
       for (let room = 0; room < 1_000; room += 1) peer.topic(`room.${room}`).subscribe();
@@ -30,7 +30,7 @@ test("a thousand idle subscriptions a peer cost not one byte", () => {
   expect(sentBy(sim).map(({ messages }) => messages)).toEqual(before);
 });
 
-test("nothing is said of messages that all have", () => {
+test("topic messages cause no further traffic after every member has received them", () => {
   const sim = clusterAfter(() => {});
   for (const { peer } of sim.peers) peer.topic("prices").publish(Uint8Array.of(1, 2, 3));
   sim.runFor(1_000);

@@ -13,11 +13,17 @@ export function sessionWith(data, ttlMs = HOUR_MS) {
   return { ...data, cookie: { originalMaxAge: HOUR_MS, expires } };
 }
 
-/** A store of express-session. Like connect-pg-simple, it extends a row without rewriting the cookie. */
+/**
+ * A fake database-backed store for express-session. Like connect-pg-simple, its `touch` extends a row without rewriting
+ * the cookie.
+ */
 class Database {
   readonly rows = new Map();
   readonly calls = [];
-  /** Decides each call's delays before and after its effect, and whether it fails before or after that. */
+  /**
+   * Returns the plan for a call: its delays before and after it takes effect, and whether it fails before or after
+   * taking effect.
+   */
   planOf = (_method, _id) => ({});
   readonly #sim;
 
@@ -61,7 +67,7 @@ class Database {
   }
 }
 
-/** One replica for each step: a value of `readFrom`, or "no backing". */
+/** Starts one replica for each element of `steps`, which is either a value of `readFrom` or "no backing". */
 export async function backedReplicas(steps, { seed = 1, ...options } = {}) {
   const sim = new Simulator({ seed, peers: steps.length });
   const startMs = sim.peer(0).peer.environment.wallClockMs();
@@ -77,7 +83,7 @@ export async function backedReplicas(steps, { seed = 1, ...options } = {}) {
     const { touchAfterMs: _touchAfterMs, ...storeOptions } = common;
     for (const [index, readFrom] of steps.entries()) {
       const { peer } = sim.peer(index);
-      // Few shards make the simulation cheaper.
+      // Open the store with only two shards, to make the simulation cheaper.
       peer.runtime.features.stores.open("sessions", storeOptions, 2);
       const backed = readFrom === "no backing" ? {} : { backing: database, readFrom };
       adapters[index] = sessionStore(peer, { ...common, ...backed });

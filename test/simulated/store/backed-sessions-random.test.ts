@@ -1,5 +1,5 @@
-// Random requests to a few sessions, at replicas on neighbouring steps of `readFrom`, with a slow and failing database.
-// BACKED_SEEDS sets the number of seeds.
+// Sends random requests to a few sessions, with a slow and failing database, at replicas whose `readFrom` values are
+// adjacent migration steps. BACKED_SEEDS sets the number of seeds.
 
 import { expect, test } from "vitest";
 import { forkRandom } from "../../../src/simulator/world/random.js";
@@ -17,19 +17,21 @@ const STEPS = [
   ["cluster", "cluster", "no backing"],
 ];
 
-/** The calls to one session. A failed call may take effect at any later time, so it never ends. */
+/**
+ * The history of calls to one session. A failed call may take effect at any later time, so its end time stays infinite.
+ */
 class History {
   readonly saves = [];
   readonly logouts = [];
   readonly reads = [];
-  /** Its processes were killed while a write to it was unfinished, so a logout may be undone. */
+  /** True if all processes were killed while a save of this session was unfinished. A logout may then be undone. */
   isInterrupted = false;
 
   get hasUnfinishedSave() {
     return this.saves.some(({ endMs }) => endMs === Infinity);
   }
 
-  /** Throws unless each read has seen the latest acknowledged write, or a concurrent one. */
+  /** Throws unless each read returned the latest acknowledged write or a concurrent write. */
   judge(isConditional) {
     const acknowledgedBefore = (calls, atMs) => calls.filter(({ endMs }) => endMs < atMs);
     for (const read of this.reads) {
@@ -110,7 +112,7 @@ async function play(seed) {
   });
   const lossAt = steps.includes("cluster") ? -1 : Math.floor(random() * REQUESTS);
   for (const index of range(REQUESTS)) {
-    // The busy sessions change, because each ends sooner or later.
+    // Move on to other sessions over time, because each session is eventually logged out.
     const id = `${Math.floor((index / REQUESTS) * (SESSIONS - 1) + 2 * random())}`;
     if (histories.has(id)) request(pick(adapters), id).catch(() => {});
     await sim.runForAsync(pick([0, 2, 10, 80]));
@@ -119,7 +121,8 @@ async function play(seed) {
     await loseCluster();
   }
 
-  // A process repairs the rows of its failed writes once the database has answered it again.
+  // Make each replica call the database, because a replica repairs the rows of its failed writes only after the
+  // database has answered it again.
   database.planOf = () => ({});
   await sim.runForAsync(4 * TIMEOUT_MS);
   await run(
@@ -138,4 +141,7 @@ async function play(seed) {
   }
 }
 
-test.each(range(SEEDS))("the copies converge and each logout stands, with seed %i", play);
+test.each(range(SEEDS))(
+  "the cluster and the database converge on each session, and no logout is undone (seed %i)",
+  play,
+);

@@ -17,7 +17,7 @@ async function withLogin(steps = ["both", "both"], options = {}) {
   return { ...world, here, there, userAt };
 }
 
-/** Makes the calls of an unchanged page under express-session. */
+/** Makes the calls that express-session makes for a request that does not change the session. */
 async function visit({ sim, run }, adapter) {
   const request = { sessionID: "id", sessionStore: adapter };
   const loaded = adapter.createSession(request, await run(adapter.get("id")));
@@ -25,13 +25,13 @@ async function visit({ sim, run }, adapter) {
   await sim.runForAsync(1_000);
 }
 
-test("a login costs one write, and the cluster serves the reads", async () => {
+test("a login makes one database write, and later reads are served by the cluster", async () => {
   const { database, userAt } = await withLogin();
   expect([await userAt(0), await userAt(1)]).toEqual(["ada", "ada"]);
   expect(database.calls).toEqual(["set"]);
 });
 
-test("after the loss of the cluster, parallel reads load a session once", async () => {
+test("after the cluster has lost its data, parallel reads load a session from the database only once", async () => {
   const { database, adapters, run, loseCluster } = await withLogin();
   await loseCluster();
   const sessions = await run(Promise.all(range(20).map((index) => adapters[index % 2].get("id"))));
@@ -39,7 +39,7 @@ test("after the loss of the cluster, parallel reads load a session once", async 
   expect(database.calls).toEqual(["set", "get"]);
 });
 
-test("parallel reads of an absent session share one query, and store nothing", async () => {
+test("parallel reads of a missing session share one database query, and store nothing in the cluster", async () => {
   const { database, here, run } = await withLogin();
   const sessions = await run(Promise.all(range(20).map(() => here.get("unknown"))));
   expect(new Set(sessions)).toEqual(new Set([null]));
@@ -51,17 +51,22 @@ test.each([
   ["backing", { cluster: undefined, found: "eve" }],
   ["both", { cluster: "ada", found: "eve" }],
   ["cluster", { cluster: "ada", found: undefined }],
-])("readFrom %s saves and reads in the right places", async (readFrom, expected) => {
-  const { database, here, run } = await withLogin([readFrom]);
-  await run(new Promise((resolve) => database.set("other", sessionWith({ user: "eve" }), resolve)));
-  expect(database.sessionOf("id").user).toBe("ada");
-  expect({
-    cluster: (await run(here.store.get("id")))?.user,
-    found: (await run(here.get("other")))?.user,
-  }).toEqual(expected);
-});
+])(
+  "readFrom: %s determines whether a session is saved to the cluster and whether it is read from the database",
+  async (readFrom, expected) => {
+    const { database, here, run } = await withLogin([readFrom]);
+    await run(
+      new Promise((resolve) => database.set("other", sessionWith({ user: "eve" }), resolve)),
+    );
+    expect(database.sessionOf("id").user).toBe("ada");
+    expect({
+      cluster: (await run(here.store.get("id")))?.user,
+      found: (await run(here.get("other")))?.user,
+    }).toEqual(expected);
+  },
+);
 
-test("touches keep a session alive beyond its first cookie, and touchAfterMs bounds them", async () => {
+test("touches keep a session alive beyond its first cookie's expiry, and touchAfterMs throttles the database touches", async () => {
   const world = await withLogin(["both"], { touchAfterMs: 5_000 });
   const { sim, database, adapters, run, loseCluster, userAt } = world;
   await run(adapters[0].set("id", sessionWith({ user: "ada" }, 20_000)));
@@ -72,7 +77,7 @@ test("touches keep a session alive beyond its first cookie, and touchAfterMs bou
   expect(await userAt(0)).toBe("ada");
 });
 
-test("a save with an unchanged cookie keeps the time that touches have added to the row", async () => {
+test("a save with an old cookie does not shorten an expiry that touches have extended in the database", async () => {
   const world = await withLogin();
   const { sim, database, here, there, run } = world;
   const socketSession = await run(there.get("id"));
@@ -82,7 +87,7 @@ test("a save with an unchanged cookie keeps the time that touches have added to 
   expect(database.rows.get("id").expiresAt).toBeGreaterThan(Date.now() + HOUR_MS - 2_000);
 });
 
-test("while the database is down, sessions are read and extended, and a save fails", async () => {
+test("while the database is down, reading and extending a session succeed, but saving a change fails", async () => {
   const world = await withLogin();
   const { database, here, errors, run, userAt } = world;
   database.planOf = DOWN;
@@ -96,7 +101,7 @@ test("while the database is down, sessions are read and extended, and a save fai
   expect(errors[0].code).toBe("REQUEST_FAILED");
 });
 
-test("a page of Fastify that only extends its session waits for no database, and creates no row", async () => {
+test("a Fastify request that only extends its session does not wait for the database, and creates no row", async () => {
   const { sim, database, here, run } = await withLogin();
   database.rows.clear();
   database.planOf = () => ({ beforeMs: 1_000 });
@@ -107,7 +112,7 @@ test("a page of Fastify that only extends its session waits for no database, and
 });
 
 test.each([0, 1])(
-  "a touch that rewrites its row does not undo a logout at replica %i",
+  "a slow touch that rewrites the database row does not undo a logout at replica %i",
   async (index) => {
     const { sim, database, adapters, here, run } = await withLogin();
     database.touch = (id, data, callback) => sim.after(500, () => database.set(id, data, callback));
@@ -118,7 +123,7 @@ test.each([0, 1])(
   },
 );
 
-test("a loaded session whose cookie has expired gets a full lifetime in both places", async () => {
+test("a session loaded from the database with an expired cookie is saved with a full lifetime in both the cluster and the database", async () => {
   const { sim, database, here, run } = await withLogin();
   const text = JSON.stringify(sessionWith({ user: "eve" }, -1_000));
   database.rows.set("old", { text, expiresAt: Date.now() + 5_000 });
@@ -129,13 +134,13 @@ test("a loaded session whose cookie has expired gets a full lifetime in both pla
     expect(expiresAt).toBeGreaterThan(Date.now() + HOUR_MS - 1_000);
 });
 
-test("the Date that connect-mongo adds to a session is not loaded", async () => {
+test("the lastModified field that connect-mongo adds is removed from a loaded session", async () => {
   const { database, here, run } = await withLogin();
   database.get = (_id, callback) => callback(null, sessionWith({ lastModified: new Date() }));
   expect(await run(here.get("other"))).not.toHaveProperty("lastModified");
 });
 
-test("a logout during an outage fails, removes the copy, and is completed afterwards by any replica", async () => {
+test("a logout during a database outage fails but removes the cluster's copy, and another replica deletes the row afterwards", async () => {
   const { sim, database, here, run, userAt } = await withLogin();
   database.planOf = DOWN;
   await expect(run(here.destroy("id"))).rejects.toThrow("the database is down");
@@ -146,7 +151,7 @@ test("a logout during an outage fails, removes the copy, and is completed afterw
   expect(database.rows.size).toBe(0);
 });
 
-test("a session that is saved again after its logout exists in both places", async () => {
+test("a session that is saved again after its logout exists in both the cluster and the database", async () => {
   const { here, run, loseCluster, userAt } = await withLogin();
   await run(Promise.all([here.destroy("id"), here.set("id", sessionWith({ user: "bob" }))]));
   await run(here.store.delete("id"));
@@ -155,20 +160,20 @@ test("a session that is saved again after its logout exists in both places", asy
   expect(await userAt()).toBe("bob");
 });
 
-test("a replica without a backing store does not count the marker of a logout as a session", async () => {
+test("a replica without a backing store does not list a logout marker as a session", async () => {
   const { here, there, run } = await withLogin(["cluster", "no backing"]);
   await run(here.destroy("id"));
   expect(await run(there.ids())).toEqual([]);
 });
 
-test("parallel saves of one process share their writes, and the last one stands", async () => {
+test("parallel saves of a session in one process are coalesced into one database write, and the last save wins", async () => {
   const { database, here, run, userAt } = await withLogin();
   await run(Promise.all(range(50).map((user) => here.set("id", sessionWith({ user })))));
   expect([await userAt(), database.sessionOf("id").user]).toEqual([49, 49]);
   expect(database.calls).toEqual(["set", "set"]);
 });
 
-test("a slow save of Fastify does not leave its row after the session was regenerated", async () => {
+test("a slow Fastify save does not overwrite the database row of a session that was regenerated in the meantime", async () => {
   const { sim, database, here, there, run } = await withLogin();
   const delaysMs = [500];
   database.planOf = () => ({ beforeMs: delaysMs.shift() });
@@ -181,7 +186,7 @@ test("a slow save of Fastify does not leave its row after the session was regene
   expect(database.sessionOf("id").user).toBe("bob");
 });
 
-test("a session that the cluster has no room for is served from the backing store", async () => {
+test("a session that does not fit into the cluster's store is served from the backing store", async () => {
   const { here, errors, run, userAt } = await withLogin(["both", "both"], { maxBytes: 10_000 });
   await run(here.set("id", sessionWith({ user: "bob", cart: "x".repeat(20_000) })));
   expect(await userAt()).toBe("bob");
@@ -203,7 +208,7 @@ test.each(["get", "set", "destroy"])(
   },
 );
 
-test("all, ids, length and clear use the backing store, and reject if it lacks the method", async () => {
+test("`all`, `ids`, `length` and `clear` use the backing store, and reject if it lacks the method", async () => {
   const { database, here, run, userAt } = await withLogin();
   for (const method of ["all", "ids", "length", "clear"])
     await expect(run(here[method]())).rejects.toThrow(`the backing store has no method ${method}`);
@@ -221,7 +226,7 @@ test.each([
   [{ backing: session.MemoryStore }, "backing"],
   [{ readFrom: "both" }, "backing"],
   [{ backing: new session.MemoryStore(), readFrom: "redis" }, "readFrom"],
-])("the options %j are refused at once", (options, name) => {
+])("`sessionStore` throws immediately for the invalid options %j", (options, name) => {
   const { peer } = new Simulator({ seed: 1, peers: 1 }).peer(0);
   expect(() => sessionStore(peer, options)).toThrow(`${name} is invalid`);
 });

@@ -1,4 +1,4 @@
-// A holder whose application stands still is replaced before it is declared failed.
+// Tests that a store holder whose event loop is blocked is replaced even before it is declared failed.
 
 import { expect, test } from "vitest";
 import { cluster, range, SHARDS } from "./cluster.js";
@@ -7,7 +7,7 @@ const heldShards = ({ running }) => running.map(({ peer }) => peer.storeStats()[
 const countAll = (store) => Promise.all(range(60).map((index) => store.increment(`k${index}`)));
 
 test.each([3, 12])(
-  "among %i, calls wait under 1.5 s, and the shards return later",
+  "in a cluster of %i, a paused holder delays calls by less than 1.5 s, and gets its shards back later",
   async (peers) => {
     const { sim, store, stores, run, errors } = await cluster(peers);
     await run(countAll(store));
@@ -28,9 +28,9 @@ test.each([3, 12])(
 );
 
 test.each(["leave", "crash"])(
-  "the shards of a blocked holder stay open when its successors %s",
+  "the shards of a blocked holder stay open when the members that took them over %s",
   async (ending) => {
-    // The blocked member stays listed, as it does with the detector in a worker.
+    // The long ping period keeps the blocked member listed, as a detector in a worker thread would.
     const { sim, store, run } = await cluster(5, { peerOptions: { pingPeriodMs: 60_000 } });
     await run(countAll(store));
     await sim.runForAsync(3_000);
@@ -46,7 +46,7 @@ test.each(["leave", "crash"])(
   },
 );
 
-test("a replaced holder that runs on answers no read from its old copy", async () => {
+test("a holder that was replaced while still running serves no read from its stale copy", async () => {
   const { sim, store, stores, run } = await cluster(3);
   await run(countAll(store));
   sim.block(sim.peer(2));
@@ -57,7 +57,7 @@ test("a replaced holder that runs on answers no read from its old copy", async (
   expect(await run(reads)).toEqual(range(60).fill(2));
 });
 
-test("beside a silent holder that has not failed, no shard is left with one copy", async () => {
+test("a leaving holder keeps its copies while the only other backup is silent but not yet declared failed", async () => {
   const { sim, store, run } = await cluster(3);
   await sim.runForAsync(3_000);
   sim.pause(sim.peer(2));
@@ -81,14 +81,17 @@ test.each([
   ["one of two stands still", 2, 1, {}],
   ["fewer than minMembers would be left", 3, 1, { minMembers: 3 }],
   ["probes may take longer", 3, 1, { probeTimeoutMs: 2_000 }],
-])("nobody takes over early if %s", async (_, peers, stillCount, peerOptions) => {
-  const { sim, store } = await cluster(peers, { peerOptions });
-  await sim.runForAsync(3_000);
-  // The members that run may still hand shards to each other.
-  const heldInAll = () => heldShards(sim).reduce((sum, count) => sum + count);
-  const before = heldInAll();
-  for (const peer of sim.peers.slice(-stillCount)) sim.pause(peer);
-  countAll(store).catch(() => {});
-  await sim.runForAsync(1_400);
-  expect(heldInAll()).toBe(before);
-});
+])(
+  "no shard is taken over before its holder is declared failed if %s",
+  async (_, peers, stillCount, peerOptions) => {
+    const { sim, store } = await cluster(peers, { peerOptions });
+    await sim.runForAsync(3_000);
+    // Compare only the total, because the running members may still move shards between each other.
+    const heldInAll = () => heldShards(sim).reduce((sum, count) => sum + count);
+    const before = heldInAll();
+    for (const peer of sim.peers.slice(-stillCount)) sim.pause(peer);
+    countAll(store).catch(() => {});
+    await sim.runForAsync(1_400);
+    expect(heldInAll()).toBe(before);
+  },
+);

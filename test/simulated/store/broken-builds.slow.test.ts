@@ -1,5 +1,6 @@
-// The checker of linearizability rejects a store that lacks one of its rules. Each test repeats the incident that needs
-// the rule, over as many seeds as it takes. The sound store must pass the same run.
+// Tests that the linearizability checker rejects a store with one safety mechanism disabled. Each test repeats the
+// incident that needs the mechanism with new seeds until the checker objects. The unmodified store must then pass the
+// same run.
 
 import { afterEach, expect, test, vi } from "vitest";
 import { LocalCopies } from "../../../src/store/core/backup/local-copies.js";
@@ -21,7 +22,7 @@ import {
 } from "../../../src/verification/workloads/store-incidents.js";
 import { playStoreRun } from "../../../src/verification/workloads/store-run.js";
 
-// These would stop a broken store before its callers have seen anything.
+// Disable the assertions and invariant checks, which would stop a broken store before its callers saw a wrong result.
 vi.mock("../../../src/base/core/assert.js");
 vi.mock("../../../src/verification/checkers/store-invariants.js");
 
@@ -44,7 +45,7 @@ async function expectRejection(incident: Incident): Promise<void> {
   expect.unreachable("the checker has accepted every run");
 }
 
-test("without the fence", async () => {
+test("the checker rejects a store whose backups accept writes from a replaced holder", async () => {
   const { onWrites } = LocalCopies.prototype;
   vi.spyOn(LocalCopies.prototype, "onWrites").mockImplementation(function (
     this: LocalCopies,
@@ -63,7 +64,7 @@ test("without the fence", async () => {
     load.excuses = { idle: holder };
     load.contend([increment]);
     await cluster.run(DEAF_MS);
-    // It has been replaced, and now writes to its former backup.
+    // By now the holder has been replaced, and it sends these writes to its former backup.
     load.excuses = {};
     load.contend([increment]);
     await cluster.run(30);
@@ -71,12 +72,12 @@ test("without the fence", async () => {
   });
 });
 
-test("without receipts", async () => {
+test("the checker rejects a store that does not deduplicate retried calls with receipts", async () => {
   vi.spyOn(Receipts.prototype, "find").mockReturnValue(undefined);
   await expectRejection(resetLinks);
 });
 
-test("with a lease that lasts a second too long", async () => {
+test("the checker rejects a store whose read leases last one second too long", async () => {
   const { onLease } = Leases.prototype;
   vi.spyOn(Leases.prototype, "onLease").mockImplementation(function (
     this: Leases,
@@ -90,7 +91,7 @@ test("with a lease that lasts a second too long", async () => {
   await expectRejection(deafReader);
 });
 
-test("with an answer before the backup's", async () => {
+test("the checker rejects a store that acknowledges a write before the backup has it", async () => {
   const { addWrite } = Channel.prototype;
   const { run } = ShardJobs.prototype;
   vi.spyOn(Channel.prototype, "addWrite").mockImplementation(function (this: Channel, ...write) {
@@ -112,19 +113,19 @@ test("with an answer before the backup's", async () => {
   });
 });
 
-test("with a journal that drops its writes", async () => {
+test("the checker rejects a store whose journal drops its writes", async () => {
   vi.spyOn(JournalSegments.prototype, "append").mockImplementation(() => {});
   await expectRejection(async (cluster, load) => {
     if (cluster.shape.hasDisk) await crashSome(cluster, load);
   });
 });
 
-test("with a near cache that no write waits for", async () => {
+test("the checker rejects a store whose writes do not wait for near caches to be invalidated", async () => {
   vi.spyOn(Readers.prototype, "isRevoking").mockReturnValue(false);
   await expectRejection(deafReader);
 });
 
-test("with a near cache that outlives a move of its shard", async () => {
+test("the checker rejects a store whose near cache stays valid after a shard moves", async () => {
   vi.spyOn(NearCache.prototype, "onClaimChanged").mockReturnValue();
   vi.spyOn(Readers.prototype, "revokeShard").mockReturnValue();
   await expectRejection(moveUnderReader);

@@ -1,4 +1,5 @@
-// A member that holds nothing cannot hold up a failover, and still reads nothing stale.
+// Tests members that call a store without holding shards. Such a member must not block a failover, and must never read
+// a stale value.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../../src/simulator/index.js";
@@ -8,7 +9,10 @@ import { cluster, range } from "./cluster.js";
 const KEYS = range(40).map((index) => `k${index}`);
 const countAll = (store) => Promise.all(KEYS.map((key) => store.increment(key)));
 
-/** Members 0 to 3 hold the store, and member 4 only calls it. Each key is 1. */
+/**
+ * Starts a cluster in which members 0 to 3 hold the store and member 4 only calls it. Every key starts with the value
+ * 1.
+ */
 async function withCaller(options = {}) {
   const world = await cluster(5, { holderCount: 4, ...options });
   await world.run(countAll(world.store));
@@ -16,7 +20,7 @@ async function withCaller(options = {}) {
   return world;
 }
 
-test("a paused caller delays a failover by one lease, and may then become a holder", async () => {
+test("a paused caller delays a failover by less than a second, and can become a holder afterwards", async () => {
   const { sim, store, run, open, errors } = await withCaller();
   const startMs = sim.nowMs;
   sim.pause(sim.peer(4));
@@ -31,8 +35,8 @@ test("a paused caller delays a failover by one lease, and may then become a hold
 test.each([
   ["its near cache", {}],
   ["the replaced holder", { nearCacheBytes: 0 }],
-])("a caller that has missed a failover reads no old value from %s", async (_, options) => {
-  // The long period keeps all members listed, so the sides do not become two clusters.
+])("a caller that has missed a failover reads no stale value from %s", async (_, options) => {
+  // The long ping period keeps all members listed, so that the two sides do not become separate clusters.
   const { sim, store, stores } = await withCaller({
     ...options,
     peerOptions: { pingPeriodMs: 60_000 },
@@ -55,14 +59,14 @@ test.each([
   expect([written.size, [...stale]]).toEqual([KEYS.length, []]);
 });
 
-test("a caller that reads ten times a second keeps its near cache", async () => {
+test("a caller that reads a key ten times per second is served from its near cache every time", async () => {
   const { sim, stores } = await withCaller();
   const hitsAfter = async (reads) => {
     for (const _ of range(reads)) await Promise.all([stores[4].get("k0"), sim.runForAsync(100)]);
     return sim.peer(4).peer.storeStats()[0].own.nearCacheHits;
   };
   await hitsAfter(5);
-  // All leases end meanwhile.
+  // Wait until all read leases have expired.
   await sim.runForAsync(1_000);
   const before = await hitsAfter(5);
   expect(await hitsAfter(20)).toBe(before + 20);
@@ -72,38 +76,43 @@ test.each([
   ["one of three holders", 3, 16],
   ["one of two holders", 2, 16],
   ["a holder without a shard", 2, 1],
-])("%s that was paused through a deploy reads no old value", async (_, holderCount, shards) => {
-  const sim = new Simulator({ seed: 1, peers: 2 * holderCount, start: "stopped" });
-  const [caller, ...holders] = sim.peers;
-  const [stores, errors] = [new Map(), []];
-  const start = async (member) => {
-    sim.restart(member, { seeds: member === caller ? [] : [caller.address] });
-    const options = { hold: member !== caller, onError: (error) => errors.push(error) };
-    stores.set(member, member.peer.runtime.features.stores.open("s", options, shards));
-    await sim.runForAsync(3_000);
-  };
-  for (const member of [caller, ...holders.slice(0, holderCount)]) await start(member);
-  await settle(sim, countAll(stores.get(caller)));
-  const heldShards = ({ peer }) => peer.storeStats()[0].own.heldShards;
-  const [sleeper, ...leavers] = sim.running.slice(1).sort((a, b) => heldShards(a) - heldShards(b));
-  expect(heldShards(sleeper) > 0).toBe(shards > 1);
+])(
+  "%s that was paused throughout a deploy reads no stale value",
+  async (_, holderCount, shards) => {
+    const sim = new Simulator({ seed: 1, peers: 2 * holderCount, start: "stopped" });
+    const [caller, ...holders] = sim.peers;
+    const [stores, errors] = [new Map(), []];
+    const start = async (member) => {
+      sim.restart(member, { seeds: member === caller ? [] : [caller.address] });
+      const options = { hold: member !== caller, onError: (error) => errors.push(error) };
+      stores.set(member, member.peer.runtime.features.stores.open("s", options, shards));
+      await sim.runForAsync(3_000);
+    };
+    for (const member of [caller, ...holders.slice(0, holderCount)]) await start(member);
+    await settle(sim, countAll(stores.get(caller)));
+    const heldShards = ({ peer }) => peer.storeStats()[0].own.heldShards;
+    const [sleeper, ...leavers] = sim.running
+      .slice(1)
+      .sort((a, b) => heldShards(a) - heldShards(b));
+    expect(heldShards(sleeper) > 0).toBe(shards > 1);
 
-  sim.pause(sleeper);
-  await sim.runForAsync(5_000);
-  for (const member of holders.slice(holderCount)) await start(member);
-  for (const { peer } of leavers) await settle(sim, peer.leave());
-  await settle(sim, countAll(stores.get(caller)));
+    sim.pause(sleeper);
+    await sim.runForAsync(5_000);
+    for (const member of holders.slice(holderCount)) await start(member);
+    for (const { peer } of leavers) await settle(sim, peer.leave());
+    await settle(sim, countAll(stores.get(caller)));
 
-  // The caller answers late, and the new holders later still.
-  sim.partition([sleeper], [caller, ...holders.slice(holderCount)]);
-  sim.resume(sleeper);
-  const reads = Promise.all(KEYS.map((key) => stores.get(sleeper).get(key)));
-  await sim.runForAsync(600);
-  sim.heal();
-  expect([await settle(sim, reads), errors]).toEqual([KEYS.map(() => 2), []]);
-});
+    // When the paused holder resumes, it cannot reach the caller or the new holders for 600 ms.
+    sim.partition([sleeper], [caller, ...holders.slice(holderCount)]);
+    sim.resume(sleeper);
+    const reads = Promise.all(KEYS.map((key) => stores.get(sleeper).get(key)));
+    await sim.runForAsync(600);
+    sim.heal();
+    expect([await settle(sim, reads), errors]).toEqual([KEYS.map(() => 2), []]);
+  },
+);
 
-test("a holder that was alone watches for stalls once a member has joined", async () => {
+test("a holder that started alone and was paused after a second member joined serves no stale read", async () => {
   const sim = new Simulator({ seed: 1, peers: 2, start: "stopped" });
   const [first, second] = sim.peers;
   sim.restart(first, { seeds: [] });

@@ -1,4 +1,5 @@
-// Stores in virtual time: what each call does, and what each incident does to acknowledged writes.
+// Tests stores in virtual time: the behaviour of each call, and the effect of each kind of fault on acknowledged
+// writes.
 
 import * as v from "valibot";
 import { describe, expect, test } from "vitest";
@@ -15,8 +16,8 @@ async function keysOf(store, options?) {
   return keys.sort();
 }
 
-describe.each([1, 3])("among %i", (peers) => {
-  test("values keep their kind, and calls to a key keep their order", async () => {
+describe.each([1, 3])("a store in a cluster of %i", (peers) => {
+  test("returns each value with its original type, and applies calls to one key in order", async () => {
     const { store, stores, run } = await cluster(peers);
     const values = [{ a: "é😀" }, null, 0, "", Uint8Array.of(0, 255), new Uint8Array(1_048_576)];
     for (const value of values) {
@@ -33,7 +34,7 @@ describe.each([1, 3])("among %i", (peers) => {
     ]);
   });
 
-  test("ifVersion writes only over the version that it names", async () => {
+  test("applies a write with ifVersion only if the key still has that version", async () => {
     const { store, run } = await cluster(peers);
     const create = () => store.set("k", 1, { ifVersion: 0 });
     expect(await run(Promise.all([create(), create()]))).toEqual([true, false]);
@@ -47,7 +48,7 @@ describe.each([1, 3])("among %i", (peers) => {
     ]);
   });
 
-  test("a lifetime starts with the key, and touch extends it but brings nothing back", async () => {
+  test("starts a key's TTL when the key is created, and `touch` extends it but does not revive an expired key", async () => {
     const { sim, store, run, sum } = await cluster(peers, { ttlMs: 1_000 });
     const first = await run(store.increment("n"));
     await run(
@@ -66,7 +67,7 @@ describe.each([1, 3])("among %i", (peers) => {
     expect(sum("bytes")).toBe(0);
   });
 
-  test("concurrent refunds leave no rate limit below zero", async () => {
+  test("does not let concurrent rate limit decrements take the count below zero", async () => {
     const sim = new Simulator({ seed: 1, peers: 1 });
     const limiter = expressRateLimitStore(sim.peer(0).peer);
     await settle(sim, limiter.increment("ada"));
@@ -74,7 +75,7 @@ describe.each([1, 3])("among %i", (peers) => {
     expect(await settle(sim, limiter.increment("ada"))).toMatchObject({ totalHits: 1 });
   });
 
-  test("a session's compareAndSet passes other saves, but no logout or new generation", async () => {
+  test("lets a session's `compareAndSet` succeed despite concurrent saves, but not after a logout or a regeneration", async () => {
     const sim = new Simulator({ seed: 1, peers: 1 });
     const sessions = sessionStore(sim.peer(0).peer);
     const save = (generation) =>
@@ -90,7 +91,7 @@ describe.each([1, 3])("among %i", (peers) => {
     expect(await outcomes(save("id"), save("new"))).toEqual(["ENOENT", "saved"]);
   });
 
-  test("keys and clear select by prefix, over many pages", async () => {
+  test("filters `keys` and `clear` by prefix, across many pages", async () => {
     const { store, run } = await cluster(peers);
     const long = range(1_500).map((index) => `a${"é".repeat(500)}${index}`.padEnd(520, "x"));
     await run(
@@ -101,7 +102,7 @@ describe.each([1, 3])("among %i", (peers) => {
     expect(await run(keysOf(store))).toEqual(["b"]);
   });
 
-  test("a full store refuses writes, until keys expire", async () => {
+  test("rejects writes when it is full, and accepts them again after keys expire", async () => {
     const { sim, store, run } = await cluster(peers, { maxBytes: 20_000, ttlMs: 5_000 });
     const fill = (name) =>
       run(Promise.allSettled(range(300).map((index) => store.set(name + index, "x"))));
@@ -112,7 +113,7 @@ describe.each([1, 3])("among %i", (peers) => {
     expect((await fill("b")).filter(({ value }) => value).length).toBeGreaterThan(150);
   });
 
-  test("an evicting store drops the least recently used keys, at the backups too", async () => {
+  test("with whenFull: evict drops the least recently used keys, at the backups too", async () => {
     const { store, run, sum } = await cluster(peers, { maxBytes: 20_000, whenFull: "evict" });
     await run(Promise.all([store.set("used", 1), store.set("unused", 1)]));
     for (const round of range(30)) {
@@ -125,7 +126,7 @@ describe.each([1, 3])("among %i", (peers) => {
   });
 });
 
-test("bad input gets an error that names it, and changes nothing", async () => {
+test("a store call with invalid input fails with an error that names the problem, and changes nothing", async () => {
   const { sim, store, open, run } = await cluster(1);
   await run(store.set("k", "text"));
   const typed = open(sim.peer(0), { schema: v.number() });
@@ -150,7 +151,7 @@ test("bad input gets an error that names it, and changes nothing", async () => {
   await expect(run(unheld.get("k"))).rejects.toThrow(/no member holds it/);
 });
 
-test("one caller takes a value, and deleteIf deletes only the version that it names", async () => {
+test("only one concurrent `take` gets the value, and `deleteIf` deletes only the given version", async () => {
   const { store, stores, run } = await cluster(3);
   await run(Promise.all([store.set("token", "secret"), store.set("k", 1)]));
   const taken = await run(Promise.all(stores.map((each) => each.take("token"))));
@@ -161,7 +162,7 @@ test("one caller takes a value, and deleteIf deletes only the version that it na
   await expect(store.deleteIf("k")).rejects.toThrow(/the version is undefined/);
 });
 
-test("with minMembers, a lone member acknowledges no write and takes over no shard", async () => {
+test("with minMembers 2, an isolated member acknowledges no write and takes over no shard", async () => {
   const sim = new Simulator({ seed: 1, peers: 3, options: { minMembers: 2 } });
   const [store] = sim.peers.map(({ peer }) =>
     peer.runtime.features.stores.open("s", { timeoutMs: 1_000 }, SHARDS),
@@ -175,7 +176,7 @@ test("with minMembers, a lone member acknowledges no write and takes over no sha
   );
 });
 
-test("a holder that wakes from a pause answers no read from its old copy", async () => {
+test("a holder that resumes after a pause serves no read from its stale copy", async () => {
   const { sim, stores, run } = await cluster(3);
   const keys = range(40).map(String);
   sim.pause(sim.peer(1));
@@ -188,7 +189,7 @@ test("a holder that wakes from a pause answers no read from its old copy", async
   expect(new Set(await run(reads))).toEqual(new Set([1]));
 });
 
-test("a member with hold: false calls, and keeps no copy", async () => {
+test("a member with hold: false can write to a store, and keeps no copy", async () => {
   const { sim, open, run } = await cluster(2);
   sim.restart(sim.peer(1));
   await run(open(sim.peer(1), { hold: false }).set("k", 1));
@@ -197,7 +198,7 @@ test("a member with hold: false calls, and keeps no copy", async () => {
   ]);
 });
 
-test("a later open that undoes hold: false warns once", () => {
+test("reopening a store without hold: false warns once that the member becomes a holder", () => {
   const warnings = [];
   const logger = { ...SILENT_LOGGER, warn: (_, message) => warnings.push(message) };
   const { peer } = new Simulator({ seed: 1, peers: 1, options: { logger } }).peer(0);
@@ -211,7 +212,7 @@ test.each([
   [2, 1],
   [5, 1.4],
   [10, 2.8],
-])("%i holders have room for %f times maxBytes", async (peers, times) => {
+])("%i holders together can store about %f times maxBytes", async (peers, times) => {
   const sim = new Simulator({ seed: 1, peers });
   const [store] = sim.peers.map(({ peer }) => peer.store("s", { maxBytes: 100_000 }));
   await settle(sim, store.ready());
@@ -220,7 +221,7 @@ test.each([
   expect((taken.length * 200) / 100_000).toBeCloseTo(times, 0.8);
 });
 
-test("holders with different options report that, and evict nothing", async () => {
+test("holders with conflicting whenFull options report the conflict, and evict nothing", async () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
   const errors = [];
   const [store] = ["evict", "refuse"].map((whenFull, index) =>
@@ -235,7 +236,10 @@ test("holders with different options report that, and evict nothing", async () =
 });
 
 describe("under a load of writes, deletes and increments", () => {
-  /** Runs the incident beside a caller, and then expects every acknowledged call to have taken effect once. */
+  /**
+   * Runs `incident` while a caller keeps writing, and then asserts that every acknowledged call took effect exactly
+   * once.
+   */
   async function expectNoLoss(peers: number, incident) {
     const world = await cluster(peers);
     const { sim, store, run } = world;
@@ -266,17 +270,17 @@ describe("under a load of writes, deletes and increments", () => {
     return { ...world, slowestMs };
   }
 
-  test("a crash loses nothing, and calls wait at most 500 ms", async () => {
+  test("a crash loses no write, and delays calls by less than 500 ms", async () => {
     const { slowestMs, errors } = await expectNoLoss(3, ({ sim }) => sim.crash(sim.peer(1)));
     expect(slowestMs).toBeLessThan(500);
     expect(errors).toEqual([]);
   });
 
-  test.each([2, 3])("a vanished host among %i loses nothing", (peers) =>
+  test.each([2, 3])("a vanished host in a cluster of %i loses no write", (peers) =>
     expectNoLoss(peers, ({ sim }) => sim.killHost(sim.peer(1))),
   );
 
-  test.each([2, 3])("a pause of 9 s among %i loses nothing", (peers) =>
+  test.each([2, 3])("a pause of 9 s in a cluster of %i loses no write", (peers) =>
     expectNoLoss(peers, async ({ sim }) => {
       sim.pause(sim.peer(1));
       await sim.runForAsync(9_000);
@@ -284,14 +288,14 @@ describe("under a load of writes, deletes and increments", () => {
     }),
   );
 
-  test("a member that is cut off loses nothing", () =>
+  test("isolating a member for 12 s loses no write", () =>
     expectNoLoss(3, async ({ sim }) => {
       sim.partition([sim.peer(1)], [sim.peer(0), sim.peer(2)]);
       await sim.runForAsync(12_000);
       sim.heal();
     }));
 
-  test("five crashes, 3 s apart, lose nothing", () =>
+  test("five crashes, 3 s apart, lose no write", () =>
     expectNoLoss(6, async ({ sim }) => {
       for (const peer of sim.peers.slice(1)) {
         sim.crash(peer);
@@ -299,7 +303,7 @@ describe("under a load of writes, deletes and increments", () => {
       }
     }));
 
-  test("scaling from 1 to 8, a deploy and scaling back lose nothing", async () => {
+  test("scaling from 1 to 8 members, a rolling restart and scaling back lose no write", async () => {
     const { errors } = await expectNoLoss(8, async ({ sim, open, run }) => {
       const others = sim.peers.slice(1);
       const leaveAll = () => run(Promise.all(others.map(({ peer }) => peer.leave())));
@@ -319,7 +323,7 @@ describe("under a load of writes, deletes and increments", () => {
     expect(errors).toEqual([]);
   });
 
-  test("a clock that is a day ahead for three seconds loses nothing", () =>
+  test("a clock that is a day ahead for three seconds loses no write", () =>
     expectNoLoss(3, async ({ sim }) => {
       sim.jumpClock(sim.peer(1), 86_400_000);
       await sim.runForAsync(3_000);
@@ -327,7 +331,7 @@ describe("under a load of writes, deletes and increments", () => {
     }));
 });
 
-describe("after a split of two against three", () => {
+describe("after a split of two members from three heals", () => {
   const keys = range(40).map((index) => `k${index}`);
   const all = (call) => Promise.all(keys.map(call));
 
@@ -356,7 +360,7 @@ describe("after a split of two against three", () => {
     expect(values).toEqual(keys.map((_, index) => (index < 20 ? "later" : undefined)));
   });
 
-  test("a delete stands after more than ten minutes", async () => {
+  test("a key that one side deleted stays deleted, even if the split lasted over ten minutes longer", async () => {
     const values = await split(async (_, large, run, sim) => {
       await run(all((key, index) => index < 20 && large.delete(key)));
       await sim.runForAsync(610_000);
@@ -365,7 +369,7 @@ describe("after a split of two against three", () => {
   });
 });
 
-test("two crashes at once report the number of lost shards", async () => {
+test("two simultaneous crashes cause a STATE_LOST error with the number of lost shards", async () => {
   const { sim, store, errors, run, sum } = await cluster(3);
   await run(Promise.all(range(200).map((index) => store.set(`k${index}`, index))));
   for (const peer of sim.peers.slice(1)) sim.crash(peer);
@@ -375,7 +379,7 @@ test("two crashes at once report the number of lost shards", async () => {
   expect(errors[0].message).toContain(`${sum("lostShards")} of its ${SHARDS} shards`);
 });
 
-test("a backup that was replaced waits for its successor when the holder crashes", async () => {
+test("when a holder crashes after replacing its backup, the new backup takes over instead of the stale one", async () => {
   const { sim, stores, run } = await cluster(4);
   const keys = range(100).map(String);
   const [holder, replaced, successor] = sim.peers;
@@ -386,7 +390,7 @@ test("a backup that was replaced waits for its successor when the holder crashes
   expect(values).toEqual(keys.map(() => 1));
 });
 
-test("a backup is in another zone, so the loss of a zone loses nothing", async () => {
+test("backups are placed in another zone, so losing one zone loses no key", async () => {
   const { sim, store, run } = await cluster(4, {}, (index) => (index < 2 ? "a" : "b"));
   await run(Promise.all(range(100).map((index) => store.set(`k${index}`, index))));
   for (const peer of sim.peers.slice(2)) sim.crash(peer);
@@ -394,10 +398,10 @@ test("a backup is in another zone, so the loss of a zone loses nothing", async (
 });
 
 test.each(["", "x".repeat(1_025), "é".repeat(513), "a\ud800"])(
-  "a key that cannot exist is absent, and cannot be written (%#)",
+  "an invalid key reads as absent, and cannot be written (case %#)",
   async (key) => {
     const { sim, store, run } = await cluster(2);
-    // This is what UTF-8 would make of half a surrogate pair.
+    // Store the key that UTF-8 encoding would turn the lone surrogate into, to check that the two keys do not collide.
     await run(store.set("a\ufffd", 1));
     const reads = [store.get(key), store.entry(key), store.take(key)];
     expect(await run(Promise.all(reads))).toEqual([undefined, undefined, undefined]);

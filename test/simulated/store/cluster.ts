@@ -6,7 +6,7 @@ import { settle } from "../support/settle.js";
 export const SHARDS = 16;
 export const range = (length: number) => Array.from({ length }, (_, index) => index);
 
-/** A cluster in which each member has opened one store. */
+/** Starts a cluster in which every member has opened the same store, and waits until the store is ready. */
 export async function cluster(
   peers: number,
   { peerOptions, network, holderCount = peers, ...options } = {},
