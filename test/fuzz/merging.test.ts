@@ -46,7 +46,7 @@ test(
 );
 
 /**
- * Asserts that the core's own record has not been overwritten, that no address has two records, and that the live count
+ * Asserts that the core's own record has not been overwritten, that no address has two records, and that `liveCount`
  * matches the member list.
  */
 function expectSound({ core }: LoneNode): void {

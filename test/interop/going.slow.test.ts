@@ -40,7 +40,7 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("the cluster stays connected when its first legacy peer and the first of our peers, both used as seeds, crash", async () => {
+  test("the cluster stays connected when the seeds through which it formed crash, both a legacy peer and one of ours", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
 
     await cluster.kill(cluster.original(0));

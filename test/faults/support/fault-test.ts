@@ -19,8 +19,8 @@ declare module "vitest" {
 /** The default number of hosts. */
 const HOSTS = 6;
 /**
- * Each wait has its own timeout. This overall timeout is sized for the hundreds of restarts in restarts.test.ts on a
- * busy machine.
+ * Each wait has its own timeout. This overall timeout allows for the hundreds of restarts in restarts.test.ts on a busy
+ * machine.
  */
 const TEST_TIMEOUT_MS = 480_000;
 
