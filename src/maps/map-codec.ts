@@ -79,12 +79,15 @@ export function writeMapFrame(writer: ByteWriter, frame: MapFrame): void {
   if (clockMs !== undefined) writer.number(MAP.clockMs, present(clockMs));
 }
 
-/** A whole number above 0, which would stand for none. */
+/** Rounds a duration to a positive integer, because 0 on the wire means that the field is absent. */
 function present(durationMs: number): number {
   return Math.min(Math.max(1, Math.round(durationMs)), Number.MAX_SAFE_INTEGER);
 }
 
-/** Reads a frame that ends at `end`. Its `writtenAtMs` count from the moment of sending. Throws if it is malformed. */
+/**
+ * Reads a frame that ends at `end`. Each entry's `writtenAtMs` is relative to the moment of sending, so it is negative.
+ * Throws if the frame is malformed.
+ */
 export function readMapFrame(reader: ByteReader, end: number): MapFrame {
   const start = reader.position;
   const fields = new NativeFields(reader, end);
@@ -121,7 +124,10 @@ function readLists(reader: ByteReader, end: number): Pick<MapFrame, "heads" | "e
   return { heads, entries };
 }
 
-/** Avoids `NativeFields`, which allocates three arrays: a newcomer reads every entry of every map. */
+/**
+ * Reads one entry. It avoids `NativeFields`, which allocates three arrays, because this is a hot path: a new member
+ * reads every entry of every map.
+ */
 function readEntry(reader: ByteReader, lastWriter: number): MapEntry {
   const end = reader.size() + reader.position;
   let key = "";
@@ -152,7 +158,7 @@ function readEntry(reader: ByteReader, lastWriter: number): MapEntry {
 
 function readValue(reader: ByteReader): string {
   const size = reader.size();
-  // The first byte names the encoding.
+  // A stored value has one extra byte, which identifies its encoding.
   if (size > 1 + MAX_PAYLOAD_BYTES) throw new Error("A value of a map is too long.");
   return reader.latin1(size);
 }

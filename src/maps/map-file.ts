@@ -1,5 +1,6 @@
-// Keeps the maps in the data directory. Changes go to a journal, which is folded into the map file when it has
-// outgrown that, and at the stop. Errors are logged and counted, and do not stop the peer.
+// Persists the maps in the data directory. Changes are appended to a journal. The journal is folded (compacted) into
+// the map file when it has grown larger than that file, and when the peer stops. Errors are logged and counted, and do
+// not stop the peer.
 
 import { thrownText, unlessMissing } from "../base/core/thrown.js";
 import { saveTimeoutMs } from "../base/disk.js";
@@ -11,32 +12,41 @@ import { writeMaps, writeRecord } from "./map-format.js";
 import type { JournalBase, MapFileContext } from "./map-loader.js";
 import { FILE_NAME, JOURNAL_NAME, MapLoader } from "./map-loader.js";
 
-/** Without changes, the files are checked this often. */
+/** While there are no changes, the files are checked at this interval to detect that they were removed or replaced. */
 const CHECK_PERIOD_MS = 5_000;
-/** One write covers all changes of this time. */
+/** Changes are batched for this long before they are saved. */
 const SAVE_DELAY_MS = 1_000;
-/** A smaller journal is never folded before the stop. */
+/** A journal below this size is folded into the map file only when the peer stops. */
 const MIN_FOLDED_BYTES = 1_024 * 1_024;
 const LOOK_MS = 250;
 
-/** The map file in one data directory, which has to be this peer's. */
+/** The map file and its journal in one data directory. This peer must have exclusive use of the directory. */
 export class MapFile {
   faults = 0;
-  /** The latest fault, until a save succeeds. */
+  /** The latest error message. It is cleared when a save succeeds. */
   fault: string | undefined;
   readonly #context: MapFileContext;
   #reading: Promise<void> | undefined;
   #loaded: readonly MapDelta[] = [];
   #store: MapStore | undefined;
-  /** False if the file holds something that this peer could neither load nor set aside. */
+  /**
+   * False if writing is forbidden, because the file has content that this peer could neither load nor move aside, or
+   * because the peer has stopped.
+   */
   #mayReplace = true;
-  /** Undefined if the next save must fold. */
+  /**
+   * The map file that the journal extends. If undefined, nothing can be appended, and the next save must rewrite the
+   * map file.
+   */
   #base: JournalBase | undefined;
-  /** Whether the map file alone lacks something, apart from the changes that wait for a save. */
+  /**
+   * Whether the map file is out of date, so that a fold is needed. Changes that are still waiting in `#changed` are not
+   * counted.
+   */
   #isBehind = false;
   #journalBytes = 0;
   #journalAside: string | undefined;
-  /** All that was handed to the disk. */
+  /** The total number of bytes passed to the disk, which `close` uses to detect progress. */
   #writtenBytes = 0;
   readonly #changed = new Set<MapTable>();
   readonly #savedHeads = new WeakMap<MapTable, readonly MapHead[]>();
@@ -54,7 +64,7 @@ export class MapFile {
     return this.#loaded.length > 0;
   }
 
-  /** Reads what an earlier boot left. Never rejects. */
+  /** Reads the maps that were saved before the restart. Never rejects. */
   read(): Promise<void> {
     const loader = new MapLoader(this.#context, (fault) => this.#report(fault));
     this.#reading = loader.load().then((saved) => {
@@ -68,10 +78,13 @@ export class MapFile {
     return this.#reading;
   }
 
-  /** Hands the maps to `load`, which says whether all fit, and saves the store from then on. */
+  /**
+   * Passes the saved maps to `load`, which returns whether all of them fit. From then on, the changes of `store` are
+   * saved.
+   */
   keep(store: MapStore, load: (maps: readonly MapDelta[]) => boolean): void {
     if (this.#isClosed) return;
-    // A simulated start cannot wait for the reading.
+    // Defer until the read has finished. This happens in simulations, where a peer's start cannot await the read.
     if (this.#reading !== undefined) return void this.#reading.then(() => this.keep(store, load));
     for (const table of store.tables.values()) this.#changed.add(table);
     if (this.hasMaps && !load(this.#loaded))
@@ -86,7 +99,8 @@ export class MapFile {
 
   onChange(table: MapTable, key: string): void {
     if (this.#store === undefined || this.#isClosed || !this.#mayReplace) return;
-    // An unsure table may get an entry back that its saved heads cover already.
+    // An unsure table may refetch an entry that the saved heads already cover, so a delta would omit it. In that case,
+    // forget the saved heads, so that the whole table is saved again.
     const entry = table.unsureBeforeMs === undefined ? undefined : table.entries.get(key);
     const covers = ({ writer, seq }: MapHead): boolean =>
       writer === entry?.writer && seq >= entry.seq;
@@ -95,7 +109,7 @@ export class MapFile {
     this.#planSave();
   }
 
-  /** Saves a last time, for as long as that makes progress. Never rejects. */
+  /** Runs a final save, and waits for it as long as it makes progress. Never rejects. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancelTimer?.();
@@ -116,7 +130,7 @@ export class MapFile {
     });
     await Promise.race([this.#saveLast(), stalled]);
     this.#cancelTimer?.();
-    // Another peer may use the directory by the time that a stalled write goes on.
+    // Forbid further writes. By the time that a stalled write resumes, another peer may be using the directory.
     this.#mayReplace = false;
   }
 
@@ -146,7 +160,10 @@ export class MapFile {
     await this.#save(Number.NEGATIVE_INFINITY);
   }
 
-  /** The journal comes first, because a fold may find no room, or the process may be killed before it ends. */
+  /**
+   * Appends the changes to the journal, and then folds it if needed. The journal is written first, because a fold may
+   * run out of disk space, or the process may be killed before the fold completes.
+   */
   async #save(maxJournalBytes: number): Promise<void> {
     await this.#attempt(() => this.#saveChanges());
     const mustFold = this.#base === undefined || this.#journalBytes > maxJournalBytes;
@@ -162,7 +179,10 @@ export class MapFile {
     }
   }
 
-  /** Leaves no base unless the files have all changes. */
+  /**
+   * Appends the pending changes to the journal. If that fails or is impossible, `#base` is left undefined, which forces
+   * a fold.
+   */
   async #saveChanges(): Promise<void> {
     const base = this.#base;
     this.#base = undefined;
@@ -179,14 +199,14 @@ export class MapFile {
     this.#base = base;
   }
 
-  /** Returns false if somebody has removed or replaced the file. */
+  /** Checks a file's size. Returns false if something else has removed or changed the file. */
   async #checkFile(name: string, byteLength: number): Promise<boolean> {
     const { disk, environment } = this.#context;
     const found = await disk.sizeOf(name).catch(unlessMissing);
     if ((found ?? 0) === byteLength) return true;
     this.#isBehind = true;
     this.#checkWanted();
-    // No start takes a file of this name back.
+    // The suffix `-changed` ensures that a later start never restores this file.
     const aside = `${name}.aside-${Math.floor(environment.wallClockMs())}-changed`;
     if (found !== undefined) await disk.rename(name, aside);
     const fate = found === undefined ? "removed" : `changed, and is kept as ${aside}`;
@@ -212,7 +232,8 @@ export class MapFile {
     const { disk, cluster } = this.#context;
     const tables = [...(this.#store?.tables.values() ?? [])];
     const maps = tables.flatMap((table) => this.#since(table, []));
-    // With a base, the journal goes on from its own heads if this fails.
+    // Mark the tables as saved only if there is no usable journal. Otherwise the journal must continue from its own
+    // saved heads in case this fold fails.
     if (this.#base === undefined) for (const table of this.#changed) this.#markSaved(table);
     const base = { checksum: new Uint8Array(0) as Uint8Array, byteLength: 0 };
     const chunks = this.#counted(writeMaps(maps, cluster), (chunk) => {
@@ -221,7 +242,8 @@ export class MapFile {
     });
     await disk.replace(FILE_NAME, chunks, () => this.#checkWanted());
     this.#base = undefined;
-    // Otherwise a power cut could bring the old map file back, without its journal.
+    // Flush the directory before removing the journal. Otherwise a power failure could restore the old map file without
+    // its journal.
     await disk.sync();
     this.#checkWanted();
     await this.#dropJournal();

@@ -1,12 +1,14 @@
-// The formats of the map file and its journal. Every later release must open them: see test/released/maps-1.bin.
+// The formats of the map file and its journal. Every later release must be able to read them: see
+// test/released/maps-1.bin.
 //
-// The map file is a sealed file named "GOSSIPMAPS", whose content is protobuf.
-// Field 1 is the cluster's name. Field 5 repeats: a page of a map, as `SharedMap` in proto/gossip/v1/gossip.proto.
+// The map file is a sealed file (see sealed-file.ts) with the magic string "GOSSIPMAPS", and its content is protobuf.
+// Field 1 is the cluster's name. Field 5 is repeated, and holds one page of a map, as `SharedMap` in
+// proto/gossip/v1/gossip.proto.
 //
-//   "GOSSIPJRNL", the version as four bytes, the SHA-256 that ends the map file which it continues, records
-//
-// A record is a map file of the changes since the one before. It is written in chunks, each after its length as
-// four bytes, and ends with an empty chunk.
+// The journal consists of the magic string "GOSSIPJRNL", the version as four bytes, the SHA-256 checksum of the map
+// file that it extends, and a sequence of records. Each record has the format of a map file, and holds the changes
+// since the previous record. A record is written in chunks, each with a four-byte length prefix, and ends with an empty
+// chunk.
 
 import { thrownText } from "../base/core/thrown.js";
 import { ByteReader } from "../base/protobuf/byte-reader.js";
@@ -19,11 +21,14 @@ import { MAP_TAG, readMapFrame, writeMapFrame } from "./map-codec.js";
 const FORMAT: FileFormat = { magic: "GOSSIPMAPS", version: 1, noun: "a map file" };
 const JOURNAL_HEADER = Buffer.from("GOSSIPJRNL\x01\0\0\0");
 const RECORD_START = Buffer.from("\x0e\0\0\0GOSSIPMAPS");
-/** The chunk with the checksum, and the empty one. */
+/** The size of a record's end: the length-prefixed chunk with the checksum, and the empty chunk. */
 const RECORD_END_BYTES = 4 + CHECKSUM_BYTES + 4;
 const CLUSTER_TAG = 0x0a;
 
-/** The maps of a file, or why it cannot be used, in words that follow the file's name. */
+/**
+ * The result of reading a map file: its maps, or the reason why it is unusable. The reason is worded to follow the
+ * file's name in a message.
+ */
 export type MapReading =
   | {
       readonly type: "maps";
@@ -33,16 +38,16 @@ export type MapReading =
     }
   | { readonly type: "unfit"; readonly fault: string; readonly isForeign?: true };
 
-/** The records of a journal, up to the first that cannot be used. */
+/** The result of reading a journal: the changes in its records, up to the first unusable record. */
 export interface JournalReading {
   readonly maps: readonly MapDelta[];
-  /** The checksum of the map file that it continues. */
+  /** The checksum of the map file that the journal extends. */
   readonly follows?: Buffer;
-  /** A last record that a crash has cut short is no fault. */
+  /** Describes the damage, if there is any. A last record that a crash has truncated does not count as damage. */
   readonly fault?: string;
 }
 
-/** Encodes one page at a time, so that the event loop runs between the writes. */
+/** Encodes a map file lazily, chunk by chunk, so that the event loop can run between the writes. */
 export function writeMaps(maps: readonly MapDelta[], cluster: string): Generator<Uint8Array> {
   return sealed(FORMAT, chunksOf(maps, cluster));
 }
@@ -66,7 +71,7 @@ function* chunksOf(maps: readonly MapDelta[], cluster: string): Generator<Uint8A
   yield take();
 }
 
-/** Reads a whole file, or nothing of it. */
+/** Decodes a map file. If any part is damaged, the whole file is reported as unusable. */
 export function readMaps(file: Buffer, cluster: string): MapReading {
   const content = unsealed(FORMAT, file);
   if (typeof content === "string") return { type: "unfit", fault: content };
@@ -89,7 +94,10 @@ export function readMaps(file: Buffer, cluster: string): MapReading {
   }
 }
 
-/** The first record of a journal needs the checksum of the map file. */
+/**
+ * Encodes one journal record. For a journal's first record, pass the map file's checksum as `follows`, so that the
+ * journal's header is written too.
+ */
 export function* writeRecord(
   maps: readonly MapDelta[],
   cluster: string,
@@ -118,7 +126,7 @@ export function readJournal(file: Buffer, cluster: string): JournalReading {
     const end = at + 4 + file.readUInt32LE(at);
     if (end > at + 4) chunks.push(file.subarray(at + 4, end));
     else {
-      // Later records would claim the changes of a damaged one.
+      // Stop at the first damaged record, because the heads of later records would claim its lost changes.
       const record = readMaps(Buffer.concat(chunks.splice(0)), cluster);
       if (record.type === "unfit")
         return { maps, follows, fault: `ends with a record that ${record.fault}` };
@@ -131,7 +139,10 @@ export function readJournal(file: Buffer, cluster: string): JournalReading {
   return { maps, follows, fault: "has a record with a damaged length" };
 }
 
-/** A damaged length also points beyond the file. But then another record follows, or this one has its end. */
+/**
+ * Whether the unread rest of a journal is a record that a crash truncated. A corrupted length prefix also points beyond
+ * the end of the file, but in that case the rest contains the start of another record, or ends like a complete record.
+ */
 function isCutShort(rest: Buffer): boolean {
   if (rest.includes(RECORD_START, 1)) return false;
   const end = rest.subarray(-RECORD_END_BYTES);

@@ -1,4 +1,4 @@
-// Reads the maps that an earlier boot left. A file that cannot be used is reported and kept aside, never deleted.
+// Loads the maps that were saved before a restart. An unusable file is reported and renamed (set aside), never deleted.
 
 import { thrownCode, thrownText, unlessMissing } from "../base/core/thrown.js";
 import { type Disk, readWhole } from "../base/disk.js";
@@ -22,30 +22,35 @@ export interface MapFileContext {
   readonly environment: Pick<Environment, "now" | "wallClockMs" | "setTimer" | "uniqueId">;
 }
 
-/** A map file that a journal may continue. */
+/** Identifies the map file that a journal extends. */
 export interface JournalBase {
   readonly checksum: Uint8Array;
   readonly byteLength: number;
 }
 
-/** What a directory holds. */
+/** The result of loading the maps from a data directory. */
 export interface SavedMaps {
   maps: readonly MapDelta[];
-  /** Undefined beside a journal, because nothing may follow a torn record. */
+  /**
+   * The map file that a new journal may extend. Undefined if a journal already exists, because its last record may be
+   * truncated, so nothing may be appended to it.
+   */
   base?: JournalBase;
   hasJournal?: boolean;
-  /** The name under which a damaged journal must still be kept. */
+  /**
+   * Set if a damaged journal could not be copied aside. It must then be renamed to this name instead of being deleted.
+   */
   journalAside?: string;
-  /** Why the files could neither be read to their end nor set aside. */
+  /** The error, if the files could neither be read completely nor be set aside. */
   failure?: string;
 }
 
-/** One reading of a directory. */
+/** Loads the maps from a data directory. An instance is used for one load. */
 export class MapLoader {
   readonly #context: MapFileContext;
   readonly #report: (fault: string) => void;
   readonly #saved: SavedMaps = { maps: [] };
-  /** The numbers of the files that are kept aside, the latest first. */
+  /** The numeric suffixes of the files that have been set aside, newest first. */
   #asides: number[] = [];
 
   constructor(context: MapFileContext, report: (fault: string) => void) {
@@ -53,7 +58,7 @@ export class MapLoader {
     this.#report = report;
   }
 
-  /** Never rejects. */
+  /** Loads the map file and its journal. Never rejects: an error is returned in `failure`. */
   async load(): Promise<SavedMaps> {
     try {
       const names = await this.#context.disk.list();
@@ -61,7 +66,7 @@ export class MapLoader {
       this.#asides = [...new Set(numbers)].map(Number).sort((a, b) => b - a);
       await this.#loadJournal(await this.#loadFile());
     } catch (error) {
-      // A missing directory is reported where it is made.
+      // A missing directory is not reported here, because the code that creates the directory reports it.
       const isMissing = ["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "");
       if (!isMissing) this.#saved.failure = thrownText(error);
     }
@@ -108,7 +113,10 @@ export class MapLoader {
     }
   }
 
-  /** Makes a copy, because the intact records are needed until the next fold. */
+  /**
+   * Sets a damaged journal aside for inspection. It is copied and not renamed, because its intact records are needed
+   * until the next fold into the map file.
+   */
   async #keepJournal(bytes: Uint8Array, fault: string): Promise<void> {
     const { disk } = this.#context;
     const aside = JOURNAL_NAME + this.#newSuffix();
@@ -118,13 +126,17 @@ export class MapLoader {
     this.#report(`${fault}, and kept as ${disk.pathOf(aside)}`);
   }
 
-  /** Takes back the latest file of this cluster that a start under another name has set aside. */
+  /**
+   * Restores the newest map file of this cluster that was set aside when a peer started here with a different cluster
+   * name.
+   */
   async #takeBack(): Promise<MapReading | undefined> {
     const { disk, logger } = this.#context;
     for (const suffix of this.#asides.map((number) => `.aside-${number}`)) {
       const reading = await this.#readFile(FILE_NAME + suffix).catch(() => undefined);
       if (reading?.type !== "maps") continue;
-      // Its journal must not overwrite one that has lost its map file.
+      // If the restored file has a journal, first set aside the current journal, whose map file is missing, so that it
+      // is not overwritten.
       if ((await disk.list()).includes(JOURNAL_NAME + suffix))
         await disk.rename(JOURNAL_NAME, JOURNAL_NAME + this.#newSuffix()).catch(unlessMissing);
       await this.#move(suffix, "");
@@ -135,7 +147,10 @@ export class MapLoader {
     return undefined;
   }
 
-  /** Its number is above all earlier ones, whatever the clock says. */
+  /**
+   * Returns a new suffix for a file that is set aside. Its number is higher than all earlier ones, even if the clock
+   * was set back.
+   */
   #newSuffix(): string {
     const [latest = 0] = this.#asides;
     const number = Math.max(latest + 1, Math.floor(this.#context.environment.wallClockMs()));
@@ -156,7 +171,7 @@ export class MapLoader {
     return found && readMaps(found, this.#context.cluster);
   }
 
-  /** The content of a file if it is there, or why it is unfit. */
+  /** Returns a file's content, undefined if the file is missing, or a string that says why it is unusable. */
   async #read(name: string): Promise<Buffer | string | undefined> {
     const { disk } = this.#context;
     try {

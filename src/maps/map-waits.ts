@@ -1,5 +1,5 @@
-// The waits of maps: until they have arrived, and until all members have a write. Maps ask every
-// member with a request, because replication itself only talks to neighbours.
+// Implements the two waits of maps: until a map has arrived (`ready`), and until all members have a write (`seenBy`).
+// Both send a request to every member, because replication itself involves only neighbours.
 
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
@@ -15,15 +15,26 @@ import type { MapId } from "./core/map-frames.js";
 import type { MapTable } from "./core/map-table.js";
 import type { Maps } from "./core/maps.js";
 
-/** Asks for a map's newest heads, or waits until the member has reached the given ones. */
+/**
+ * The concurrency limits of the `MAP_REQUEST` handler. That request either returns a map's newest heads, or waits until
+ * the member has reached the given heads.
+ */
 const HANDLER_BOUNDS = { concurrency: 4_096, maxWaiting: 4_096 };
-/** Transfers are whole, so a member that has reached the newest heads of another has the older ones too. */
+/**
+ * The maximum number of heads in an answer. The newest heads are enough: transfers are complete, so a member that has
+ * reached another's newest heads also has the older ones.
+ */
 const MAX_ANSWERED_HEADS = 128;
 const HEAD_JSON_BYTES = 40;
-/** The wait for heads, after which the members are asked again: their holder may have died. It doubles. */
+/**
+ * How long to wait for the entries behind the reported heads before asking the members again, because the member that
+ * had them may have died. The timeout doubles with each attempt.
+ */
 const FIRST_ARRIVAL_MS = 1_000;
 
-/** A plain value, because an error would capture a stack for each wait. */
+/**
+ * The abort reason of a finished task. It is a string, because an `Error` would capture a stack trace for every wait.
+ */
 const ENDED = "nobody waits any longer";
 
 type Heads = readonly (readonly [writer: number, seq: number])[];
@@ -35,23 +46,26 @@ export interface MapWaitsContext extends FeatureContext {
   readonly askMembers: AskMembers;
 }
 
-/** Work in the background, for as long as somebody waits for it. */
+/** A background task that runs for as long as some caller waits for it. */
 class Task extends AbortController {
   waiters = 0;
   /** The members that have answered the latest question. */
   readonly answered = new Set<string>();
-  /** For writes: the last one that all members have. */
+  /** For a task that confirms writes: the sequence number of the last own write that all members have. */
   seenSeq = 0;
 }
 
-/** The waits of one peer, and its answers to those of others. */
+/** Runs this peer's waits for maps, and answers the requests that other members send for their waits. */
 export class MapWaits {
   readonly #context: MapWaitsContext;
-  /** Checked when a task ends. */
+  /** The waits of application calls. Their conditions are checked when a task completes. */
   readonly #callers: Waits;
-  /** Checked when something arrives. */
+  /** The internal waits for data. Their conditions are checked when map frames arrive or the join makes progress. */
   readonly #arrivals: Waits;
-  /** The writes of one map share one question at a time. */
+  /**
+   * The confirmation task of each map. Concurrent writes to a map share it, so only one question is in flight at a
+   * time.
+   */
   readonly #writes = new WeakMap<MapTable, Task>();
   /** All calls of `ready()` share the wait for the neighbours' maps. */
   #supplied: Promise<void> | undefined;
@@ -70,7 +84,7 @@ export class MapWaits {
     this.#arrivals.lookSoon();
   }
 
-  /** Resolves with false after the timeout or the stop. */
+  /** Waits until `isHere` returns true. Resolves with false if the timeout expires or the peer stops first. */
   async arrives(isHere: () => boolean, timeoutMs: number): Promise<boolean> {
     const arrival = this.#arrivals.until(isHere, { timeoutMs }, () => "");
     return await arrival.then(
@@ -131,7 +145,8 @@ export class MapWaits {
       const held = this.#holds(id);
       const hadJoined = join.hasJoined();
       const heads = await this.#askAll(task, id, []);
-      // While the member list may be incomplete, empty answers prove nothing.
+      // Before this peer has joined, its member list may be incomplete, so empty answers do not prove that the map is
+      // empty.
       if (heads.length === 0 && !hadJoined) {
         await this.#joined(task, () => !held && this.#holds(id));
         continue;
@@ -165,7 +180,10 @@ export class MapWaits {
     return this.#arrivals.until(() => join.hasJoined() || isEnough(), { signal }, String);
   }
 
-  /** Returns the heads of all answers. Only a write needs the answer of a blocked member. */
+  /**
+   * Asks all members, and returns the heads from all answers. Members whose application thread is blocked may be
+   * skipped, except when a write is being confirmed.
+   */
   async #askAll(task: Task, { name, lifetimeMs }: MapId, wanted: Heads): Promise<Heads> {
     const { askMembers, maps, environment } = this.#context;
     const heads: Heads[] = [];

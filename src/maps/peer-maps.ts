@@ -1,4 +1,4 @@
-// The maps of one peer, from its start to its leave.
+// Manages the maps of one peer, from its start until it leaves.
 
 import { GossipError } from "../base/core/errors.js";
 import { setLatest } from "../base/core/latest-entries.js";
@@ -19,14 +19,17 @@ import { MapWaits } from "./map-waits.js";
 import type { MapParts } from "./shared-map.js";
 import { type MapOptions, SharedMap } from "./shared-map.js";
 
-/** The names whose lifetimes are remembered, to notice a second lifetime. */
+/**
+ * The maximum number of map names whose lifetime is remembered, in order to detect a name that is used with two
+ * different lifetimes.
+ */
 const MAX_REMEMBERED_NAMES = 16_384;
 
-/** The figures of maps in {@link Peer.stats}. */
+/** The statistics of maps in {@link Peer.stats}. */
 export interface MapFigures {
-  /** Keys of all maps. */
+  /** The number of keys in all maps. */
   readonly mapKeys: number;
-  /** The size of all maps, deleted keys included. */
+  /** The size of all maps in bytes, deleted keys included. */
   readonly mapBytes: number;
   /** The size of the largest map, as a share of `limits.maxMapBytes`. */
   readonly mapFill: number;
@@ -47,7 +50,10 @@ export class PeerMaps implements Feature {
   readonly #context: MapsContext;
   readonly #parts: MapParts;
   readonly #watchers = new Set<{ close(): void }>();
-  /** By name: the lifetime that the application gave, and the one that was seen last. */
+  /**
+   * By map name: the lifetime with which the application opened the map. `#seenLifetimes` has the lifetime that was
+   * last seen, locally or from another member.
+   */
   readonly #openedLifetimes = new Map<string, number>();
   readonly #seenLifetimes = new Map<string, number>();
   #isLeaving = false;
@@ -58,7 +64,8 @@ export class PeerMaps implements Feature {
   constructor(context: MapsContext) {
     const { mesh, environment, file } = context;
     this.#context = context;
-    // Membership follows only large corrections of the machine's clock, but knows when that clock is far off.
+    // Use the system clock, because the membership layer's clock follows only large corrections. But if the system
+    // clock is far off, use the membership layer's clock, which detects that.
     const wallMs = (now: number): number => {
       const systemMs = environment.wallClockMs() - GENERATION_EPOCH_MS;
       const agreedMs = mesh.context.membership.wallMs(now);
@@ -108,7 +115,10 @@ export class PeerMaps implements Feature {
     return map;
   }
 
-  /** For operators, whose choice of a lifetime must not bind the application. */
+  /**
+   * Opens a map without recording its lifetime. It is for operator commands, whose choice of lifetime must not restrict
+   * how the application opens the map.
+   */
   openAny<Schema extends StandardSchema | undefined, Value>(
     name: string,
     options: MapOptions<Schema, Value>,
@@ -131,13 +141,16 @@ export class PeerMaps implements Feature {
     for (const watcher of this.#watchers) watcher.close();
   }
 
-  /** Refuses further writes, and calls back once the neighbours have all maps, or have stopped taking them. */
+  /**
+   * Refuses further writes, and calls `onDone` when the neighbours have received all maps, or when the transfer stops
+   * making progress.
+   */
   #handOver(onDone: () => void): void {
     const { maps, waits, environment, logger, join, leaveTimeoutMs } = this.#parts;
     this.#isLeaving = true;
     if (maps.store.tables.size === 0) return onDone();
     const stateAt = maps.handOver(environment.now());
-    // A peer that has not found its cluster yet is the only holder of its writes.
+    // A peer that has not found its cluster yet has the only copy of its writes, so it waits for at least one member.
     const leastMembers = join.isLearning ? 1 : 0;
     const isDone = (): boolean => {
       const now = environment.now();

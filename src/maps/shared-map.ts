@@ -35,21 +35,26 @@ export interface MapOptions<
   Schema extends StandardSchema | undefined = undefined,
   Value = Uint8Array,
 > extends ValueOptions<Schema, Value> {
-  /** Each key expires this many milliseconds after its last write. All members must give the same. Default: never. */
+  /**
+   * Each key expires this many milliseconds after its last write. All members must use the same value. Default: never.
+   */
   readonly expireAfterMs?: number | undefined;
 }
 
-/** Options of {@link SharedMap.set} and {@link SharedMap.delete}, to wait until the others have the write. */
+/** Options that make {@link SharedMap.set} and {@link SharedMap.delete} wait until the other members have the write. */
 export interface MapWriteOptions {
-  /** Waits for every live member that has maps. It skips members that fail or leave meanwhile. */
+  /** Waits for every live member that supports maps. Members that fail or leave during the wait are skipped. */
   readonly seenBy: "all";
-  /** How long to wait at most, in milliseconds. Default 10,000. The write stays after a timeout. */
+  /** How long to wait at most, in milliseconds. Default 10,000. A timeout does not undo the write. */
   readonly timeoutMs?: number | undefined;
   /** Cancels the wait, not the write. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The newest state of a key. An `invalid` value does not match this peer's schema. */
+/**
+ * An event of `SharedMap.watch`, with the newest state of a key. The type `invalid` means that the value cannot be
+ * decoded, or does not match this peer's schema.
+ */
 export type MapEvent<Value = Uint8Array> = { readonly key: string } & (
   | { readonly type: "set"; readonly value: Value }
   | { readonly type: "delete"; readonly value?: undefined }
@@ -61,17 +66,20 @@ export interface MapParts extends FeatureContext {
   readonly maps: Maps;
   readonly values: ValuesContext;
   readonly waits: MapWaits;
-  /** Whether the peer takes no more writes. */
+  /** Whether the peer is leaving or has stopped, and so refuses writes. */
   isClosed(): boolean;
   /** The open watchers; undefined once the peer has stopped. */
   watchers(): Set<{ close(): void }> | undefined;
-  /** Told of each changed key, by the text of the map's id. */
+  /** The observers of changed keys, indexed by the map's id as a string and by key prefix. */
   readonly observers: PrefixObservers<(key: string, exists: boolean) => void>;
 }
 
-/** A map that every member holds whole, as {@link Peer.map} returns it. The last writer wins. It need not be closed. */
+/**
+ * A replicated map, returned by {@link Peer.map}. Every member holds a complete copy, so reads are local. For
+ * concurrent writes to a key, the last writer wins. A map does not need to be closed.
+ */
 export class SharedMap<Schema extends StandardSchema | undefined = undefined, Value = Uint8Array> {
-  /** Its name. */
+  /** The name with which the map was opened. */
   readonly name: string;
   readonly #parts: MapParts;
   readonly #id: MapId;
@@ -95,13 +103,16 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
     this.#values = new StateValues(parts.values, `the map "${name}"`, options);
   }
 
-  /** The number of keys, those with invalid values included. */
+  /** The number of keys, including keys whose value is invalid. */
   get size(): number {
     const table = this.#table;
     return table === undefined ? 0 : table.entries.size - table.tombstones;
   }
 
-  /** A copy of the key's value. An invalid value is reported, and reads as undefined. */
+  /**
+   * Returns a copy of the key's value, or undefined if the key is absent. An invalid value is logged, and also returns
+   * undefined.
+   */
   get(key: string): ReceivedValue<Schema, Value> | undefined;
   get(key: string, extra?: unknown): ReceivedValue<Schema, Value> | undefined {
     warnOfExtra("map.get", key, extra, this.#parts.logger);
@@ -110,17 +121,18 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
     return decoded?.type === "set" ? decoded.value : undefined;
   }
 
-  /** Whether the key has a value, valid or not. */
+  /** Whether the key has a value, even an invalid one. */
   has(key: string): boolean {
     this.#values.warnOfKeyType(key);
     return this.#table?.entries.get(key)?.value !== undefined;
   }
 
   /**
-   * Sets a key. This peer reads the value at once. With `seenBy`, it resolves once the others have it.
+   * Sets a key. The value is visible on this peer at once, and is replicated in the background. With `seenBy`, the call
+   * returns a promise that resolves when the other members have the write.
    *
-   * @throws {@link GossipError} INVALID_OPTION for a bad key; INVALID_VALUE; MAP_FULL; STOPPED. With `seenBy` it
-   * rejects instead, also with NOT_READY after `timeoutMs`.
+   * @throws {@link GossipError} INVALID_OPTION for an invalid key, INVALID_VALUE, MAP_FULL or STOPPED. With `seenBy`,
+   * the promise rejects with these errors instead, or with NOT_READY after `timeoutMs`.
    */
   set(key: string, value: PublishedValue<Schema, Value>): void;
   set(key: string, value: PublishedValue<Schema, Value>, options: MapWriteOptions): Promise<void>;
@@ -132,9 +144,10 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
   }
 
   /**
-   * Deletes a key. Its name stays as a tombstone, until it expires or is set again.
+   * Deletes a key. A tombstone for the key remains until it expires or the key is set again.
    *
-   * @throws {@link GossipError} INVALID_OPTION for a key that is not a string; STOPPED. With `seenBy` as {@link SharedMap.set}.
+   * @throws {@link GossipError} INVALID_OPTION for a key that is not a string, or STOPPED. With `seenBy`, it waits and
+   * rejects like {@link SharedMap.set}.
    */
   delete(key: string): void;
   delete(key: string, options: MapWriteOptions): Promise<void>;
@@ -142,13 +155,13 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
     return this.#write(key, options, undefined);
   }
 
-  /** The keys, sorted. It decodes no values. */
+  /** Returns the keys in sorted order, without decoding any values. */
   keys(filter: KeyFilter = {}): string[] {
     const prefix = prefixOf("keys", filter, this.#parts.logger);
     return this.#table?.keys.withPrefix(prefix) ?? [];
   }
 
-  /** The keys and their values, sorted by key. Invalid values are reported and left out. */
+  /** Returns the keys and their values, sorted by key. Invalid values are logged and omitted. */
   entries(filter: KeyFilter = {}): [string, ReceivedValue<Schema, Value>][] {
     const prefix = prefixOf("entries", filter, this.#parts.logger);
     return this.keys({ prefix }).flatMap((key) => {
@@ -157,7 +170,10 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
     });
   }
 
-  /** Yields the present keys, and then changes. A slow reader gets only the newest state of each key. */
+  /**
+   * Yields an event for each existing key, and then for each change. A slow reader gets only the newest state of each
+   * key.
+   */
   watch(options: StateWatchOptions = {}): AsyncItems<MapEvent<ReceivedValue<Schema, Value>>> {
     const prefix = prefixOf("watch", options, this.#parts.logger);
     return new StateWatcher({
@@ -168,7 +184,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
         return this.#parts.observers.add(textOf(this.#id), prefix, onChange);
       },
       eventOf: (key): MapEvent<ReceivedValue<Schema, Value>> => {
-        // Without a check for expiry, which would change the watcher's queue while it is read.
+        // Bypass `#table`, which expires entries and would thereby change the watcher's queue while it is being read.
         const stored = this.#parts.maps.store.get(this.#id)?.entries.get(key)?.value;
         return { ...(this.#decode(key, stored) ?? { type: "delete" }), key };
       },
@@ -176,10 +192,12 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
   }
 
   /**
-   * Resolves once this peer has joined, and has what the live members held of this map when they were asked, and
-   * all maps of its neighbours. It does without a member whose application thread is blocked, once another has answered.
+   * Waits until this peer's copy of the map is up to date. It resolves when this peer has joined, has the entries that
+   * the live members held when they were asked, and has received all maps of its neighbours. A member whose application
+   * thread is blocked is skipped once another member has answered.
    *
-   * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
+   * @throws {@link GossipError} NOT_READY after `timeoutMs`, or STOPPED. If the signal is aborted, it rejects with the
+   * signal's reason.
    */
   ready(options: WaitOptions = {}): Promise<void> {
     knownOptions("ready", options, WAIT_OPTIONS, this.#parts.logger);
@@ -198,7 +216,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
     return this.#values.decode(key, Buffer.from(stored, "latin1"));
   }
 
-  /** Without `encode`, it deletes the key. */
+  /** Writes the value that `encode` returns, or deletes the key if `encode` is undefined. */
   #write(
     key: string,
     options: MapWriteOptions | undefined,

@@ -21,7 +21,10 @@ function contents(net, at, id) {
   return Object.fromEntries(entries.flatMap(({ key, value }) => (value ? [[key, value]] : [])));
 }
 
-/** Returns the violations of one run: a mesh or a ring, with clocks hours apart and splits of up to years. */
+/**
+ * Runs one random scenario and returns the invariant violations. The cluster is a mesh or a ring, its clocks are hours
+ * apart, and its splits last up to years.
+ */
 function randomMapRun(seed) {
   const random = seededRandom(seed);
   const pick = (count) => Math.floor(random() * count);
@@ -58,7 +61,7 @@ function randomMapRun(seed) {
   return [...violations, ...account.atRest(views())];
 }
 
-test("all members agree after splits, crashes and skewed clocks, and no deleted write returns", () => {
+test("all members converge on the same map after splits, crashes and clock skew, and no deleted value reappears", () => {
   for (let seed = 1; seed <= RUNS; seed += 1)
     expect(randomMapRun(seed), `seed ${seed}`).toEqual([]);
 }, 600_000);
@@ -66,7 +69,7 @@ test("all members agree after splits, crashes and skewed clocks, and no deleted 
 test.each([
   ["keeps the first entry", (table, entry) => !table.entries.has(entry.key)],
   ["drops tombstones", (_, entry) => entry.value !== undefined],
-])("the checker catches a merge that %s", (_, admits) => {
+])("the convergence checker detects a faulty merge that %s", (_, admits) => {
   const { apply } = MapTable.prototype;
   MapTable.prototype.apply = function (delta, ...rest) {
     const entries = delta.entries.filter((entry) => admits(this, entry));
@@ -80,7 +83,7 @@ test.each([
 });
 
 test.each([10, 200, 1_000])(
-  "%i differing keys of 10,000 cost little more than their bytes",
+  "repairing %i differing keys in a map of 10,000 sends little more than the size of those keys",
   (count) => {
     const net = new MessagesNet(2);
     for (let at = 0; at < 10_000; at += 1) write(net, at % 2, ID, `key-${at}`, VALUE);
@@ -110,7 +113,7 @@ test("idle maps send nothing and set no timer", () => {
   ]);
 });
 
-test("a write from the year 2100 is accepted and reported, and a later write still replaces it", () => {
+test("a write stamped 75 years in the future is accepted and reported, and a later write still replaces it", () => {
   const net = new MessagesNet(2);
   const ahead = [];
   net.nodes[1].core.mapListener.onStampAhead = (_, key) => ahead.push(key);
@@ -123,7 +126,7 @@ test("a write from the year 2100 is accepted and reported, and a later write sti
   expect(contents(net, 0, ID)).toEqual({ k: "later" });
 });
 
-test("a tombstone of an expiring map outlives the value that it hides, and then the whole map is forgotten", () => {
+test("in an expiring map, a tombstone outlives the value that it deleted, and the map is freed once everything has expired", () => {
   const id = { name: "m", lifetimeMs: 10_000 };
   const net = new MessagesNet(2);
   write(net, 0, id, "k", "old");
@@ -141,7 +144,7 @@ test("a tombstone of an expiring map outlives the value that it hides, and then 
   expect(contents(net, 1, id)).toEqual({ k: "again" });
 });
 
-test("heads do not grow with restarts", () => {
+test("the number of heads in a map's version vector does not grow when a writer restarts repeatedly", () => {
   const net = new MessagesNet(2);
   for (let boot = 0; boot < 20; boot += 1) {
     net.restart(1);
@@ -152,7 +155,7 @@ test("heads do not grow with restarts", () => {
   expect(net.nodes[0].core.maps.store.byteLength).toBeLessThan(1_500);
 });
 
-test("a member that writes without end costs a slow neighbour only the newest state", () => {
+test("a congested neighbour receives only the newest value of each key, not all 10,000 intermediate writes", () => {
   const net = new MessagesNet(2);
   net.setFull(true);
   for (let count = 0; count < 10_000; count += 1) write(net, 0, ID, `k${count % 10}`, `${count}`);
@@ -162,7 +165,7 @@ test("a member that writes without end costs a slow neighbour only the newest st
   expect(net.bytes).toBeLessThan(1_000);
 });
 
-test("a receiver without room counts a rejection, keeps what it has, and asks again", () => {
+test("a receiver whose maps are full rejects a write as maps-full, and fetches it again after a pause", () => {
   const net = new MessagesNet(2);
   const { store } = net.nodes[1].core.maps;
   store.byteLength += store.maxBytes;
@@ -174,7 +177,7 @@ test("a receiver without room counts a rejection, keeps what it has, and asks ag
   expect(contents(net, 1, ID)).toEqual({ k: "v" });
 });
 
-test("a peer without maps keeps no deadline when its last link ends during a fetch", () => {
+test("a peer without maps has no pending timer after its last link closes during a fetch", () => {
   const net = new MessagesNet(2);
   const reader = net.nodes[1].core.maps;
   net.deliver(0, 1, { type: "map-heads", id: ID, heads: [{ writer: 1, seq: 1 }], entries: [] });
@@ -184,7 +187,7 @@ test("a peer without maps keeps no deadline when its last link ends during a fet
   expect(reader.nextAtMs()).toBe(Infinity);
 });
 
-test("a transfer that release 0.2.0 drops for the next fetch is repeated, with no fetch behind it", () => {
+test("refetches a transfer that release 0.2.0 abandoned, and sends no further fetch until it completes", () => {
   const net = new MessagesNet(2);
   const [large, small, later] = ["large", "small", "later"].map((name) => ({
     name,

@@ -1,6 +1,6 @@
-// Maps that every member holds whole. A writer pushes its writes to its neighbours. Neighbours announce their
-// heads on each new link and after each change, and a member that is behind fetches exactly what it lacks.
-// Idle maps send nothing.
+// Replicates maps, of which every member holds a complete copy. A writer pushes its writes to its neighbours.
+// Neighbours announce their heads (version vectors) on each new link and after each change, and a member that is behind
+// fetches exactly what it lacks. Idle maps send nothing.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
@@ -28,12 +28,15 @@ import { MapStore } from "./map-store.js";
 import type { MapTable } from "./map-table.js";
 import { CLOCK_SLACK_MS, SleepWatch } from "./sleep-watch.js";
 
-/** The delay before heads are announced that the neighbours have probably been pushed already. */
+/**
+ * The delay before announcing the heads of a received push. The neighbours have probably received the same push
+ * already, so the announcement is not urgent.
+ */
 const LAZY_ANNOUNCE_MS = 100;
 const PRUNE_PERIOD_MS = 60_000;
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** What the maps report. No method may call back. */
+/** The callbacks of `Maps`. They must not call back into it. */
 export interface MapsListener extends StoreListener {
   /** Heads have arrived, or the neighbours have changed. */
   onProgress(): void;
@@ -49,7 +52,10 @@ export class Maps implements Service<MapFrame> {
   readonly #sleep: SleepWatch;
   readonly #members: CapableMembers;
   readonly #links: ReplicaLinks<MapLink>;
-  /** This turn's writes. Beyond one page they are only announced, and each neighbour fetches at its own pace. */
+  /**
+   * The local writes since the last `update`. If they exceed one page, they are announced instead of pushed, and each
+   * neighbour fetches them at its own pace.
+   */
   readonly #unsent = new Map<MapTable, { readonly from: number; readonly entries: MapEntry[] }>();
   #unsentBytes = 0;
   #announceAtMs = NEVER;
@@ -62,7 +68,8 @@ export class Maps implements Service<MapFrame> {
   readonly frames: ServiceFrames<MapFrame> = {
     "map-heads": this.#handler((link, { id, heads }) => link.onOffer(id, heads)),
     "map-push": this.#handler((link, frame, now, lateMs) => {
-      // A fetch, unlike a push, shows whether a frame was late or the sender's clock stood still.
+      // Treat a push that seems late as an announcement, and fetch its entries. Only a fetch's round trip shows whether
+      // the frame was delayed or the sender's clock was paused.
       const isLate = this.#date(frame, lateMs, now) > CLOCK_SLACK_MS;
       if (isLate) link.onOffer(frame.id, frame.heads);
       else this.#onPush(link, frame, now);
@@ -82,7 +89,7 @@ export class Maps implements Service<MapFrame> {
 
   readonly facts: ServiceFacts;
 
-  /** `wallMs` gives the time of day for stamps, in milliseconds since 2024. */
+  /** `wallMs` returns the wall-clock time for stamps, in milliseconds since 2024. */
   constructor(context: ServiceContext, listener: MapsListener, wallMs: (now: number) => number) {
     const { limits, process } = context;
     this.#wallMs = wallMs;
@@ -114,24 +121,28 @@ export class Maps implements Service<MapFrame> {
     );
   }
 
-  /** Merges the maps of an earlier boot. Returns false if some do not fit. */
+  /** Merges the maps that were saved before the restart. Returns false if some of them exceed the size limit. */
   load(saved: readonly MapDelta[], now: number): boolean {
     const expiring = saved.filter(({ id }) => id.lifetimeMs > 0);
     if (expiring.length > 0) {
       this.#boot = new BootClock(expiring, this.#wallMs(now), now);
-      // A map that the clock has emptied must not be forgotten before that.
+      // Postpone pruning while the clock may still be corrected, so that a map that a wrong clock has emptied is not
+      // dropped.
       this.#pruneAtMs = this.#boot.untilMs;
     }
     return this.#merge(saved, now);
   }
 
-  /** The generation of each other live member that has maps. */
+  /** Returns the other live members that support maps, each with its generation. */
   members(now: number): ReadonlyMap<string, number> {
     this.#members.update(now);
     return this.#members.generations;
   }
 
-  /** Whether this peer has all maps of its serving neighbours. An {@link update} must follow. */
+  /**
+   * Whether this peer has received all maps of its neighbours, ignoring neighbours that are blocked. The caller must
+   * call {@link update} afterwards.
+   */
   isSupplied(now: number): boolean {
     this.#isAwaited = true;
     this.#followMembers(now);
@@ -143,23 +154,25 @@ export class Maps implements Service<MapFrame> {
   }
 
   /**
-   * Returns a function that names the neighbours which lack something of what this peer holds now. Its
-   * `progress` grows with each map and each page that they take.
+   * Starts tracking the hand-over of this peer's current map contents. The returned function lists the neighbours that
+   * still lack some of them. Its `progress` grows with each map and each page that a neighbour receives.
    */
   handOver(now: number): (now: number) => { lacking: string[]; progress: number } {
     const held = Array.from(
       this.store.tables.values(),
       (table) => [table, table.heads(now)] as const,
     );
-    /** For each member, the number of maps at the start of `held` that it has. */
+    /** For each member, how many of the maps in `held` it has confirmed, counted from the start of that list. */
     const reached = new Map<string, number>();
-    // Pages of later writes by others must not keep this peer for ever.
+    // Cap the pages that count as progress. Otherwise transfers of later writes by other members could delay this
+    // peer's leave for ever.
     const maxPages =
       this.#pagesTaken + (this.#links.used.size + 1) * (this.store.byteLength / PAGE_BYTES);
     let count = 0;
     return (at) => {
       const members = this.members(at);
-      // A worker reports its first neighbours later than it lists them.
+      // If there are no neighbours yet, wait for all members: a membership worker thread reports the first neighbours
+      // later than it lists the members.
       const { neighbours } = this.#members;
       const lacking = new Set(neighbours.size > 0 ? neighbours : members.keys());
       for (const link of this.#links.used.values()) {
@@ -191,7 +204,10 @@ export class Maps implements Service<MapFrame> {
     this.#links.onTimeout();
   }
 
-  /** A peer that neither holds nor awaits maps does not even read the member list. */
+  /**
+   * Pushes writes, announces heads, expires entries and starts fetches. It returns early, without even reading the
+   * member list, if this peer neither has maps nor waits for any.
+   */
   update(now: number): void {
     this.#nextAtMs = NEVER;
     this.#sleep.update(now);
@@ -221,7 +237,10 @@ export class Maps implements Service<MapFrame> {
     this.#links.sendPages(now);
   }
 
-  /** Every frame puts its link to use. */
+  /**
+   * Wraps a frame handler. Any received frame activates replication on its link, and its clock reading is used to
+   * detect sleep.
+   */
   #handler(handle: (link: MapLink, frame: MapFrame, now: number, lateMs: number) => void) {
     return ({ linkId }: ReadyLink, frame: MapFrame, now: number): void => {
       const link = this.#links.use(linkId, now);
@@ -237,8 +256,9 @@ export class Maps implements Service<MapFrame> {
   }
 
   /**
-   * Moves the times of a frame's entries to our clock. They grow older by up to `lateMs`, as far as their stamps
-   * agree. Returns the most that was added.
+   * Converts the write times of a frame's entries to our monotonic clock. If the frame seems delayed, each entry's age
+   * is increased by up to `lateMs`, but not beyond the age that its wall-clock stamp implies. Returns the largest
+   * increase.
    */
   #date({ entries }: MapFrame, lateMs: number, now: number): number {
     const wallMs = this.#wallMs(now);
@@ -265,9 +285,10 @@ export class Maps implements Service<MapFrame> {
     const tables = this.store.expiring();
     if (tables.length === 0) return;
     const redated = this.#boot?.onStep(byMs, this.#wallMs(now), now) ?? [];
-    // A correction is no sleep.
+    // A forward jump that corrects the clock after startup must not be mistaken for a sleep.
     if (redated.length === 0 || byMs < 0) this.#sleep.onJump(byMs, now);
-    // The former time of day may have dropped entries that came without their ages.
+    // Fetch the expiring maps again: under the old wall-clock time, entries that arrived without an age may have been
+    // wrongly dropped as expired.
     for (const table of tables) {
       table.unsureBeforeMs ??= Number.NEGATIVE_INFINITY;
       this.#recheck(table);
@@ -277,7 +298,8 @@ export class Maps implements Service<MapFrame> {
 
   #merge(saved: readonly MapDelta[], now: number): boolean {
     const refused = saved.filter((delta) => this.store.apply(delta, now) === undefined);
-    // The time of day has decided what is left of a map with a lifetime.
+    // Mark the expiring maps as unsure, because their loaded entries were aged and expired by the wall clock, which may
+    // be wrong.
     for (const table of this.store.expiring()) table.unsureBeforeMs = now;
     for (const link of this.#links.used.values()) this.#announceAll(link, now);
     this.#nextAtMs = now;
@@ -328,7 +350,7 @@ export class Maps implements Service<MapFrame> {
     const seq = this.store.get(push.id)?.seqOf(head.writer) ?? 0;
     const follows = (push.from ?? 0) <= seq && head.seq > seq;
     const table = follows ? this.store.apply(push, now) : undefined;
-    // After a gap the offer is ahead, which starts a fetch.
+    // If we missed earlier writes, the push was not applied. Its heads are then ahead of ours, which triggers a fetch.
     source.onOffer(push.id, push.heads);
     if (table === undefined) return;
     const { generations, neighbours } = this.#members;
@@ -341,7 +363,8 @@ export class Maps implements Service<MapFrame> {
     const table = this.store.apply(delta, now);
     if (table === undefined) return source.refuse(delta.id, now);
     if (delta.isWhole) table.unsureBeforeMs = undefined;
-    // Our time of day has dropped an entry, which another neighbour may hold with its age.
+    // An entry without an age was dropped as expired by our wall clock. Mark the table as unsure, because another
+    // neighbour may have the entry with its true age.
     else if (
       delta.entries.some(
         ({ key, writtenAtMs }) => writtenAtMs === undefined && !table.entries.has(key),
@@ -353,7 +376,10 @@ export class Maps implements Service<MapFrame> {
     this.#spread(table, { ...delta, type: "map-heads" }, () => false, 0, now);
   }
 
-  /** Sends a frame on the chosen links that have room. The other links are told its heads within `delayMs`. */
+  /**
+   * Sends a frame on the chosen links, unless their send buffer is full. On all other links, the frame's heads are
+   * announced within `delayMs`.
+   */
   #spread(
     table: MapTable,
     frame: MapFrame,

@@ -1,29 +1,41 @@
-// Keys age by the monotonic clock, which stands still while a machine sleeps. A jump of the time of day cannot tell a
-// sleep from a clock that was set, but the monotonic clock of a process that we knew before can: it ran on.
+// Detects that this machine has slept. Keys age by the monotonic clock, which stops during sleep. A jump of the wall
+// clock cannot distinguish a sleep from a clock adjustment. The monotonic clock of a remote process that we knew before
+// the jump can, because it kept running.
 
 import { setLatest } from "../../base/core/latest-entries.js";
 import { MAX_CLOCK_ERROR_MS } from "../../base/core/own-record.js";
 
-/** Clocks that move apart by less than this, and a thousandth of the time, only show delays and drift. */
+/**
+ * If two clocks diverge by less than `CLOCK_SLACK_MS` plus `DRIFT` times the elapsed time, the difference is attributed
+ * to network delay and clock drift.
+ */
 export const CLOCK_SLACK_MS = 1_000;
 const DRIFT = 0.001;
-/** A jump ahead counts as a sleep if no known process speaks within this time. */
+/**
+ * A forward jump of the wall clock counts as a sleep if no previously known process sends its clock within this time.
+ */
 const DOUBT_MS = 10_000;
 
-/** What the watch does to the entries that were written before `beforeMs`. */
+/** The callbacks of `SleepWatch`. Both apply to the entries that were written before `beforeMs`. */
 export interface SleepListener {
-  /** Their ages may be too low. */
+  /** This peer may have slept, so the ages of those entries may be too low. */
   onDoubt(beforeMs: number): void;
   onSlept(forMs: number, beforeMs: number): void;
 }
 
-/** Finds out whether, and how long, this peer slept. */
+/** Detects whether this peer slept, and for how long. */
 export class SleepWatch {
   readonly #listener: SleepListener;
   readonly #maxProcesses: number;
-  /** By process: the lead of its clock in its quickest frame, and when it last spoke. */
+  /**
+   * For each remote process: how far its monotonic clock is ahead of ours, as measured by its least delayed frame, and
+   * when its last frame arrived.
+   */
   readonly #clocks = new Map<number, { leadMs: number; readonly heardAtMs: number }>();
-  /** The latest jump or sleep, and the part of the jump that nobody has explained. */
+  /**
+   * The latest wall-clock jump or detected sleep. `jumpMs` is the part of the jump that no remote clock has explained
+   * yet.
+   */
   #event: { readonly atMs: number; readonly untilMs: number; jumpMs: number } | undefined;
 
   constructor(listener: SleepListener, maxProcesses: number) {
@@ -38,11 +50,15 @@ export class SleepWatch {
   onJump(byMs: number, now: number): void {
     const { atMs = now, jumpMs = 0 } = this.#event ?? {};
     this.#event = { atMs, untilMs: now + DOUBT_MS, jumpMs: jumpMs + byMs };
-    // Without a process that could settle the doubt, a newcomer would only drop keys that this peer keeps.
+    // Raise the doubt only if we know a remote process that can resolve it. Otherwise we would send entries without
+    // their ages, and a new member would drop keys that this peer keeps.
     if (byMs > 0 && this.#clocks.size > 0) this.#listener.onDoubt(atMs);
   }
 
-  /** Returns by how much the frame seems late. A new link starts afresh, because the other end may have slept. */
+  /**
+   * Records a remote process's clock reading, and returns by how much its frame seems delayed. On a new link the
+   * baseline is reset, because the remote machine may have slept.
+   */
   onClock(process: number, clockMs: number, isNewLink: boolean, now: number): number {
     const known = this.#clocks.get(process);
     const leadMs = clockMs - now;
@@ -63,7 +79,8 @@ export class SleepWatch {
     if (this.#event === undefined || now < this.#event.untilMs) return;
     const { atMs, jumpMs } = this.#event;
     this.#event = undefined;
-    // A peer that was always alone could get nothing back, so it believes only a jump that no clock error explains.
+    // A peer that has never heard from another process could not recover wrongly expired keys. So it treats a jump as a
+    // sleep only if the jump is too large to be a clock error.
     const isAlone = this.#clocks.size === 0;
     if (jumpMs > (isAlone ? MAX_CLOCK_ERROR_MS : 0)) this.#onSlept(jumpMs, atMs);
   }

@@ -1,10 +1,11 @@
-// A journal without its own map file has heads that claim writes which are not there. Nobody would ever fetch those.
+// Recovers a journal whose map file is missing or has been replaced. Such a journal's heads claim earlier writes that
+// were only in that file. If the heads were kept, those writes would never be fetched from other members.
 
 import { type MapDelta, textOf } from "./map-frames.js";
 
 /**
- * The changes that `held` lacks, as writes of a new writer, whose head claims nothing else. They keep their stamps, and
- * so their order among other writes.
+ * Returns the journal's changes that `held` lacks, renumbered as the writes of a new writer, whose head covers only
+ * them. They keep their timestamps, and therefore their order relative to other writes.
  */
 export function adoptedChanges(
   changes: readonly MapDelta[],

@@ -9,7 +9,7 @@ import { RejectionCounter } from "../../base/core/rejection.js";
 import { SharedMembers } from "../core/table/shared-members.js";
 import { NativeCodec } from "./native-dialect.js";
 
-/** Any time will do. */
+/** An arbitrary time. */
 const NOW = 1_000;
 const SIZES = [100, 1_000, 5_000] as const;
 
@@ -46,20 +46,20 @@ function bytesOf(members: number, changed: number): number {
   return bytes;
 }
 
-test("an exchange of equal lists takes a few bytes, however long they are", () => {
+test("an exchange between equal member lists takes under 50 bytes, whatever their length", () => {
   for (const members of SIZES) expect(bytesOf(members, 0)).toBeLessThan(50);
 });
 
-describe("a difference costs as many bytes in a list of 100 as in one of 5,000", () => {
-  test.each([1, 10])("of %i records", (changed) => {
+describe("reconciling two member lists takes about as many bytes for 100 members as for 5,000", () => {
+  test.each([1, 10])("when %i records differ", (changed) => {
     const bytes = SIZES.map((members) => bytesOf(members, changed));
-    // The counts of a sketch are a few bytes longer in longer lists.
+    // Allow 10%, because the counts in a sketch take a few more bytes for longer lists.
     expect(Math.max(...bytes) - Math.min(...bytes)).toBeLessThan(0.1 * Math.min(...bytes));
     expect(Math.max(...bytes)).toBeLessThan(1_600);
   });
 });
 
-test("a larger difference costs more bytes, but fewer than the whole list", () => {
+test("the size of an exchange grows with the number of differing records, and stays well below that of the whole list", () => {
   const whole = bytesOf(5_000, 600);
   const bytes = [1, 10, 60].map((changed) => bytesOf(5_000, changed));
   expect(bytes).toEqual(bytes.toSorted((a, b) => a - b));

@@ -1,18 +1,18 @@
-// One key of a record's metadata, to bytes and back.
+// Encodes and decodes one entry of a record's metadata.
 
 import type { MetadataValue } from "../../base/core/record.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import type { MetadataEntry } from "../core/table/member-record.js";
 
-// The tags of MetadataEntry: the field's number times 8, and its wire type.
+// The tags of MetadataEntry. A tag is the field number times 8, plus the wire type.
 const KEY = 0x0a;
 const TEXT = 0x12;
 const DATA = 0x1a;
 const DELETED = 0x20;
 const VERSION = 0x28;
 
-/** One key with its value, as a field with `tag`. */
+/** Writes a key and its value as a field with the given tag. */
 export function writeEntry(
   writer: ByteWriter,
   tag: number,
@@ -27,7 +27,7 @@ export function writeEntry(
   writer.close(start);
 }
 
-/** One key that was deleted, as a field with `tag`. */
+/** Writes a deleted key as a field with the given tag. */
 export function writeDeleted(writer: ByteWriter, tag: number, key: string): void {
   const start = writer.open(tag);
   writer.text(KEY, key);
@@ -46,7 +46,7 @@ export interface ReadEntry {
   version: number;
 }
 
-/** The entry up to `end`. */
+/** Reads the entry that ends at offset `end`. */
 export function readEntry(reader: ByteReader, end: number): ReadEntry {
   const entry: ReadEntry = {
     key: "",

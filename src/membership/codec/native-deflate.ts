@@ -1,4 +1,4 @@
-// Compression of lists of records, whose addresses and names are much alike.
+// Compresses lists of member records. They compress well, because their addresses and names are similar.
 
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { ANY_INFLATION, type Inflation } from "../../base/core/caller-accounts.js";

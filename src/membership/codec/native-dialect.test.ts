@@ -1,4 +1,4 @@
-// Malformed frames and records: each is dropped with its reason, and nothing throws.
+// Tests malformed frames and records: each is dropped with a rejection reason, and nothing throws.
 
 import { deflateRawSync } from "node:zlib";
 import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
@@ -70,7 +70,7 @@ const RECORD: SentRecord = {
   deletedKeys: [],
 };
 
-/** A record with a status number that the contract may not define. */
+/** Builds a record with any status number, including numbers that the proto file does not define. */
 function status(number: number): TheirRecord {
   return { status: number as MemberRecord_Status };
 }
@@ -93,7 +93,7 @@ function recordsOf(message: Uint8Array, limits: Partial<Limits> = {}): readonly 
   return frame !== undefined && "records" in frame ? frame.records : [];
 }
 
-describe("a bad record is dropped with its reason, and the rest of its frame is kept", () => {
+describe("an invalid record is dropped with a rejection reason, and the rest of its frame is kept", () => {
   const long = "a".repeat(DEFAULT_LIMITS.maxAddressLength + 1);
   const bad: readonly BadInput<TheirRecord>[] = [
     ["address-empty", "no address", { address: "" }, ""],
@@ -140,22 +140,25 @@ describe("a bad record is dropped with its reason, and the rest of its frame is 
   const each = bad.map(([reason, what, fields, example]) => {
     return { reason, what, fields, example };
   });
-  test.each(each)("$reason: $what", ({ reason, fields, example = ADDRESS }) => {
-    expect(decode(rumors({ name: "before" }, fields, { name: "after" }))).toEqual({
-      frame: {
-        type: "rumors",
-        records: [
-          { ...RECORD, name: "before" },
-          { ...RECORD, name: "after" },
-        ],
-        first: false,
-        unconfirmed: false,
-      },
-      rejections: rejected(reason, example),
-    });
-  });
+  test.each(each)(
+    "reports $reason for the case: $what",
+    ({ reason, fields, example = ADDRESS }) => {
+      expect(decode(rumors({ name: "before" }, fields, { name: "after" }))).toEqual({
+        frame: {
+          type: "rumors",
+          records: [
+            { ...RECORD, name: "before" },
+            { ...RECORD, name: "after" },
+          ],
+          first: false,
+          unconfirmed: false,
+        },
+        rejections: rejected(reason, example),
+      });
+    },
+  );
 
-  test("values at the limits are accepted", () => {
+  test("a record whose fields are exactly at their limits is accepted", () => {
     const [generation] = recordsOf(rumors({ generation: 2n ** 53n - 1n }));
     expect(generation?.generation).toBe(Number.MAX_SAFE_INTEGER);
     const [versions] = recordsOf(rumors({ version: maxVersion, incarnation: maxVersion }));
@@ -170,31 +173,31 @@ describe("a bad record is dropped with its reason, and the rest of its frame is 
     expect(name?.name.length).toBe(512);
   });
 
-  test("key-malformed: a key that is not UTF-8", () => {
+  test("reports key-malformed for a metadata key that is not valid UTF-8", () => {
     const good = "0a0e 31302e302e332e31373a37393436 1005 2007 2801";
     const { frame, rejections } = decode(hex(`421f 0a1d ${good} 3a05 0a01ff 1200`));
     expect(frame).toEqual({ type: "rumors", records: [], first: false, unconfirmed: false });
     expect(rejections).toEqual(rejected("key-malformed"));
   });
 
-  test("undecodable: a record that is not protobuf", () => {
+  test("reports undecodable for a record that is not valid protobuf", () => {
     const { frame, rejections } = decode(hex("4209 0a07 0a05 ff3a313a32"));
     expect(frame).toEqual({ type: "rumors", records: [], first: false, unconfirmed: false });
     expect(rejections).toEqual(rejected("undecodable", expect.any(String)));
-    // The name overruns the record, into the flag of the frame.
+    // The name's length overruns the record, and extends into the frame's next field.
     expect(decode(hex("4207 0a03 3203 61 1001")).rejections).toEqual(
       rejected("undecodable", expect.any(String)),
     );
   });
 
-  test("record-partial: a delta in a list of whole records", () => {
+  test("reports record-partial for a delta in a frame that must contain complete records", () => {
     const records = [GOOD, { ...GOOD, sinceVersion: 3 }];
     const { frame, rejections } = decode(message({ case: "records", value: { records } }));
     expect(frame).toEqual({ type: "records", seq: 0, records: [RECORD], last: false });
     expect(rejections).toEqual(rejected("record-partial"));
   });
 
-  test("too-many-records: records beyond the limit, where malformed ones count too", () => {
+  test("reports too-many-records beyond maxRecordsPerFrame, and counts malformed records towards that limit", () => {
     const bytes = rumors({ address: "" }, {}, {}, {});
     expect(decode(bytes, { maxRecordsPerFrame: 2 })).toEqual({
       frame: { type: "rumors", records: [RECORD], first: false, unconfirmed: false },
@@ -202,13 +205,13 @@ describe("a bad record is dropped with its reason, and the rest of its frame is 
     });
   });
 
-  test("a key whose value type is from a later version is left out", () => {
+  test("a metadata key with an unknown value type is skipped, and its record is kept", () => {
     const [record] = recordsOf(rumors({ metadata: [{ key: "a" }, entry("b", "")] }));
     expect(record?.metadata).toEqual(new Map([["b", { value: "", version: 0 }]]));
   });
 });
 
-describe("a frame is dropped with its reason", () => {
+describe("an invalid frame is dropped with a rejection reason", () => {
   const bad: readonly BadInput<Uint8Array>[] = [
     ["frame-unknown", "nothing at all", hex("")],
     ["frame-unknown", "a kind of a later version", hex("fa0702 0801")],
@@ -246,13 +249,13 @@ describe("a frame is dropped with its reason", () => {
   ];
 
   const each = bad.map(([reason, what, bytes, example]) => ({ reason, what, bytes, example }));
-  test.each(each)("$reason: $what", ({ reason, bytes, example }) => {
+  test.each(each)("reports $reason for the frame case: $what", ({ reason, bytes, example }) => {
     const { frame, rejections } = decode(bytes);
     expect(frame).toBeUndefined();
     expect(rejections).toEqual(rejected(reason, example ?? expect.any(String)));
   });
 
-  test("malformed and excess addresses are left out of a busy answer", () => {
+  test("a busy probe answer is kept, but its malformed addresses and those beyond the limit are dropped", () => {
     const addresses = [ADDRESS, "me", "b:1", "c:1"];
     const bytes = message({ case: "probeAnswer", value: { comparison: 3, seq: 9, addresses } });
     expect(decode(bytes, { maxRecordsPerFrame: 3 })).toEqual({
@@ -265,7 +268,7 @@ describe("a frame is dropped with its reason", () => {
     });
   });
 
-  test("the last of two kinds wins", () => {
+  test("if a frame contains two kinds, the last one is decoded", () => {
     const ask: TheirKind = { case: "indirectProbe", value: { address: ADDRESS, seq: 4 } };
     const goodbye: TheirKind = { case: "goodbye", value: { reason: "leaving" } };
     const { frame } = decode(Buffer.concat([message(ask), message(goodbye)]));
@@ -273,13 +276,13 @@ describe("a frame is dropped with its reason", () => {
   });
 });
 
-describe("a long list of records", () => {
+describe("a frame with a list of member records", () => {
   const list: SentRecord[] = Array.from({ length: 300 }, (_, index) => {
     return { ...RECORD, address: `10.0.3.17:${10_000 + index}`, name: `peer-${index}` };
   });
   const frame: Frame = { type: "records", seq: 3, records: list, last: true };
 
-  test("is compressed, and survives a round trip", () => {
+  test("is compressed if the list is long, and survives a round trip", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const bytes = codec.encode(frame);
     const { kind } = fromBinary(FrameSchema, bytes);
@@ -289,7 +292,7 @@ describe("a long list of records", () => {
     expect(decodeWith(codec, bytes)).toEqual({ frame, rejections: [] });
   });
 
-  test("is decoded from the output of protobuf-es and zlib, with all fields or only the records", () => {
+  test("is decoded when it was compressed by zlib and protobuf-es, and other fields in the compressed part are ignored", () => {
     const records = list.map(({ address, name }) => ({ ...GOOD, address, name }));
     for (const fields of [{}, { seq: 99, last: false, deflated: new Uint8Array(3) }]) {
       const whole = toBinary(RecordsSchema, create(RecordsSchema, { ...fields, records }));
@@ -299,7 +302,7 @@ describe("a long list of records", () => {
     }
   });
 
-  test("that is small or incompressible is sent uncompressed", () => {
+  test("is sent uncompressed if it is small or incompressible", () => {
     let state = 1;
     const noise = Uint8Array.from({ length: 2_000 }, () => {
       state = Math.imul(state, 1_103_515_245) + 12_345;
@@ -315,7 +318,7 @@ describe("a long list of records", () => {
     }
   });
 
-  test("that inflates beyond the limit is dropped", () => {
+  test("is dropped if it decompresses to more than the size limit", () => {
     const bomb = new Uint8Array(deflateRawSync(Buffer.alloc(64 * 2 ** 20)));
     const bytes = message({ case: "records", value: { seq: 3, deflated: bomb } });
     expect(decode(bytes)).toEqual({
@@ -324,7 +327,7 @@ describe("a long list of records", () => {
     });
   });
 
-  test("with several compressed fields has only the last one inflated", () => {
+  test("has only its last compressed field decompressed, if it has several", () => {
     const part = deflateRawSync(Buffer.alloc(64 * 2 ** 20));
     const fields = [part, part, deflateRawSync(Buffer.alloc(0))].map((deflated) => {
       return toBinary(RecordsSchema, create(RecordsSchema, { deflated: new Uint8Array(deflated) }));
@@ -342,8 +345,8 @@ describe("a long list of records", () => {
   });
 });
 
-describe("the cache", () => {
-  test("gives the same record for the same bytes, whatever frame they come in", () => {
+describe("the cache of decoded records", () => {
+  test("returns the same record object for the same bytes, in any kind of frame", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const sent: Frame[] = [
       { type: "rumors", records: [RECORD], first: true, unconfirmed: false },
@@ -364,7 +367,7 @@ describe("the cache", () => {
     expect(received[2]).toBe(received[0]);
   });
 
-  test("does not confuse a delta with the whole record of the same version", () => {
+  test("does not confuse a delta with the complete record of the same version", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const metadata = new Map([["a", { value: "b", version: 7 }]]);
     const change: SentRecord = { ...RECORD, metadata, sinceVersion: 6, deletedKeys: ["c"] };
@@ -395,7 +398,7 @@ describe("the cache", () => {
     }
   });
 
-  test("stores no bad record, which is dropped and counted each time", () => {
+  test("does not cache an invalid record, so that it is rejected and counted every time", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const bytes = rumors(status(9));
     for (let time = 0; time < 3; time += 1) {
@@ -412,7 +415,7 @@ describe("the failure note of a failed member", () => {
     [1, "port-closed"],
     [2, "silent"],
     [3, "rarely-answers"],
-  ])("has the code %i for %s in both directions", (failureCause, cause) => {
+  ])("encodes and decodes the code %i as the cause %s", (failureCause, cause) => {
     const bytes = rumors({ ...FAILED, failureCause });
     const { frame } = decode(bytes);
     expect(frame.records[0].failureNote).toEqual({ cause, by });
@@ -424,7 +427,7 @@ describe("the failure note of a failed member", () => {
     ["no failure note", { status: 3 }, undefined],
     ["text in place of an address", { ...FAILED, declaredBy: "call\nthis number" }, undefined],
     ["a failure note on a live member", { declaredBy: by, failureCause: 1 }, undefined],
-  ])("keeps a record with %s", (_, record, failureNote) => {
+  ])("does not cause its record to be rejected when there is %s", (_, record, failureNote) => {
     const { frame, rejections } = decode(rumors(record));
     expect(frame.records.map((each) => each.failureNote)).toEqual([failureNote]);
     expect(rejections).toEqual([]);

@@ -1,6 +1,6 @@
-// The native dialect: the frames of proto/gossip/v1/gossip.proto, to and from the core's messages.
-// The code is written by hand, because every message of every peer goes through here; the tests
-// compare it with what protobuf-es makes of the contract.
+// The wire format of the native protocol: converts between the frames of proto/gossip/v1/gossip.proto and the core's
+// types. The codec is written by hand for speed, because every message passes through it. The tests compare it with the
+// code that protobuf-es generates.
 
 import { ANY_INFLATION, type Inflation } from "../../base/core/caller-accounts.js";
 import type { RejectionCounter } from "../../base/core/rejection.js";
@@ -28,7 +28,7 @@ export class NativeCodec {
     this.#reader = new NativeFrameReader(limits, new NativeRecordsReader(limits, records));
   }
 
-  /** A frame as a message. */
+  /** Encodes a frame as one gRPC message. */
   encode(frame: Frame): Uint8Array {
     return this.#writer.write(frame);
   }

@@ -16,7 +16,7 @@ export function millisecondsOf(microseconds: number): number | undefined {
   return microseconds === 0 ? undefined : microseconds / 1_000;
 }
 
-/** Durations as one field with `tag`; nothing when there are none. */
+/** Writes durations as one packed field with the given tag. Writes nothing for an empty list. */
 export function writeDurations(
   writer: ByteWriter,
   tag: number,

@@ -1,4 +1,5 @@
-// Decodes and validates frames of the native protocol. Code behind this file trusts a frame to be well-formed.
+// Decodes and validates frames of the native protocol, so that the rest of the code can rely on frames being
+// well-formed.
 
 import { addressRejection } from "../../base/core/address-limits.js";
 import type { Inflation } from "../../base/core/caller-accounts.js";
@@ -48,7 +49,7 @@ import {
 const NOTHING = new Uint8Array(0);
 const KIND_TAGS: ReadonlySet<number> = new Set(Object.values(FRAME));
 
-/** Reads frames by one set of limits. */
+/** Decodes frames, and enforces the given limits. */
 export class NativeFrameReader {
   readonly #limits: NativeLimits;
   readonly #records: NativeRecordsReader;
@@ -148,7 +149,8 @@ export class NativeFrameReader {
     rejections: RejectionCounter,
   ): Kind | undefined {
     const { address, generation } = frame;
-    // Skip the allow list here: a hello from a disallowed address is refused later, with a reason.
+    // Skip the allow list here. A hello from a disallowed address is refused later, where the refusal can state its
+    // reason.
     const { maxAddressLength } = this.#limits;
     const reason = addressRejection(address, { maxAddressLength });
     if (reason === undefined && Number.isSafeInteger(generation)) return frame;
@@ -298,7 +300,8 @@ function readMessages(reader: ByteReader, end: number): Messages {
       continue;
     }
     const size = reader.size();
-    // A plain view, also of a Buffer: the message codec copies what is kept.
+    // Create a plain Uint8Array view, even if the input is a Buffer. No copy is needed, because the message codec
+    // copies whatever it keeps.
     data = new Uint8Array(buffer, byteOffset + reader.position, size);
     reader.position += size;
   }

@@ -1,4 +1,5 @@
-// The hand-written codec against the generated one: the same bytes for the same frames, both ways.
+// Compares the hand-written codec with the one that protobuf-es generates: both must encode a frame to the same bytes,
+// and ours must decode those bytes to the same frame.
 
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import fc from "fast-check";
@@ -202,7 +203,7 @@ function theirKind(frame: Frame): TheirKind {
   }
 }
 
-/** The same frame as protobuf-es encodes it. */
+/** Encodes a frame with protobuf-es. */
 function theirs(frame: Frame): Uint8Array {
   return toBinary(FrameSchema, create(FrameSchema, { kind: theirKind(frame) }));
 }
@@ -284,7 +285,7 @@ const link: fc.Arbitrary<LinkDetail> = fc.record({
   isLatestProbeTimely: fc.constantFrom(undefined, true, false),
 });
 
-/** Every kind of frame; lists of records that are too short to be compressed. */
+/** Generates frames of every kind. Lists of records are kept too short to be compressed. */
 const frames: fc.Arbitrary<Frame> = fc.oneof(
   fc.record({
     type: of("hello"),
@@ -347,7 +348,7 @@ const frames: fc.Arbitrary<Frame> = fc.oneof(
   fc.record({ type: of("links"), seq: uint32, links: fc.array(link, { maxLength: 4 }) }),
 );
 
-test("the path is that of the contract", () => {
+test("the gRPC path of a link matches the service in gossip.proto", () => {
   expect(LINK_METHOD).toBe("/gossip.v1.Gossip/Link");
 });
 
@@ -377,20 +378,21 @@ describe("every frame", () => {
     expect(rejections.take()).toEqual([]);
   });
 
-  test("is decoded from the middle of a larger buffer, as a socket gives it", () => {
+  test("is decoded from the middle of a larger buffer, as received from a socket", () => {
     fc.assert(
       fc.property(frames, fc.uint8Array(), fc.uint8Array(), (frame, before, after) => {
         const bytes = encode(frame);
         const buffer = Buffer.concat([before, bytes, after]);
         const decoded = decode(buffer.subarray(before.length, before.length + bytes.length));
-        // A piece of the message stream is read at once, and is not copied.
+        // Overwrite the buffer to check that the frame does not refer to it. A `messages` frame is exempt: its data is
+        // a view, which is consumed at once.
         if (frame.type !== "messages") buffer.fill(0xff);
         expect(decoded).toEqual(frame);
       }),
     );
   });
 
-  test("may have unknown fields from a later version", () => {
+  test("is decoded unchanged when it has unknown fields from a later release", () => {
     const later = Buffer.from("f8070afa0703616263fd0701020304f9070102030405060708", "hex");
     fc.assert(
       fc.property(frames, (frame) => {
@@ -414,19 +416,19 @@ describe("the record of a dead member", () => {
     expect(encode({ ...rumors, records: [sent] })).toEqual(encode(expected));
   });
 
-  test("has its expiry rounded up to the minute at which all peers forget", () => {
+  test("has its expiry rounded up to a multiple of ten minutes, so that all peers drop it together", () => {
     const told = { ...rumors, records: [{ ...sent, expiresAt: 91 }] };
     expect(decode(encode(told))).toEqual(expected);
   });
 
-  test("loses the metadata that an earlier version sends", () => {
+  test("has its metadata stripped on decoding, if an earlier release sent any", () => {
     expect(decode(theirs({ ...rumors, records: [sent] }))).toEqual(expected);
     const partial = { ...sent, sinceVersion: 1, deletedKeys: ["l"] };
     expect(decode(theirs({ ...rumors, records: [partial] }))).toEqual(expected);
   });
 });
 
-test("bytes that end in the middle of a frame yield no frame", () => {
+test("a truncated frame is not decoded, wherever it is cut", () => {
   const codec = new NativeCodec(DEFAULT_LIMITS);
   const bytes = encode({
     type: "indirect-probe",

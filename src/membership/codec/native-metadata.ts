@@ -13,13 +13,19 @@ const NO_KEYS: readonly string[] = [];
 
 let latest = NO_METADATA;
 
-/** The replicas of a service have the same metadata, if only their capabilities, so their records share it. */
+/**
+ * Reuses the previous record's metadata map if it is equal, to save memory. The replicas of a service usually have
+ * identical metadata, even if it is only their capabilities.
+ */
 function shared(entries: ReadonlyMap<string, MetadataEntry>): ReadonlyMap<string, MetadataEntry> {
   if (!isLatest(entries)) latest = entries;
   return latest;
 }
 
-/** The order of keys counts. Bytes are never the same, so an application that changes them changes one record. */
+/**
+ * Whether the entries equal the most recently decoded metadata, in the same key order. Byte values never compare equal
+ * and so are never shared: an application that mutates such a value affects only one record.
+ */
 function isLatest(entries: ReadonlyMap<string, MetadataEntry>): boolean {
   const keys = latest.keys();
   for (const [key, { value, version }] of entries) {
@@ -29,16 +35,16 @@ function isLatest(entries: ReadonlyMap<string, MetadataEntry>): boolean {
   return entries.size === latest.size;
 }
 
-/** Collects the entries of one record until one of them is bad. */
+/** Collects the metadata entries of one record, and stops at the first invalid entry. */
 export class MetadataReader {
   readonly #limits: NativeLimits;
   #entries: Map<string, MetadataEntry> | undefined;
   #deletedKeys: string[] | undefined;
   #bytes = 0;
   #ownKeys = 0;
-  /** The highest version of an entry. */
+  /** The highest version among the entries read so far. */
   highestVersion = 0;
-  /** Why the record must be rejected, if it must. */
+  /** The reason to reject the record, or undefined if all entries so far are valid. */
   rejection: RejectionReason | undefined;
 
   constructor(limits: NativeLimits) {
@@ -68,12 +74,12 @@ export class MetadataReader {
     }
     if (this.#entries?.has(key) || this.#deletedKeys?.includes(key)) return "key-malformed";
     if (entry.isDeleted) return this.#addDeleted(key);
-    // A value type from a later version.
+    // Skip an entry with an unknown value type, which comes from a later release.
     if (value === undefined) return undefined;
     this.#entries ??= new Map();
     this.#entries.set(key, { value, version });
     if (isOwn) this.#ownKeys += 1;
-    // The package's own keys have a small separate allowance.
+    // The package's reserved keys do not count towards `maxMetadataBytes`, as long as their values are small.
     if (!isOwn || entry.valueBytes > MAX_OWN_VALUE_BYTES)
       this.#bytes += keyBytes + entry.valueBytes;
     this.highestVersion = Math.max(this.highestVersion, version);

@@ -1,5 +1,5 @@
-// Values that the native protocol packs into byte fields, because separate fields would cost more: coded symbols,
-// hashes, and the lanes of a fingerprint.
+// Encodes and decodes the values that the native protocol packs into bytes fields, because separate protobuf fields
+// would be larger: the coded symbols of a sketch, record hashes, and the lanes of a fingerprint.
 
 import type { Fingerprint } from "../../base/core/fingerprint.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
@@ -8,7 +8,7 @@ import { MAX_FORMER_IDS } from "../core/discovery/cluster-ids.js";
 import type { RecordHash } from "../core/replication/exchange-frames.js";
 import type { CodedSymbol } from "../core/table/sketch.js";
 
-/** Symbols as a field with `tag`; nothing when there are none. */
+/** Writes symbols as one field with the given tag. Writes nothing for an empty list. */
 export function writeSymbols(
   writer: ByteWriter,
   tag: number,
@@ -25,7 +25,7 @@ export function writeSymbols(
   writer.close(start);
 }
 
-/** The symbols up to `end`. */
+/** Reads symbols up to offset `end`. */
 export function readSymbols(reader: ByteReader, end: number): CodedSymbol[] {
   const symbols: CodedSymbol[] = [];
   while (reader.position < end) {
@@ -38,7 +38,7 @@ export function readSymbols(reader: ByteReader, end: number): CodedSymbol[] {
   return symbols;
 }
 
-/** Hashes as a field with `tag`; nothing when there are none. */
+/** Writes record hashes as one field with the given tag. Writes nothing for an empty list. */
 export function writeHashes(writer: ByteWriter, tag: number, hashes: readonly RecordHash[]): void {
   if (hashes.length === 0) return;
   const start = writer.open(tag);
@@ -49,7 +49,7 @@ export function writeHashes(writer: ByteWriter, tag: number, hashes: readonly Re
   writer.close(start);
 }
 
-/** The hashes up to `end`, signed as in a sketch. */
+/** Reads record hashes up to offset `end`. Both halves are signed 32-bit integers, as in a sketch. */
 export function readHashes(reader: ByteReader, end: number): RecordHash[] {
   const hashes: RecordHash[] = [];
   while (reader.position < end) {
@@ -60,14 +60,14 @@ export function readHashes(reader: ByteReader, end: number): RecordHash[] {
   return hashes;
 }
 
-/** The lanes of a fingerprint as a field with `tag`. */
+/** Writes the four lanes of a fingerprint as one field with the given tag. */
 export function writeLanes(writer: ByteWriter, tag: number, lanes: Fingerprint["lanes"]): void {
   const start = writer.open(tag);
   for (const lane of lanes) writer.fixed32(lane);
   writer.close(start);
 }
 
-/** The lanes up to `end`. */
+/** Reads the four lanes of a fingerprint, which must end at offset `end`. */
 export function readLanes(reader: ByteReader, end: number): Fingerprint["lanes"] {
   const lane = (): number => reader.fixed32() >>> 0;
   const lanes: Fingerprint["lanes"] = [lane(), lane(), lane(), lane()];
@@ -75,7 +75,7 @@ export function readLanes(reader: ByteReader, end: number): Fingerprint["lanes"]
   return lanes;
 }
 
-/** Ids as a field with `tag`; nothing when there are none. */
+/** Writes cluster ids as one packed field with the given tag. Writes nothing for an empty list. */
 export function writeIds(writer: ByteWriter, tag: number, ids: readonly number[]): void {
   if (ids.length === 0) return;
   const start = writer.open(tag);
@@ -83,7 +83,10 @@ export function writeIds(writer: ByteWriter, tag: number, ids: readonly number[]
   writer.close(start);
 }
 
-/** Reads the ids up to `end`, or none if it is undefined. Skips invalid ids, and any more than a peer remembers. */
+/**
+ * Reads cluster ids up to offset `end`, which is undefined if the field is absent. Invalid ids are skipped, and reading
+ * stops at the number of ids that a peer remembers.
+ */
 export function readIds(reader: ByteReader, end: number | undefined): number[] {
   const ids: number[] = [];
   if (end === undefined) return ids;

@@ -1,6 +1,6 @@
-// Encodes and decodes the records in frames, and caches both results: a record is sent to many peers, and the same
-// rumor arrives from many. The same bytes give the same object, along with everything computed from it, such as its
-// hash.
+// Encodes and decodes the member records in frames, and caches the results of both: a record is sent to many peers, and
+// the same rumor arrives from many peers. Equal bytes decode to the same object, so values that are cached for that
+// object, such as its hash, are reused.
 
 import type { RejectionCounter } from "../../base/core/rejection.js";
 import { thrownText } from "../../base/core/thrown.js";
@@ -11,15 +11,18 @@ import type { MemberRecord, SentRecord } from "../core/table/member-record.js";
 import type { NativeLimits } from "./native-limits.js";
 import { readRecord, writeSent, writeWhole } from "./native-record-codec.js";
 
-/** A record without metadata takes about fifty bytes, so such records can fill every slot. */
+/**
+ * A record without metadata takes about fifty bytes, so the byte limit allows such records to fill every slot of the
+ * cache.
+ */
 const MEMORY_BOUNDS = { maxBytesEach: 4_096, maxBytes: 2 ** 24 };
 
 /** The records that are read from one frame. */
 export interface ReadRecords {
   readonly records: SentRecord[];
-  /** All records seen, including malformed ones. */
+  /** The number of records encountered, including malformed ones. */
   count: number;
-  /** The cache's hint for finding the next record. */
+  /** The previous record's cache entry, which the cache uses to predict the next record. */
   previous: Remembered<SentRecord> | undefined;
 }
 
@@ -28,7 +31,7 @@ export function noRecords(): ReadRecords {
   return { records: [], count: 0, previous: undefined };
 }
 
-/** A codec for one set of limits. */
+/** Encodes and decodes member records with a cache, and enforces the given limits. */
 export class NativeRecordCache {
   readonly #limits: NativeLimits;
   readonly #decoded = new DecodeCache<SentRecord>(MEMORY_BOUNDS);
@@ -39,10 +42,10 @@ export class NativeRecordCache {
     this.#limits = limits;
   }
 
-  /** A whole record as a field with `tag`. */
+  /** Writes a complete record as a field with the given tag. */
   write(writer: ByteWriter, tag: number, record: MemberRecord): void {
     if (record.metadata.size <= 1) {
-      // Writing such a record is as fast as looking it up.
+      // Skip the cache: with so little metadata, encoding is as fast as a lookup.
       const start = writer.open(tag);
       writeWhole(writer, record);
       return writer.close(start);
@@ -52,7 +55,7 @@ export class NativeRecordCache {
       this.#writer.reset();
       writeWhole(this.#writer, record);
       bytes = this.#writer.kept();
-      // A long record would be held twice, and is quick to encode again.
+      // Do not cache a long record. It would double the record's memory, and encoding it again is fast.
       if (bytes.length <= MEMORY_BOUNDS.maxBytesEach) this.#encoded.set(record, bytes);
     }
     writer.bytes(tag, bytes);

@@ -1,4 +1,5 @@
-// Encodes, decodes and validates records of the native protocol. Code behind this file trusts a record.
+// Encodes, decodes and validates member records of the native protocol, so that the rest of the code can rely on
+// records being well-formed.
 
 import { addressRejection } from "../../base/core/address-limits.js";
 import type { RejectionCounter, RejectionReason } from "../../base/core/rejection.js";
@@ -19,7 +20,7 @@ import { writeDeleted, writeEntry } from "./metadata-entry.js";
 import type { NativeLimits } from "./native-limits.js";
 import { MetadataReader } from "./native-metadata.js";
 
-// The tags of MemberRecord: the field's number times 8, and its wire type.
+// The tags of MemberRecord. A tag is the field number times 8, plus the wire type.
 const ADDRESS = 0x0a;
 const GENERATION = 0x10;
 const INCARNATION = 0x18;
@@ -32,7 +33,7 @@ const SINCE_VERSION = 0x48;
 const FAILURE_CAUSE = 0x50;
 const DECLARED_BY = 0x5a;
 
-/** By wire number. */
+/** The failure causes, indexed by their number on the wire. */
 const CAUSES: readonly FailureCause[] = ["unknown", "port-closed", "silent", "rarely-answers"];
 
 const STATUS_NUMBERS: Readonly<Record<RecordStatus, number>> = {
@@ -49,12 +50,12 @@ const STATUSES: readonly (RecordStatus | undefined)[] = [
   "forgotten",
 ];
 
-/** The fields of a whole record, without a tag. */
+/** Writes the fields of a complete record, without an enclosing tag. */
 export function writeWhole(writer: ByteWriter, record: MemberRecord): void {
   writeFields(writer, record, 0, []);
 }
 
-/** The fields of a whole record or a delta, without a tag. */
+/** Writes the fields of a complete record or a delta, without an enclosing tag. */
 export function writeSent(writer: ByteWriter, record: SentRecord): void {
   writeFields(writer, record, record.sinceVersion, record.deletedKeys);
 }
@@ -131,7 +132,10 @@ export function readRecord(
   return failureNote === undefined ? record : { ...record, failureNote };
 }
 
-/** A malformed note is dropped and its record kept, because releases that skip these fields keep the record too. */
+/**
+ * Returns a record's failure note, or undefined if it is malformed. The record itself is still accepted, because older
+ * releases, which skip these fields, accept it too.
+ */
 function failureNoteOf(
   { failureCause, declaredBy }: ReadRecord,
   limits: NativeLimits,
@@ -143,7 +147,7 @@ function failureNoteOf(
 /** Copies field by field: an object spread takes several times as long, and a join reads many records. */
 function recordOf(read: ReadRecord, status: RecordStatus): SentRecord {
   const { address, generation, incarnation, version, name, expiresAt, sinceVersion } = read;
-  // Earlier versions also send metadata, or metadata changes, for dead members.
+  // Ignore the metadata and metadata changes of a dead member, which earlier releases still send.
   const isLive = status === "live";
   return {
     address,
@@ -153,7 +157,8 @@ function recordOf(read: ReadRecord, status: RecordStatus): SentRecord {
     status,
     name,
     metadata: isLive ? read.metadata.entries : NO_METADATA,
-    // Round to the shared expiry, or some peers would drop the record before the rest and then learn it again.
+    // Round the expiry in the same way as all peers. Otherwise some peers would drop the tombstone earlier than others,
+    // and then receive it again.
     expiresAt: isLive ? 0 : sharedExpiry(expiresAt),
     sinceVersion: isLive ? sinceVersion : 0,
     deletedKeys: isLive ? read.metadata.deletedKeys : [],
@@ -208,7 +213,7 @@ function rejectionOf(read: ReadRecord, limits: NativeLimits): RejectionReason | 
   if (!areVersionsInRange(read, limits)) return "version-out-of-range";
   if (isTooLong(read.name, limits.maxNameBytes)) return "name-too-long";
   if (read.metadata.rejection !== undefined) return read.metadata.rejection;
-  // A whole record expresses a deleted key by omitting it.
+  // Only a delta may list deleted keys. A complete record just omits them.
   const isWhole = read.sinceVersion === 0;
   return isWhole && read.metadata.deletedKeys.length > 0 ? "key-malformed" : undefined;
 }

@@ -20,7 +20,7 @@ interface RecordsFields {
   deflatedEnd: number;
 }
 
-/** Reads records by one set of limits. */
+/** Decodes Records and Rumors frames, and enforces the given limits. */
 export class NativeRecordsReader {
   readonly #limits: NativeLimits;
   readonly #codec: NativeRecordCache;
@@ -56,7 +56,7 @@ export class NativeRecordsReader {
     return { type: "records", seq: fields.seq, records, last: fields.last };
   }
 
-  /** The Rumors up to `end`. */
+  /** Reads a Rumors frame that ends at offset `end`. */
   readRumors(reader: ByteReader, end: number, rejections: RejectionCounter): Rumors {
     const read = noRecords();
     let first = false;
@@ -72,7 +72,7 @@ export class NativeRecordsReader {
     }
     reader.expectEnd(end);
     const { records } = read;
-    // If a record was left out, the ages can no longer be matched to the records.
+    // Drop the ages if a record was rejected, because they are matched to the records by position.
     const isAgeOfEach = agesMs.length > 0 && agesMs.length === records.length;
     return isAgeOfEach
       ? { type: "rumors", records, first, unconfirmed, agesMs }

@@ -1,7 +1,7 @@
 // The tags of the frames in proto/gossip/v1/gossip.proto: a field's number times 8, plus its wire type (0 for varints,
 // 2 for length-delimited fields). The tests compare them with the generated code.
 
-/** The frame's kinds. All are messages. */
+/** The tag of each kind of frame. All of them are nested protobuf messages. */
 export const FRAME = {
   hello: 0x0a,
   probe: 0x12,
@@ -20,7 +20,7 @@ export const FRAME = {
   messages: 0xa2,
 } as const;
 
-/** Every frame that has a seq keeps it in this field. */
+/** The tag of the sequence number, which is the same in every frame that has one. */
 export const SEQ = 0x08;
 
 export const HELLO = {

@@ -1,4 +1,4 @@
-// Metadata with many keys is stored as bytes, and reads like the map that it was made from.
+// Tests that metadata with many keys is stored as bytes, and behaves like the Map from which it was built.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -14,7 +14,7 @@ const keys = fc.oneof(
   fc.constantFrom("__proto__", "constructor"),
 );
 
-test("packed metadata reads like the map that it was made from", () => {
+test("packed metadata returns the same keys, values and order as the Map from which it was built", () => {
   const many = fc.uniqueArray(fc.tuple(keys, entries), {
     selector: ([key]) => key,
     minLength: MANY_KEYS,

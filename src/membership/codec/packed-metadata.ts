@@ -1,12 +1,12 @@
-// Stores a member's metadata compactly: many keys as bytes, decoded on each access. As objects, 128 keys of a
-// few bytes would take a hundred times as much memory.
+// Stores metadata with many keys compactly, as encoded bytes that are decoded on each access. As objects, 128 keys of a
+// few bytes each would take a hundred times as much memory.
 
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { MANY_KEYS, type MetadataEntry } from "../core/table/member-record.js";
 import { readEntry, writeEntry } from "./metadata-entry.js";
 
-/** The tag of each entry; any will do. */
+/** An arbitrary tag for the packed entries. It is never sent. */
 const ENTRY = 0x0a;
 
 const WRITER = new ByteWriter();

@@ -1,4 +1,4 @@
-// How the detector answers indirect probes, and what it writes into a member's history.
+// Tests how the detector answers indirect probes, and what it records in a member's history.
 
 import { expect, test } from "vitest";
 import { forged, GENERATION } from "../../../../test/support/lone-node.js";
@@ -10,7 +10,7 @@ import {
   loneParts,
 } from "../../../../test/support/lone-parts.js";
 
-test("probes that are lost with their link count as late in a quality check", () => {
+test("a quality check counts a probe as late if the probe was lost when its link broke", () => {
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   linkedMember(parts, BOB);
@@ -29,7 +29,7 @@ test("probes that are lost with their link count as late in a quality check", ()
   expect(framesOn(parts, asker)).toMatchObject([{ type: "indirect-result", late: 5 }]);
 });
 
-test("the history says that a suspect was cleared by its answer", () => {
+test("a member's history records that a suspicion was cleared because the member answered", () => {
   const parts = loneParts();
   const link = linkedMember(parts, ALICE);
   parts.prober.probe(ALICE, 0);
@@ -40,7 +40,7 @@ test("the history says that a suspect was cleared by its answer", () => {
   expect(parts.history.of(ALICE).at(-1)).toMatchObject({ type: "cleared", reason: "it answered" });
 });
 
-test("an indirect probe for a member that just left reports the leave, even after its tombstone is dropped", () => {
+test("an indirect probe for a member that has just left is answered with its leave record, even after its tombstone is dropped", () => {
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   const left = forged(BOB, { status: "left" });

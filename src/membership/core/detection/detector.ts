@@ -1,6 +1,6 @@
-// Failure detection by suspicion. When a member does not answer, all its watchers probe it at once. It is
-// declared failed only if most of them confirm, or if nobody contradicts for a long time. This combines SWIM's
-// indirect probe and suspicion, with Lifeguard's decay and local health.
+// Detects failures through suspicion. When a member does not answer, its other watchers are asked to probe it. It is
+// declared failed only if most of them confirm the silence, or if no watcher reaches it for a long time. This combines
+// SWIM's indirect probe and suspicion with Lifeguard's decaying suspicion timeout and local health.
 
 import { parseAddress } from "../../../base/core/address.js";
 import { hashText } from "../../../base/core/fingerprint.js";
@@ -34,16 +34,18 @@ import {
   type SuspicionContext,
 } from "./suspicion.js";
 
-/** Maximum number of concurrent suspects for a peer without recent acks. */
+/**
+ * The maximum number of concurrent suspects for a peer that has received no acks recently, or that was itself declared
+ * failed.
+ */
 const FEW_SUSPECTS = 8;
-/** Maximum number of concurrent suspects that are merely silent. */
+/** The maximum number of concurrent suspects. A member whose port is closed is suspected even beyond this limit. */
 const MANY_SUSPECTS = 64;
-/** A healthy peer finds a port closed within this time. */
+/** The time in which a peer that is not overloaded confirms that a port is closed. */
 const USUAL_CHECK_MS = 2 * SECOND_PORT_PROBE_MS;
-/** The failure reason of a member that answers only now and then. */
+/** The failure reason of a member that fails a quality check, because it answers only intermittently. */
 export const QUALITY_CHECK_REASON = "answers too rarely";
 
-/** The dependencies of {@link Detector}. */
 export interface DetectorContext
   extends ModuleContext<"table" | "wallClock" | "history" | "memberEvents" | "warnings" | "links"> {
   readonly control: LinkControl;
@@ -59,11 +61,11 @@ export class Detector implements Module {
   readonly #isolation: Isolation;
   readonly #suspicionContext: SuspicionContext;
   readonly #suspicions = new Map<string, Suspicion>();
-  /** When a member last died or was forgotten. */
+  /** The last time that any member died or was forgotten. */
   #deadAtMs = Number.NEGATIVE_INFINITY;
   readonly #checks: ReachabilityChecks;
   readonly #qualityChecks: QualityChecks;
-  /** When another watcher last asked us about a member. That watcher coordinates the suspicion. */
+  /** For each member, when another watcher last asked us to probe it. That watcher coordinates the suspicion. */
   readonly #askedAtMs = new Map<string, number>();
   /** When a suspicion of each member was last cleared. */
   readonly #clearedAtMs = new Map<string, number>();
@@ -75,7 +77,8 @@ export class Detector implements Module {
 
   readonly facts: FactHandlers = {
     period: (_, now) => this.#proveOwnNetwork(now),
-    // If all peers had been silent, the running suspicions restart.
+    // If this is the first frame after a period in which we received nothing from anyone, restart the running
+    // suspicions, because the fault may have been ours.
     heard: (_, now) => {
       if (!this.#isolation.onHeard(now)) return;
       for (const suspicion of this.#suspicions.values()) suspicion.onHeardAgain(now);
@@ -102,13 +105,15 @@ export class Detector implements Module {
     },
     "member-changed": ({ change }, now) =>
       this.#onRecordChanged(change.address, change.isListed, now),
-    // Silence during our own stall says nothing about the others.
+    // Extend all deadlines by the stall, because silence while this process was paused is no evidence against other
+    // members.
     stalled: ({ durationMs }) => {
       for (const suspicion of this.#suspicions.values()) suspicion.delayBy(durationMs);
       this.#checks.delayBy(durationMs);
       this.#qualityChecks.delayBy(durationMs);
     },
-    // We may have slept for longer than our clock shows, so all earlier results are out of date.
+    // After a forward jump of the wall clock, this machine may have slept for longer than the monotonic clock shows, so
+    // the suspicions' results so far are stale.
     "clock-stepped": ({ byMs }, now) => {
       if (byMs > 0) for (const suspicion of this.#suspicions.values()) suspicion.onSlept(now);
     },
@@ -161,7 +166,7 @@ export class Detector implements Module {
       onReachedBy: (watcher, address, now) => {
         const message = `${table.own.address} cannot reach ${address}, though ${watcher} can: check the routes and firewalls between the two`;
         context.warnings.raise("member-unreachable", address, message, now, "may-settle");
-        // Messages go through other members only when there is no link.
+        // Close the hung link, because messages are routed through other members only when there is no direct link.
         context.control.closeHung(address);
       },
       declareFailed: (...declared) => this.#declareFailed(...declared),
@@ -187,18 +192,21 @@ export class Detector implements Module {
       this.#context.warnings.clear("member-unreachable", address);
       this.#qualityChecks.onResult(address, true, now);
     } else {
-      // Dead members never answer, so the fault is ours or our network's.
+      // The ack arrived late. A dead member would not have answered at all, so the fault lies with this peer or its
+      // network.
       this.#isolation.onOwnFault(now);
     }
     this.#onAnswered(address, now);
   }
 
-  /** The member did not answer in time. */
+  /** Handles a probe that the member did not answer in time. */
   #onMissed(address: string, now: number): void {
     const { table, history, links, timing } = this.#context;
-    // For a dead member this is no news, and would push the cause of its death out of the history.
+    // Record the miss only for a live member. For a dead member it is expected, and would push the cause of death out
+    // of the bounded history.
     if (table.live(address) !== undefined) history.add(address, { type: "probe-missed" }, now);
-    // An ack that waits behind the member's own messages shows a full line, not a lossy one.
+    // If the member has recently sent us bulk data, its ack may be queued behind that data. The link is then saturated
+    // and not lossy, so the quality check counts the probe as timely.
     const isLineFull = links
       .allTo(address)
       .some(({ bulkAtMs }) => now - bulkAtMs < timing.linkTimeoutMs);
@@ -207,10 +215,10 @@ export class Detector implements Module {
     else this.#onResult(address, "silent", [], 0, now);
   }
 
-  /** Another watcher asks us to check a member. */
+  /** Handles another watcher's request to probe a member. */
   #onIndirectProbe(link: LinkState, ask: IndirectProbe, now: number): void {
     const { table, counters } = this.#context;
-    // The asker has stopped waiting.
+    // Drop the request if we are working through a backlog: it is stale, and its sender has stopped waiting.
     if (this.#context.control.congestion.isCatchingUp(now)) return;
     counters.indirectProbesServed += 1;
     const { address, seq, qualityCheck } = ask;
@@ -223,7 +231,8 @@ export class Detector implements Module {
       return this.#answer(asker, "silent", 0);
     }
     if (entry.record.generation > ask.generation) return this.#answer(asker, "reachable", 0);
-    // The member left, but the asker has only seen its links end.
+    // Send the leave record, because the requester has only seen the member's links close and does not know that it
+    // left.
     if (entry.record.status === "left")
       this.#context.control.sendRecord(link, entry.record, entry.isDoubted);
     remember(this.#askedAtMs, address, COORDINATOR_PATIENCE_MS, now);
@@ -234,7 +243,7 @@ export class Detector implements Module {
     else this.#checks.begin(address, asker, now);
   }
 
-  /** A watcher answers our indirect probe. */
+  /** Handles a watcher's answer to our indirect probe. */
   #onIndirectResult(link: LinkState, answer: IndirectResult, now: number): void {
     const watcher = link.address;
     if (watcher === undefined) return;
@@ -244,7 +253,10 @@ export class Detector implements Module {
     }
   }
 
-  /** The member's record changed. That ends an old suspicion, and the quality check of a member that is now dead. */
+  /**
+   * Handles a change of a member's record. It ends a suspicion that concerned the previous record, and ends the quality
+   * check of a member that has died.
+   */
   #onRecordChanged(address: string, isListed: boolean, now: number): void {
     if (isListed) this.#qualityChecks.onListed(address, now);
     else {
@@ -268,7 +280,10 @@ export class Detector implements Module {
     }
   }
 
-  /** Time counts against a suspect only while others ack our probes, so we probe a member that should answer. */
+  /**
+   * Probes a random healthy member to verify our own connectivity. A suspicion's timeout advances only while other
+   * members acknowledge our probes.
+   */
   #proveOwnNetwork(now: number): void {
     if (this.#suspicions.size === 0) return;
     const { random } = this.#context;
@@ -302,7 +317,8 @@ export class Detector implements Module {
     if (result === "reachable") return this.#onAnswered(address, now);
     const suspicion = this.#suspicions.get(address);
     if (suspicion === undefined) return this.#suspect(address, result, tookMs, now);
-    // The fact that ends the suspicion of an earlier boot may still be queued.
+    // Ignore the result if the suspicion concerns an earlier process of the member. The event that ends that suspicion
+    // may still be queued.
     const record = this.#context.table.live(address)?.record;
     if (record === undefined || !suspicion.isOf(record)) return;
     suspicion.ownResult = result;
@@ -313,10 +329,12 @@ export class Detector implements Module {
     const { table, history, counters, memberEvents } = this.#context;
     const record = table.live(address)?.record;
     if (record === undefined || address === table.own.address) return;
-    // A peer without recent acks, or that was declared failed itself, doubts itself first.
+    // A peer that has no recent acks, or was itself declared failed, is more likely at fault than the others. It
+    // therefore suspects only a few members at a time.
     const isInDoubt = table.isDeclaredFailed || !this.#isolation.isProven(now);
     if (this.#suspicions.size >= FEW_SUSPECTS && isInDoubt) return;
-    // More suspicions than can end in a declaration only add traffic; a closed port is soon settled.
+    // Further suspicions would only add traffic, without leading to declarations. A closed port is exempt, because its
+    // suspicion is resolved quickly.
     if (this.#suspicions.size >= MANY_SUSPECTS && result !== "refused") return;
     counters.suspicions += 1;
     const reason = result === "refused" ? "its port is closed" : "it does not answer";
@@ -330,17 +348,22 @@ export class Detector implements Module {
     suspicion.evaluate(now);
   }
 
-  /** One suspicion coordinator is enough; the others wait for its outcome. */
+  /**
+   * Returns how long to wait before sending indirect probes. One coordinator per suspicion is enough, so the other
+   * watchers delay their requests and wait for its outcome.
+   */
   #askDelayMs(address: string, result: Confirmation, checkMs: number, now: number): number {
     const askedAtMs = this.#askedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
     if (now - askedAtMs < COORDINATOR_PATIENCE_MS) return COORDINATOR_PATIENCE_MS;
     if (result !== "refused") return 0;
-    // The watchers that saw its link break start one after another.
+    // All watchers see a crashed member's link break at the same time. Stagger them, in an order given by a hash of
+    // their addresses.
     const { table } = this.#context;
     const hashOf = (watcher: string) => hashText(`${address} ${watcher}`, 0);
     const own = hashOf(table.own.address);
     const before = [...table.otherWatchersOf(address)].filter((watcher) => hashOf(watcher) < own);
-    // If our port probes were slow, the first question is too, and after a short step all would dial all.
+    // Lengthen the stagger if our own port probes were slow, because the first coordinator's request is then probably
+    // slow too. With a short stagger, every watcher would dial all the other watchers.
     const stepMs = Math.min(2 * (checkMs - USUAL_CHECK_MS), COORDINATOR_PATIENCE_MS);
     return before.length * Math.max(COORDINATOR_STEP_MS, stepMs);
   }
@@ -367,9 +390,10 @@ export class Detector implements Module {
   }
 
   /**
-   * Members that hear only each other confirm each other's suspicions, and replace the watchers that they suspect. So
-   * the confirmations must far outnumber the members that do not answer us. In a full mesh, every receiver of the
-   * declaration watches the member itself.
+   * Whether this peer and the confirming watchers may be a small group that can only hear each other. Such members
+   * confirm each other's suspicions, and replace the watchers that they suspect with one another. So the confirmations
+   * must be more than twice the number of members that do not answer us. A full mesh needs no such check, because every
+   * receiver of the declaration watches the member itself.
    */
   #mayBeDeaf(address: string, asked: Iterable<string>, confirming: readonly string[]): boolean {
     if (this.#context.table.liveCount <= FULL_MESH_MEMBERS) return false;
@@ -378,7 +402,11 @@ export class Detector implements Module {
     return confirming.length <= 2 * unheard.size;
   }
 
-  /** Containers on one machine have different hosts, but then the watcher's own acks are late too. */
+  /**
+   * Whether a watcher's good result may veto a quality check of the member. The watcher must be trusted, and must not
+   * be on the member's host, unless this peer is too. Containers on one machine have different host addresses and
+   * escape this test, but such a watcher's own acks to us are late too, so it is not trusted.
+   */
   #mayVeto(watcher: string, address: string): boolean {
     const isBeside = (other: string): boolean =>
       parseAddress(other)?.host === parseAddress(address)?.host;
@@ -387,7 +415,10 @@ export class Detector implements Module {
     );
   }
 
-  /** A declaration that most watchers have not agreed on waits as a failure report. */
+  /**
+   * Declares a member failed. If most watchers have not confirmed the failure, it is only spread as a failure report,
+   * which the member has time to refute.
+   */
   #declareFailed(address: string, { cause, reason, isAgreed }: Declaration, now: number): void {
     const { table, wallClock, rumorSender, history, counters, outbox } = this.#context;
     counters.failuresDeclared += 1;
@@ -402,7 +433,11 @@ export class Detector implements Module {
     table.forgetExcess();
   }
 
-  /** A cut-off peer suspects only a few members at a time, so unlisting only suspects would take a minute for each few. */
+  /**
+   * Marks a suspect as unreachable because this peer is isolated. If no frame has arrived for a long time, all live
+   * members are marked at once. An isolated peer suspects only a few members at a time, so marking only suspects would
+   * take a minute for each batch.
+   */
   #setOutOfReach(suspect: string, now: number): void {
     const { table, history } = this.#context;
     const addresses = new Set([suspect]);

@@ -1,5 +1,6 @@
-// Decides whether this peer is cut off, rather than the others dead. Only a peer that gets acks may declare
-// failures; a peer without acks probes some members, and waits far longer.
+// Decides whether silence means that this peer is isolated, and not that the other members are dead. Only a peer that
+// receives acks may declare failures. A peer without acks probes a few members to test its connectivity, and waits far
+// longer.
 
 import type { NativeTiming } from "../../../base/core/native-timing.js";
 import { ISOLATION_PAUSE_MS } from "../../../base/core/native-timing.js";
@@ -8,12 +9,14 @@ import type { LinkTable } from "../links/link-table.js";
 import type { MembershipTable } from "../table/membership-table.js";
 import type { LocalHealth } from "./local-health.js";
 
-/** With at most this many other members, silence from all of them is no reason for a peer to doubt itself. */
+/**
+ * With at most this many other members, it is plausible that all of them have failed, so a peer does not wait for the
+ * long isolation timeout.
+ */
 const FEW_OTHERS = 2;
-/** The number of members that a peer probes at once to learn whether it is cut off. */
+/** The number of members that a peer probes at once to test whether it is isolated. */
 const ASKED_AT_ONCE = 3;
 
-/** The dependencies of {@link Isolation}. */
 export interface IsolationContext {
   readonly table: MembershipTable;
   readonly health: LocalHealth;
@@ -24,14 +27,22 @@ export interface IsolationContext {
   probe(address: string, now: number): void;
 }
 
-/** What one peer knows of its own connection to the others. */
+/** Tracks the evidence of whether this peer's own network connection works. */
 export class Isolation {
-  /** When the fault was last seen to be ours: an answer came late, or others reached our suspect. */
+  /**
+   * When this peer was last found to be at fault: an ack arrived late, or another watcher reached a member that we
+   * suspected.
+   */
   faultAtMs = Number.NEGATIVE_INFINITY;
   readonly #context: IsolationContext;
-  /** When we sent our latest request that was answered in time, which proves our own health. */
+  /**
+   * The send time of our latest request that was answered in time. It proves that our connection worked at that time.
+   */
   #provenAtMs = Number.NEGATIVE_INFINITY;
-  /** When a port was last found open or closed. That proves that the network works, but not that messages pass. */
+  /**
+   * When a port probe last found a port open or closed. Either result proves that the network works, but not that
+   * frames get through.
+   */
   #portProbedAtMs = Number.NEGATIVE_INFINITY;
   #heardAtMs = Number.NEGATIVE_INFINITY;
   #askAtMs = Number.NEGATIVE_INFINITY;
@@ -46,12 +57,12 @@ export class Isolation {
     this.#provenAtMs = Math.max(this.#provenAtMs, sentAtMs);
   }
 
-  /** A port was found open or closed: either way the network brought us an answer. */
+  /** Records that a port probe found a port open or closed. In both cases the network delivered a response. */
   onPortAnswered(now: number): void {
     this.#portProbedAtMs = now;
   }
 
-  /** A frame arrived from some peer. Returns true if all had been silent. */
+  /** Records that a frame arrived from any peer. Returns true if no frame had arrived for the last two ping periods. */
   onHeard(now: number): boolean {
     const wasDeaf = this.#heardAtMs < this.#latelyMs(now);
     this.#heardAtMs = now;
@@ -63,14 +74,14 @@ export class Isolation {
     this.#context.health.onOwnFault();
   }
 
-  /** True when somebody answered us lately. */
+  /** Whether a request or a port probe of ours was answered within the last two ping periods. */
   isProven(now: number): boolean {
     return Math.max(this.#provenAtMs, this.#portProbedAtMs) >= this.#latelyMs(now);
   }
 
   /**
-   * True if a peer answered us recently, and after the suspicion began. For a closed port, any answer from the network
-   * is enough.
+   * Whether a request that we sent recently, and after the suspicion began, was answered in time. If the suspect's port
+   * is closed, the result of any port probe is enough.
    */
   isProvenSince(startedAtMs: number, isPortClosed: boolean, now: number): boolean {
     const sinceMs = Math.max(this.#latelyMs(now), Math.min(startedAtMs, now - 1));
@@ -78,20 +89,29 @@ export class Isolation {
     return isPortClosed && this.#portProbedAtMs >= sinceMs;
   }
 
-  /** True if we have gone without acks for long enough that the fault must be ours. We then stop listing the others. */
+  /**
+   * Whether we have gone without acks for so long that this peer must be isolated. It then marks the other members as
+   * unreachable.
+   */
   isCutOff(unansweredMs: number, now: number): boolean {
     const { table, timing } = this.#context;
     if (table.liveCount - 1 <= FEW_OTHERS) return unansweredMs >= timing.maxSuspicionMs;
-    // A peer that hears anything, however rarely, is not cut off.
+    // A peer that receives any frames, however rarely, is not isolated.
     return unansweredMs >= timing.isolationMs && this.hearsNobody(now);
   }
 
-  /** True if no frame has arrived for so long that all members are out of reach, whether we have probed them or not. */
+  /**
+   * Whether no frame has arrived for `isolationMs`. All members then count as unreachable, even those that we have not
+   * probed.
+   */
   hearsNobody(now: number): boolean {
     return now - this.#heardAtMs >= this.#context.timing.isolationMs;
   }
 
-  /** Probes a few members, linked ones first, at growing intervals. */
+  /**
+   * Probes a few random members to test our connectivity, preferring linked members. Repeated calls are throttled with
+   * a backoff.
+   */
   askOthers(now: number): void {
     const { table, random, probe, timing } = this.#context;
     if (this.isProven(now)) this.#attempts = 0;
@@ -110,7 +130,7 @@ export class Isolation {
     }
   }
 
-  /** The linked members that we do not suspect. */
+  /** Returns the members that we have a link to and do not suspect. */
   answering(): string[] {
     const { table, links } = this.#context;
     return links.readyAddresses().filter((address) => table.get(address)?.isSuspected !== true);

@@ -1,24 +1,25 @@
-// Lifeguard's local health: how far a peer trusts its own timers. It worsens when others contradict this peer's
-// results or its event loop is late; the peer then waits longer before it blames a member.
+// Lifeguard's local health: a measure of how likely it is that missed acks are this peer's own fault. The score rises
+// when other watchers contradict this peer's results, or when its event loop is late. The peer then waits longer before
+// it declares a member failed.
 
-/** The worst health. */
+/** The highest, and worst, local health score. */
 const WORST = 8;
 
 /** A score from 0 (good) to {@link WORST}. */
 export class LocalHealth {
   score = 0;
 
-  /** What timeouts are multiplied by. */
+  /** The factor by which timeouts are multiplied. */
   get factor(): number {
     return 1 + this.score;
   }
 
-  /** An answer came in time. */
+  /** Lowers the score, because an ack arrived in time. */
   onTimely(): void {
     this.score = Math.max(0, this.score - 1);
   }
 
-  /** This peer was late, or found a member silent that answers others. */
+  /** Raises the score, because this peer was slow, or got no answer from a member that other watchers can reach. */
   onOwnFault(): void {
     this.score = Math.min(WORST, this.score + 1);
   }

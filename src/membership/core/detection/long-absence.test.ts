@@ -1,4 +1,4 @@
-// After a large clock jump, a peer uses its links to decide whether it slept.
+// Tests how a peer uses its links to decide whether it slept, after a large jump of the wall clock.
 
 import { expect, test } from "vitest";
 import { forged } from "../../../../test/support/lone-node.js";
@@ -12,7 +12,7 @@ import {
 } from "../../../../test/support/lone-parts.js";
 import { addressOf } from "../../../../test/support/native-records.js";
 
-test("a peer slept if its earlier links stay silent for the link timeout", () => {
+test("after a large clock jump, a peer concludes that it slept if its older links stay silent for the link timeout", () => {
   const parts = loneParts();
   const { absence, timing } = parts;
   linkedMember(parts, ALICE);
@@ -22,7 +22,7 @@ test("a peer slept if its earlier links stay silent for the link timeout", () =>
   expect(absence.onHeard(fresh, undefined, timing.linkTimeoutMs + 1)).toBe(true);
 });
 
-test("silent links outvote one that answers, unless their members are dead", () => {
+test("after a large clock jump, a majority of silent links indicates a sleep, but links to failed members do not count", () => {
   for (const status of ["live", undefined, "failed"] as const) {
     const parts = loneParts();
     const link = linkedMember(parts, ALICE);

@@ -1,27 +1,32 @@
-// Detects that this peer was asleep or cut off for longer than tombstones last. It then cannot know which of
-// its members died and were forgotten meanwhile, so it shares its list with nobody.
+// Detects that this peer was asleep or isolated for longer than tombstones are kept. It then cannot know which of its
+// members died and were forgotten during that time, so it must not share its member list.
 
 import type { LinkState } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { Prober } from "./prober.js";
 
-/** The dependencies of {@link LongAbsence}. */
 export interface LongAbsenceContext extends ModuleContext<"links" | "former" | "table"> {
   readonly prober: Prober;
 }
 
-/** Tracks how long a peer has heard from nobody. */
+/** Tracks how long this peer has gone without receiving a frame, including time spent asleep. */
 export class LongAbsence implements Module {
   readonly #context: LongAbsenceContext;
   /** When a frame last arrived from any peer. */
   #heardAtMs: number;
-  /** How long we slept since then, assuming that the clock was not simply set. */
+  /**
+   * How long this machine has slept since `#heardAtMs`, assuming that the wall-clock jumps were sleeps and not clock
+   * adjustments.
+   */
   #sleptMs = 0;
   /** When we first noticed the sleep. */
   #sleptAtMs = Number.NEGATIVE_INFINITY;
-  /** The earlier links, by id, that have not yet proved to be alive; undefined if none was probed. */
+  /**
+   * The links from before the clock jump that were probed and have not answered yet, as a map from link id to address.
+   * Undefined if no probes were sent.
+   */
   #asked: Map<number, string> | undefined;
-  /** The number of links that have proved to be alive. */
+  /** The number of links from before the clock jump that have answered a probe since. */
   #outlasting = 0;
 
   readonly facts: FactHandlers = {
@@ -42,7 +47,10 @@ export class LongAbsence implements Module {
     return now - this.#heardAtMs + this.#sleptMs > this.#context.timing.deadRetentionMs;
   }
 
-  /** The wall clock jumped ahead by `byMs`. The machine slept, unless our links turn out to be alive. */
+  /**
+   * Handles a jump of the wall clock by `byMs`. A forward jump is assumed to be a sleep. If the sleep would be long,
+   * the existing links are probed: if they are still alive, the clock was only adjusted.
+   */
   onStep(byMs: number, now: number): void {
     if (byMs <= 0) return;
     if (this.#sleptMs === 0) this.#sleptAtMs = now;
@@ -55,8 +63,8 @@ export class LongAbsence implements Module {
   }
 
   /**
-   * A frame arrived on a link; `answered` is the sequence number if it is a probe's ack. Returns true if our member
-   * list must be discarded.
+   * Handles a frame that arrived on a link. If it is a probe's ack, `answered` is its sequence number. Returns true if
+   * our member list must be discarded.
    */
   onHeard(link: LinkState, answered: number | undefined, now: number): boolean {
     if (this.#sleptMs > 0 && !this.#isSettled(link, answered, now)) return false;
@@ -67,7 +75,10 @@ export class LongAbsence implements Module {
     return isLong;
   }
 
-  /** We learn the list anew, and dial our former members. */
+  /**
+   * Drops all live members from the table, and dials them as former members, so that the list is rebuilt from other
+   * peers.
+   */
   #discardList(now: number): void {
     const { table, former, timing } = this.#context;
     const reason = "nobody was heard for longer than the dead are remembered";
@@ -75,15 +86,17 @@ export class LongAbsence implements Module {
     former.addAll(addresses, timing.deadRetentionMs, now);
   }
 
-  /** Whether we now know if we slept. */
+  /** Whether, given this frame, we can decide if the clock jump was a sleep. */
   #isSettled(link: LinkState, answered: number | undefined, now: number): boolean {
-    // A frame on such a link may have arrived before a sleep and waited. An answer to a later probe cannot have.
+    // Only the ack of a probe that was sent after the jump proves that an old link is alive. Any other frame may have
+    // been buffered since before the sleep.
     const isOutlasting = this.#isFromBefore(link) && this.#isAskedSince(link, answered);
     if (this.#asked === undefined) return isOutlasting || !this.#isFromBefore(link);
     if (isOutlasting && this.#asked.delete(link.id)) this.#outlasting += 1;
     const silent = this.#silent(this.#asked);
     if (this.#outlasting > 0 && this.#outlasting >= silent.length) {
-      // The clock was set. A minority of links does not prove that, because their other ends may have slept too.
+      // At least half of the old links are alive, so the clock was adjusted and we did not sleep. A minority would not
+      // prove that, because their remote ends may have slept along with us.
       this.#sleptMs = 0;
       return true;
     }
@@ -91,7 +104,8 @@ export class LongAbsence implements Module {
   }
 
   /**
-   * The links that have not answered, except those to dead members: a machine that vanishes does not close its links.
+   * Returns the probed links that have not answered. Links to dead members are excluded: a host that vanishes does not
+   * close its links, so their silence says nothing about us.
    */
   #silent(asked: ReadonlyMap<number, string>): number[] {
     return Array.from(asked)
@@ -99,7 +113,10 @@ export class LongAbsence implements Module {
       .map(([id]) => id);
   }
 
-  /** True while half of the earlier links may still prove that we did not sleep. */
+  /**
+   * Whether it is worth waiting longer: the link timeout has not passed, and enough old links are still open for half
+   * of them to answer.
+   */
   #maySettle(silent: readonly number[], now: number): boolean {
     if (silent.length === 0 || now - this.#sleptAtMs > this.#context.timing.linkTimeoutMs)
       return false;

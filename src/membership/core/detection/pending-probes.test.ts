@@ -18,7 +18,7 @@ function setup() {
   };
 }
 
-test("an answer ends the probe with its number, once, and only on the link it was sent on", () => {
+test("an ack completes the probe with its sequence number only once, and only if it arrives on the probe's link", () => {
   const { probes, toBob, toCarol } = setup();
   const probe = probes.begin(BOB, toBob, true, 500, NOW);
   expect(probe).toMatchObject({ address: BOB, linkId: toBob.id, sentAtMs: NOW, deadlineMs: 1_500 });
@@ -29,7 +29,7 @@ test("an answer ends the probe with its number, once, and only on the link it wa
   expect(probes.size).toBe(0);
 });
 
-test("a link counts as probed until the probe is answered or missed, whichever member is probed", () => {
+test("isProbingOn is true for a link until its probe is answered or times out, whichever member the probe is for", () => {
   const { probes, toBob, toCarol } = setup();
   const { seq, isExchange } = probes.begin(BOB, toBob, false, 500, NOW);
   expect(isExchange).toBe(false);
@@ -42,7 +42,7 @@ test("a link counts as probed until the probe is answered or missed, whichever m
   expect(probes.isProbingOn(toBob.id)).toBe(false);
 });
 
-test("a link counts as comparing lists until the exchange is answered or missed, but not for a plain probe", () => {
+test("isComparingOn is true for a link until its exchange is answered or times out, and false for a plain probe", () => {
   const { probes, toBob, toCarol } = setup();
   probes.begin(BOB, toBob, false, 500, NOW);
   expect(probes.isComparingOn(toBob.id)).toBe(false);
@@ -64,12 +64,12 @@ test("no sequence number is issued twice", () => {
     probes.nextSeq(),
   ];
   expect(new Set(numbers).size).toBe(4);
-  // 0 is reserved for unrequested records.
+  // The sequence number 0 is reserved for records that are sent without a request.
   expect(numbers).not.toContain(0);
 });
 
 describe("a probe that times out", () => {
-  test("is missed at its deadline, once", () => {
+  test("is reported as missed exactly once, at its deadline", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     expect(probes.nextAtMs()).toBe(1_500);
@@ -81,14 +81,14 @@ describe("a probe that times out", () => {
     expect(probes.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
   });
 
-  test("is still ended by a late answer", () => {
+  test("still accepts a late ack", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     probes.takeMissed(1_500);
     expect(probes.end(probe.seq, toBob.id)).toMatchObject({ isMissed: true });
   });
 
-  test("is eventually forgotten", () => {
+  test("is dropped 30 seconds after it was sent", () => {
     const { probes, toBob } = setup();
     const { seq } = probes.begin(BOB, toBob, true, 500, NOW);
     probes.takeMissed(NOW + FORGOTTEN_MS - 1);
@@ -98,7 +98,7 @@ describe("a probe that times out", () => {
     expect(probes.end(seq, toBob.id)).toBeUndefined();
   });
 
-  test("is reported as missed even if it is first checked when it is due to be forgotten", () => {
+  test("is still reported as missed if the first timeout check comes when it is already due to be dropped", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     expect(probes.takeMissed(NOW + FORGOTTEN_MS)).toEqual([probe]);
@@ -106,7 +106,7 @@ describe("a probe that times out", () => {
   });
 });
 
-test("the next timeout is the earliest deadline", () => {
+test("nextAtMs returns the earliest deadline among the pending probes", () => {
   const { probes, toBob, toCarol } = setup();
   probes.begin(BOB, toBob, true, 900, NOW);
   const first = probes.begin(CAROL, toCarol, true, 500, NOW);
@@ -116,7 +116,7 @@ test("the next timeout is the earliest deadline", () => {
   expect([probes.isProbing(BOB), probes.isProbing(CAROL)]).toEqual([true, false]);
 });
 
-test("closing a link ends all its probes, including missed ones", () => {
+test("closing a link removes all its probes, including those that have timed out", () => {
   const { probes, toBob, toCarol } = setup();
   const missed = probes.begin(BOB, toBob, true, 100, NOW);
   probes.takeMissed(1_200);
@@ -127,7 +127,7 @@ test("closing a link ends all its probes, including missed ones", () => {
   expect(probes.end(other.seq, toCarol.id)).toBe(other);
 });
 
-test("a probe with a long timeout is not forgotten before it is missed", () => {
+test("a probe whose timeout is longer than the retention for late acks is kept until it times out", () => {
   const { probes, toBob } = setup();
   const probe = probes.begin(BOB, toBob, true, 2 * FORGOTTEN_MS, NOW);
   expect(probes.takeMissed(NOW + FORGOTTEN_MS)).toEqual([]);
@@ -135,7 +135,7 @@ test("a probe with a long timeout is not forgotten before it is missed", () => {
 });
 
 describe("the outcome of an exchange", () => {
-  test("is taken from the answer if that came in time", () => {
+  test("is counted from a timely ack, and a plain probe is not counted", () => {
     const { probes, toBob } = setup();
     const exchange = probes.begin(BOB, toBob, true, 500, NOW);
     const probe = probes.begin(BOB, toBob, false, 500, NOW);
@@ -146,7 +146,7 @@ describe("the outcome of an exchange", () => {
     expect(probes.exchangeOutcomes).toEqual({ ...newExchangeOutcomes(), different: 1 });
   });
 
-  test("counts once as unanswered, even if the answer comes late or the link closes", () => {
+  test("is counted as unanswered exactly once if the exchange times out or its link closes, even if an ack arrives late", () => {
     const { probes, toBob } = setup();
     const late = probes.begin(BOB, toBob, true, 500, NOW);
     probes.begin(BOB, toBob, true, 500, NOW);
@@ -160,7 +160,7 @@ describe("the outcome of an exchange", () => {
   });
 });
 
-describe("a pause of the process", () => {
+describe("a stall of the process", () => {
   test("extends the deadlines of pending probes", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
@@ -169,14 +169,14 @@ describe("a pause of the process", () => {
     expect(probes.takeMissed(4_500)).toEqual([probe]);
   });
 
-  test("adds extra time for the first eight stalls only", () => {
+  test("adds a grace period to a probe's deadline only for the first eight stalls", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     for (let stall = 0; stall < 10; stall += 1) probes.onStall(200, 500);
     expect(probe.deadlineMs).toBe(NOW + 500 + 10 * 200 + 8 * 500);
   });
 
-  test("does not lose an answer, even if it outlasts the probe's retention", () => {
+  test("does not cause a pending probe to be dropped, even if it lasts longer than the retention for late acks", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     probes.onStall(60_000, 0);

@@ -1,13 +1,20 @@
-// Tracks the probes under way. The other end of a link acks a probe at once. A probe without a timely ack
-// counts as missed; a late ack still counts as an answer.
+// Tracks the probes in flight. The remote peer acknowledges a probe at once. A probe that is not acknowledged in time
+// counts as missed, but a late ack is still accepted as an answer.
 
 import { LATE_ACK_MS } from "../../../base/core/native-timing.js";
 import type { LinkState } from "../links/link-table.js";
 
-/** A probe gets extra time after this many stalls at most, so that a peer that always stalls still finds failures. */
+/**
+ * A probe gets a grace period for at most this many stalls, so that a peer that stalls constantly still detects
+ * failures.
+ */
 const FORGIVEN_STALLS = 8;
 
-/** How an exchange ended: with the result of the comparison, with a timeout, or with the loss of its link. */
+/**
+ * How an anti-entropy exchange ended. `same` and `different` are the results of comparing the two member lists.
+ * `whole-list` means that the complete list had to be sent, and `busy` that the other peer was too busy to compare.
+ * `unanswered` means a timeout or a lost link.
+ */
 export type ExchangeOutcome = "same" | "different" | "whole-list" | "busy" | "unanswered";
 
 /** The number of exchanges, by outcome. */
@@ -19,18 +26,21 @@ export interface PendingProbe {
   readonly address: string;
   readonly linkId: number;
   readonly sentAtMs: number;
-  /** Whether it asked for a comparison of the two lists. */
+  /** Whether the probe starts an exchange, by requesting a comparison of the two member lists. */
   readonly isExchange: boolean;
-  /** Whether its link was ready, so that the time to the answer is a round trip. */
+  /**
+   * Whether the link was already established when the probe was sent. Only then is the time until the ack a round-trip
+   * time.
+   */
   readonly isOnReadyLink: boolean;
   deadlineMs: number;
-  /** The number of our stalls since it was sent. */
+  /** How many times this process has stalled since the probe was sent. */
   stalls: number;
-  /** Its deadline has passed, but a late answer is still accepted. */
+  /** Whether the deadline has passed. A late ack is still accepted. */
   isMissed: boolean;
 }
 
-/** All probes under way. */
+/** The probes in flight, by sequence number. */
 export class PendingProbes {
   readonly #pending = new Map<number, PendingProbe>();
   readonly #outcomes = newExchangeOutcomes();
@@ -40,7 +50,7 @@ export class PendingProbes {
     return this.#pending.size;
   }
 
-  /** How the exchanges have ended. */
+  /** The number of completed exchanges, by outcome. */
   get exchangeOutcomes(): ExchangeOutcomes {
     return { ...this.#outcomes };
   }
@@ -68,7 +78,7 @@ export class PendingProbes {
     return probe;
   }
 
-  /** A sequence number for a frame that is not a probe. */
+  /** Allocates a sequence number without tracking a probe for it. */
   nextSeq(): number {
     this.#lastSeq += 1;
     return this.#lastSeq;
@@ -89,7 +99,7 @@ export class PendingProbes {
     return this.#isWaitingFor((probe) => probe.linkId === linkId && probe.isExchange);
   }
 
-  /** True while an exchange that one of our stalls held up waits for its ack. */
+  /** Whether an exchange that was delayed by a stall of this process is still waiting for its ack. */
   get isHeldUp(): boolean {
     return this.#isWaitingFor((probe) => probe.isExchange && probe.stalls > 0);
   }
@@ -99,7 +109,7 @@ export class PendingProbes {
     return false;
   }
 
-  /** When the pending probe with this sequence number was sent on this link. */
+  /** Returns when the probe with this sequence number was sent, or undefined if it is not pending on this link. */
   sentAtMs(seq: number, linkId: number): number | undefined {
     const probe = this.#pending.get(seq);
     return probe?.linkId === linkId ? probe.sentAtMs : undefined;
@@ -113,17 +123,18 @@ export class PendingProbes {
     return probe;
   }
 
-  /** Counts the outcome of an exchange. A missed one has already been counted. */
+  /** Counts the outcome of an exchange, unless it timed out and so was already counted as unanswered. */
   noteOutcome({ isExchange, isMissed }: PendingProbe, outcome: ExchangeOutcome): void {
     if (isExchange && !isMissed) this.#outcomes[outcome] += 1;
   }
 
-  /** The probes whose time has just run out. */
+  /** Marks the probes whose deadline has passed as missed, and returns those that were not missed before. */
   takeMissed(now: number): PendingProbe[] {
     const missed: PendingProbe[] = [];
     for (const probe of this.#pending.values()) {
       if (now < probe.deadlineMs) continue;
-      // Never drop a probe before it counts as missed: its waiter would wait for ever.
+      // Drop a probe only after its deadline, so that it is always reported as missed. Otherwise the code that waits
+      // for its result would wait for ever.
       if (now >= probe.sentAtMs + LATE_ACK_MS) this.#pending.delete(probe.seq);
       if (probe.isMissed) continue;
       probe.isMissed = true;
@@ -143,7 +154,10 @@ export class PendingProbes {
     return ended;
   }
 
-  /** Extends the deadlines by the length of a stall, and by `extraMs`: the acks may wait behind the same load. */
+  /**
+   * Extends all deadlines by the length of a stall, plus a grace period of `extraMs`, because the load that caused the
+   * stall may delay the acks too.
+   */
   onStall(durationMs: number, extraMs: number): void {
     for (const probe of this.#pending.values()) {
       probe.stalls += 1;
@@ -160,7 +174,7 @@ export class PendingProbes {
   }
 }
 
-/** All at zero. */
+/** Returns a count of zero for every outcome. */
 export function newExchangeOutcomes(): ExchangeOutcomes {
   return { same: 0, different: 0, "whole-list": 0, busy: 0, unanswered: 0 };
 }

@@ -1,8 +1,8 @@
-// Reports each ping period.
+// Emits a `period` event once per ping period, which drives the periodic work of other modules.
 
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 
-/** The ping periods of one peer. */
+/** The timer that emits the `period` events of one peer. */
 export class Periods implements Module {
   readonly #context: ModuleContext;
   #atMs: number;
@@ -15,7 +15,7 @@ export class Periods implements Module {
 
   constructor(context: ModuleContext, now: number) {
     this.#context = context;
-    // A random phase, so that peers started together do not act together for ever.
+    // Start at a random phase, so that peers that start together do not stay in lockstep.
     this.#atMs = now + context.random() * context.timing.pingPeriodMs;
   }
 

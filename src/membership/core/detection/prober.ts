@@ -1,4 +1,5 @@
-// Sends probes: picks the link and the timeout, and reports the outcome. Other modules choose the members.
+// Sends probes: it picks the link and the timeout, and reports the outcome. Other modules decide which members to
+// probe.
 
 import {
   DIAL_PATIENCE_MS,
@@ -16,17 +17,19 @@ import type { TableChange } from "../table/membership-table.js";
 import type { LocalHealth } from "./local-health.js";
 import { PendingProbes } from "./pending-probes.js";
 
-/** The pause after a late answer. A probe from every peer in each period would itself keep a congestion going. */
+/**
+ * How many ping periods to wait after a late ack before probing a slow member again. If every peer probed it in every
+ * period, the probes alone would sustain the congestion.
+ */
 const RECHECK_PERIODS = 4;
 
-/** The dependencies of {@link Prober}. */
 export interface ProberContext extends ModuleContext<"table" | "peerStatistics" | "links"> {
   readonly control: LinkControl;
   readonly newcomers: Newcomers;
   readonly health: LocalHealth;
 }
 
-/** Probes others, and notes how they answer. */
+/** Probes other members, and records whether and how fast they answer. */
 export class Prober implements Module {
   readonly pending = new PendingProbes();
   readonly #context: ProberContext;
@@ -54,7 +57,7 @@ export class Prober implements Module {
   /** Probes a member, over a new link if there is none. Returns false if that link cannot be opened now. */
   probe(address: string, now: number): boolean {
     const { control } = this.#context;
-    // In congestion, one probe at a time is enough.
+    // During congestion, keep at most one probe in flight to a slow member.
     if (control.congestion.patienceWith(address) > 0 && this.pending.isProbing(address))
       return true;
     const link = control.linkTo(address, now);
@@ -62,7 +65,10 @@ export class Prober implements Module {
     return link !== undefined;
   }
 
-  /** Probes a member over that link; with an exchange, the lists are compared too. */
+  /**
+   * Probes a member over the given link. If `isExchange` is true, the probe carries our fingerprint, so that the member
+   * lists are compared too.
+   */
   probeOver(link: LinkState, address: string, isExchange: boolean, now: number): void {
     const { table, counters, control } = this.#context;
     link.usedAtMs = now;
@@ -77,13 +83,17 @@ export class Prober implements Module {
     return this.pending.nextAtMs();
   }
 
-  /** Handles the probes that have timed out. A link that receives nothing at all is replaced. */
+  /**
+   * Handles the probes that have timed out. If a probe's link has received nothing since the probe was sent, the miss
+   * counts against the link, so that it is eventually replaced.
+   */
   onTimeout(now: number): void {
     const { links, control } = this.#context;
     for (const { address, linkId, sentAtMs } of this.pending.takeMissed(now)) {
       const link = links.get(linkId);
       if (link !== undefined && this.#isOfFormerBoot(link)) {
-        // A machine that vanishes does not close its links. This is no miss: the new boot never got the probe.
+        // The link leads to an earlier process of the member, whose host vanished without closing it. Do not count a
+        // miss, because the current process never received the probe.
         control.close(link, "its process has ended");
         continue;
       }
@@ -98,7 +108,8 @@ export class Prober implements Module {
       timing.probeTimeoutMs * health.factor,
       control.congestion.patienceWith(address),
     );
-    // Otherwise peers that all join through this member at once would suspect it, and each would redial it.
+    // Give the member that we are joining through more time. When many peers join through it at once, they would
+    // otherwise all suspect it and redial it.
     if (newcomers.joiningThrough(now) === address) {
       return Math.max(timeoutMs, Math.min(NEWCOMER_MS, JOIN_PROBE_PERIODS * timing.pingPeriodMs));
     }
@@ -120,7 +131,8 @@ export class Prober implements Module {
     this.#noteDelay(address, now - sentAtMs, now);
     this.pending.noteOutcome(probe, answer.comparison.type);
     table.setUnreachable(address, false);
-    // Our table equals another's, so the members that we could not reach are live: it would hold them as dead.
+    // Our table equals the other member's, so the members that we marked as unreachable are still live. If they had
+    // failed, its table would show that.
     if (isExchange && answer.comparison.type === "same") {
       table.setAllReachable();
       newcomers.onAgreed(now);
@@ -141,12 +153,16 @@ export class Prober implements Module {
     const wasSlow = control.congestion.isSlow(address);
     control.congestion.onAnswer(address, tookMs, now);
     if (wasSlow || !control.congestion.isSlow(address)) return;
-    // If the member has only paused, this clears it within a round trip.
+    // The member has just been marked as slow. Probe it at once: if it had only paused, a fast ack clears the mark
+    // within a round trip.
     const link = links.to(address);
     if (link !== undefined) this.probeOver(link, address, false, now);
   }
 
-  /** Only a slow member's ack can show that a congestion is over. */
+  /**
+   * Probes a slow member periodically during congestion, because only an ack from a slow member can show that the
+   * congestion has ended.
+   */
   #recheckCongestion(now: number): void {
     const { congestion } = this.#context.control;
     if (now - congestion.lateAtMs < RECHECK_PERIODS * this.#context.timing.pingPeriodMs) return;
@@ -162,7 +178,7 @@ export class Prober implements Module {
   }
 
   #onLinkEnded({ link, end }: LinkEnded): void {
-    // The probes on a link that we refused run into their timeout.
+    // If we refused the link ourselves, leave its probes pending, so that they time out and count as missed.
     if (end === "rejected") return;
     const { links, outbox } = this.#context;
     const isBroken = end !== "goodbye";
@@ -171,12 +187,15 @@ export class Prober implements Module {
       const isLinked = !isBroken || links.to(address) !== undefined;
       if (end === "timed-out") this.#onMissed(address, sentAtMs);
       else outbox.report({ type: "probe-lost", address, isBroken, isLinked });
-      // One repeat is enough for a link that was closed on purpose.
+      // If the link was closed gracefully, report only one lost probe, because a single retry is enough.
       if (!isBroken) return;
     }
   }
 
-  /** Others may report a restart that did not happen, so we probe the link to the earlier boot instead of closing it. */
+  /**
+   * When a member is reported to have restarted, probes our link to its previous process. The link is not simply
+   * closed, because the report may be false.
+   */
   #onMemberChanged({ address, before, after }: TableChange, now: number): void {
     if (after === undefined || before === undefined || after.generation <= before.generation)
       return;
@@ -184,7 +203,7 @@ export class Prober implements Module {
     if (link !== undefined) this.probeOver(link, address, false, now);
   }
 
-  /** Whether the link leads to an earlier boot than the listed one. */
+  /** Whether the link leads to an earlier process of the member than the one in the table. */
   #isOfFormerBoot({ address, generation, isReady }: LinkState): boolean {
     const record = address === undefined ? undefined : this.#context.table.get(address)?.record;
     return isReady && record !== undefined && generation < record.generation;

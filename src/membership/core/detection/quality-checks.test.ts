@@ -1,4 +1,5 @@
-// A quality check sends ten probes in quick succession. Its result, and the other watchers', decide about a member.
+// Tests quality checks. A quality check sends ten probes in quick succession. Its result, together with those of the
+// other watchers, decides whether the member is declared failed.
 
 import { beforeEach, describe, expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
@@ -59,7 +60,9 @@ function doneNow(): string[] {
   return done.splice(0);
 }
 
-/** Sends all probes of a quality check, `late` of them late. Returns when the last was answered. */
+/**
+ * Runs all probes of a quality check, of which the last `late` are answered late. Returns the time of the last answer.
+ */
 function hold(late: number, begin = START_MS): number {
   for (let probe = 0; probe < PROBES; probe += 1) {
     const now = begin + probe * STEP_MS;
@@ -69,7 +72,7 @@ function hold(late: number, begin = START_MS): number {
   return begin + (PROBES - 1) * STEP_MS + 1;
 }
 
-test("a quality check is ten probes, 350 ms apart", () => {
+test("a quality check sends ten probes, 350 ms apart", () => {
   qualityChecks.beginOwn(BOB, START_MS);
   expect(qualityChecks.nextAtMs()).toBe(START_MS);
   qualityChecks.onTimeout(START_MS);
@@ -85,16 +88,16 @@ test("a quality check is ten probes, 350 ms apart", () => {
   expect(doneNow().slice(0, PROBES)).toEqual(expected.map((at) => `probe ${BOB} at ${at}`));
 });
 
-test("a quality check ends with its fifth late probe", () => {
+test("a quality check stops early once five probes have been late", () => {
   qualityChecks.beginOwn(BOB, START_MS);
   hold(PROBES);
   expect(doneNow().filter((what) => what.startsWith("probe"))).toHaveLength(LATE);
 });
 
-describe("a peer's own quality check", () => {
+describe("a quality check that a peer starts itself", () => {
   test.each([
     [
-      "asks the other watchers if half of the probes were late",
+      "asks the other watchers to run the check too if half of the probes were late",
       LATE,
       [`ask a about ${BOB}, ${PROBES} probes`],
       2 * PROBES * STEP_MS,
@@ -112,7 +115,7 @@ describe("a peer's own quality check", () => {
     expect(qualityChecks.nextAtMs()).toBe(endedAt + nextInMs);
   });
 
-  test("is not repeated until the rest period ends", () => {
+  test("is not repeated for the same member until a cooldown of 30 seconds has passed", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     const endedAt = hold(0);
     doneNow();
@@ -124,7 +127,7 @@ describe("a peer's own quality check", () => {
     expect(doneNow()).toEqual([`probe ${BOB} at ${endedAt + REST_MS}`]);
   });
 
-  test("ends when the member dies, and restarts when it rejoins", () => {
+  test("is cancelled when the member dies, and starts again from zero when the member rejoins", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     qualityChecks.onTimeout(START_MS);
     qualityChecks.onResult(BOB, false, START_MS);
@@ -136,7 +139,7 @@ describe("a peer's own quality check", () => {
     expect(doneNow()).not.toContain(`ask a about ${BOB}, ${PROBES} probes`);
   });
 
-  test("begins at once when a member that was found late rejoins", () => {
+  test("starts at once when a member that failed its last check rejoins", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     const endedAt = hold(LATE);
     qualityChecks.onDead(BOB, endedAt);
@@ -145,7 +148,7 @@ describe("a peer's own quality check", () => {
     expect(qualityChecks.nextAtMs()).toBe(endedAt + 1);
   });
 
-  test("does not begin for a member that was never checked, or that rejoins after a minute", () => {
+  test("does not start on a rejoin if the member was not being checked when it died, or died a minute ago", () => {
     qualityChecks.onDead(BOB, START_MS);
     qualityChecks.onListed(BOB, START_MS);
     expect(qualityChecks.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
@@ -157,11 +160,11 @@ describe("a peer's own quality check", () => {
   });
 });
 
-describe("a quality check for other watchers", () => {
+describe("a quality check that other watchers requested", () => {
   test.each([
     ["silent", LATE],
     ["reachable", LATE - 1],
-  ])("reports %s to every asker if %i probes were late", (result, late) => {
+  ])("reports %s to every requester if %i probes were late", (result, late) => {
     qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
     qualityChecks.serve(BOB, { linkId: 2, seq: 9 }, START_MS);
     hold(late);
@@ -169,7 +172,7 @@ describe("a quality check for other watchers", () => {
     expect(told).toEqual([`answer 1:7 ${result} ${late}`, `answer 2:9 ${result} ${late}`]);
   });
 
-  test("runs even during the rest period of our own check", () => {
+  test("runs even during the cooldown after this peer's own check", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     const endedAt = hold(0);
     doneNow();
@@ -178,15 +181,15 @@ describe("a quality check for other watchers", () => {
     expect(doneNow()).toContain(`answer 1:7 silent ${LATE}`);
   });
 
-  test("serves at most 32 askers", () => {
+  test("reports its result to at most 32 requesters", () => {
     for (let seq = 0; seq < 1_000; seq += 1) qualityChecks.serve(BOB, { linkId: 1, seq }, START_MS);
     hold(0);
     expect(doneNow().filter((what) => what.startsWith("answer")).length).toBe(32);
   });
 });
 
-describe("results", () => {
-  test("are ignored without a sent probe or a running quality check", () => {
+describe("the probe results of a quality check", () => {
+  test("are ignored if no check is running or no probe is outstanding", () => {
     qualityChecks.onResult(BOB, false, START_MS);
     qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
     for (let extra = 0; extra < 20; extra += 1) qualityChecks.onResult(BOB, false, START_MS);
@@ -194,7 +197,7 @@ describe("results", () => {
     expect(doneNow()).toContain("answer 1:7 reachable 0");
   });
 
-  test("that never arrive time out, and do not count as late", () => {
+  test("do not count as late if they never arrive, and the check ends after a timeout", () => {
     qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
     for (let probe = 0; probe < PROBES; probe += 1) {
       qualityChecks.onTimeout(START_MS + probe * STEP_MS);
@@ -211,20 +214,20 @@ describe("results", () => {
   });
 });
 
-test("a stall of this process postpones the next probe", () => {
+test("a stall of this process postpones the next probe of a quality check by the length of the stall", () => {
   qualityChecks.beginOwn(BOB, START_MS);
   qualityChecks.onTimeout(START_MS);
   qualityChecks.delayBy(60_000);
   expect(qualityChecks.nextAtMs()).toBe(START_MS + STEP_MS + 60_000);
 });
 
-describe("a joint quality check", () => {
+describe("a joint quality check, which collects the results of the other watchers", () => {
   beforeEach(() => {
     watchers = new Map(["a", "b", "c", "d"].map((watcher, index) => [watcher, 100 + index]));
     qualityChecks.beginJoint(BOB, START_MS);
   });
 
-  test("declares the member failed once half of the watchers find it late, and not before", () => {
+  test("declares the member failed as soon as half of the watchers report at least five late probes", () => {
     const asked = [...watchers.keys()].map((one) => `ask ${one} about ${BOB}, ${PROBES} probes`);
     expect(doneNow()).toEqual(asked);
     expect(answer("a", 100, LATE, START_MS)).toBe(true);
@@ -235,7 +238,7 @@ describe("a joint quality check", () => {
     expect(answer("d", 103, PROBES, START_MS)).toBe(false);
   });
 
-  test("takes one late ack at a further watcher as proof that this peer is not deaf", () => {
+  test("waits for enough witnesses to rule out that this peer is at fault, and counts a watcher with one late ack as a witness", () => {
     doneNow();
     witnessesNeeded = 3;
     answer("a", 100, LATE, START_MS);
@@ -250,18 +253,21 @@ describe("a joint quality check", () => {
     ["ends at its timely series", 0, []],
     ["goes on after one late ack", 1, [`declareFailed ${BOB}`]],
     ["goes on without its answer", undefined, [`declareFailed ${BOB}`]],
-  ])("waits for a watcher that may veto, and %s", (_, late, expected) => {
-    doneNow();
-    vetoers = ["c"];
-    answer("a", 100, LATE, START_MS);
-    answer("b", 101, LATE, START_MS);
-    expect(doneNow()).toEqual([]);
-    if (late !== undefined) answer("c", 102, late, START_MS);
-    qualityChecks.onTimeout(START_MS + 2 * PROBES * STEP_MS);
-    expect(doneNow()).toEqual(expected);
-  });
+  ])(
+    "waits for the result of a watcher that can veto the failure, and then %s",
+    (_, late, expected) => {
+      doneNow();
+      vetoers = ["c"];
+      answer("a", 100, LATE, START_MS);
+      answer("b", 101, LATE, START_MS);
+      expect(doneNow()).toEqual([]);
+      if (late !== undefined) answer("c", 102, late, START_MS);
+      qualityChecks.onTimeout(START_MS + 2 * PROBES * STEP_MS);
+      expect(doneNow()).toEqual(expected);
+    },
+  );
 
-  test("counts each watcher once, and only with the right sequence number", () => {
+  test("accepts one result from each watcher that was asked, and only with the matching sequence number", () => {
     doneNow();
     expect(answer("a", 101, PROBES, START_MS)).toBe(false);
     expect(answer("stranger", 100, PROBES, START_MS)).toBe(false);
@@ -270,7 +276,7 @@ describe("a joint quality check", () => {
     expect(doneNow()).toEqual([]);
   });
 
-  test("does not declare a member that is no longer listed", () => {
+  test("does not declare a member failed that has already been removed from the live list", () => {
     doneNow();
     isListed = false;
     answer("a", 100, PROBES, START_MS);
@@ -278,7 +284,7 @@ describe("a joint quality check", () => {
     expect(doneNow()).toEqual([]);
   });
 
-  test("lasts twice as long as a single check, and ignores later results", () => {
+  test("times out after twice the duration of a single check, and ignores results that arrive later", () => {
     const endAt = START_MS + 2 * PROBES * STEP_MS;
     expect(qualityChecks.nextAtMs()).toBe(endAt);
     qualityChecks.onTimeout(endAt - 1);
@@ -288,7 +294,7 @@ describe("a joint quality check", () => {
     expect(doneNow()).not.toContain(`declareFailed ${BOB}`);
   });
 
-  test("blocks a new check of our own while it runs", () => {
+  test("prevents this peer from starting a new check of the same member while it runs", () => {
     doneNow();
     qualityChecks.beginOwn(BOB, START_MS);
     qualityChecks.onTimeout(START_MS);
@@ -300,7 +306,7 @@ describe("a joint quality check", () => {
   });
 });
 
-test("a member counts as found late until its rest period ends", () => {
+test("wasFoundLate is true for a member that failed a quality check until the cooldown ends", () => {
   qualityChecks.beginOwn(BOB, START_MS);
   const endMs = hold(LATE);
   qualityChecks.onTimeout(endMs + 1);

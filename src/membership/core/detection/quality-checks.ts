@@ -1,6 +1,7 @@
-// The link-quality check of a member that answers only now and then: a counted series of probes. If most
-// watchers find most of their probes late, the member is declared failed though none finds it silent, as in
-// Rapid. One watcher whose acks were all timely vetoes that: the fault then lies in some routes, and not in the line.
+// Checks the link quality of a member that answers only intermittently, with a fixed series of probes. As in Rapid, if
+// most watchers find at least half of their probes late, the member is declared failed, although no watcher finds it
+// completely silent. A single watcher whose acks were all timely vetoes the failure, because the fault then lies in
+// some routes, and not in the member's own network connection.
 
 import {
   QUALITY_CHECK_END_MS,
@@ -19,7 +20,7 @@ import { confirmationsNeeded } from "./suspicion-timeout.js";
 /** A running series of probes. */
 interface QualityCheck {
   readonly askers: Asker[];
-  /** Whether this peer needs the result itself. */
+  /** Whether this peer started the check for itself, and not only on behalf of other watchers. */
   isOwn: boolean;
   sent: number;
   results: number;
@@ -27,45 +28,64 @@ interface QualityCheck {
   nextAtMs: number;
 }
 
-/** The other watchers' results, collected after our own quality check. */
+/** The results of the other watchers, which are collected after a member has failed our own quality check. */
 interface JointQualityCheck {
   readonly questions: Map<string, number>;
   readonly watchers: ReadonlySet<string>;
-  /** The watchers that saw any late ack. Those with a good line see none from a healthy member. */
+  /**
+   * The watchers that saw at least one late ack. They support the failure, because a watcher with a good connection
+   * sees no late acks from a healthy member.
+   */
   readonly witnesses: string[];
   confirmations: number;
   endAtMs: number;
 }
 
-/** The dependencies of {@link QualityChecks}. */
 export interface QualityCheckContext {
   readonly table: Pick<MembershipTable, "live" | "otherWatchersOf">;
   probe(address: string, now: number): void;
   answer(asker: Asker, result: ProbeResult, late: number): void;
-  /** Asks a watcher for a quality check of `probes` probes. Returns the sequence number, if there is a link. */
+  /**
+   * Asks a watcher to run a quality check with `probes` probes. Returns the request's sequence number, or undefined if
+   * the watcher cannot be asked.
+   */
   ask(watcher: string, address: string, probes: number, now: number): number | undefined;
-  /** True if so few of the `asked` confirm that they and we may be the ones who do not hear. */
+  /**
+   * True if so few of the `asked` watchers confirm that this peer and the confirming watchers may be the ones that are
+   * cut off.
+   */
   mayBeDeaf(address: string, asked: Iterable<string>, confirming: readonly string[]): boolean;
-  /** False if the watcher may be behind the same bad line as the member. */
+  /**
+   * Whether the watcher's good result may veto the failure. False if the watcher may be behind the same faulty
+   * connection as the member.
+   */
   mayVeto(watcher: string, address: string): boolean;
   declareFailed(address: string, now: number): void;
 }
 
-/** The quality checks under way. */
+/** Runs this peer's quality checks, at most one for each member. */
 export class QualityChecks {
   readonly #context: QualityCheckContext;
   readonly #qualityChecks = new Map<string, QualityCheck>();
   readonly #joint = new Map<string, JointQualityCheck>();
-  /** Until when a member is exempt from checks, and the result of its latest one. */
+  /**
+   * For each recently checked member: the end of the cooldown in which we start no check of our own, and whether it
+   * failed the latest check.
+   */
   readonly #rests = new Map<string, { readonly untilMs: number; readonly isLate: boolean }>();
-  /** Members that died while their link quality was in doubt, and until when that matters. */
+  /**
+   * Members that died while their link quality was in doubt. If one rejoins before the stored time, it is checked again
+   * at once.
+   */
   readonly #unsettled = new Map<string, number>();
 
   constructor(context: QualityCheckContext) {
     this.#context = context;
   }
 
-  /** Begins a quality check for this peer itself. */
+  /**
+   * Starts a quality check on this peer's own behalf, unless the member is in its cooldown or a joint check is running.
+   */
   beginOwn(address: string, now: number): void {
     const rest = this.#rests.get(address);
     if ((rest !== undefined && rest.untilMs > now) || this.#joint.has(address)) return;
@@ -103,14 +123,15 @@ export class QualityChecks {
       if (late >= QUALITY_CHECK_LATE) joint.confirmations += 1;
       const mayVeto = (each: string): boolean => this.#context.mayVeto(each, address);
       if (result === "reachable" && late === 0 && mayVeto(watcher)) this.#joint.delete(address);
-      // A timely series ends later than a late one, so the verdict waits for it.
+      // Do not decide while a watcher that can veto is still checking. Its veto would arrive last, because a check with
+      // many late probes ends early.
       else if (![...joint.questions.keys()].some(mayVeto)) this.#judge(address, joint, now);
       return true;
     }
     return false;
   }
 
-  /** The member answers us too rarely, so we ask the other watchers whether they see the same. */
+  /** Asks the other watchers to run a quality check too, after the member has failed our own check. */
   beginJoint(address: string, now: number): void {
     const watchers = this.#context.table.otherWatchersOf(address);
     const questions = new Map<string, number>();
@@ -122,7 +143,7 @@ export class QualityChecks {
     this.#joint.set(address, { questions, watchers, witnesses: [], confirmations: 0, endAtMs });
   }
 
-  /** The member is dead. If it comes back, its earlier missed probes no longer count. */
+  /** Cancels the checks of a member that has died, so that its earlier late probes do not count if it rejoins. */
   onDead(address: string, now: number): void {
     const isInDoubt = this.#qualityChecks.has(address) || this.wasFoundLate(address);
     if (isInDoubt) this.#unsettled.set(address, now + RELAPSE_MS);
@@ -131,7 +152,10 @@ export class QualityChecks {
     this.#rests.delete(address);
   }
 
-  /** A member that died while its link quality was in doubt is checked again at once. */
+  /**
+   * Called when a member is listed as live. If it recently died while its link quality was in doubt, it is checked
+   * again at once.
+   */
   onListed(address: string, now: number): void {
     if (this.#unsettled.delete(address)) this.beginOwn(address, now);
   }
@@ -140,7 +164,7 @@ export class QualityChecks {
     for (const [address, qualityCheck] of this.#qualityChecks) {
       if (now < qualityCheck.nextAtMs) continue;
       if (qualityCheck.sent >= QUALITY_CHECK_PROBES) {
-        // Some probes could not be sent. They prove nothing, so the check does not wait for them.
+        // Some probes have no result, because they could not be sent. End the check without counting them as late.
         this.#end(address, qualityCheck, now);
         continue;
       }

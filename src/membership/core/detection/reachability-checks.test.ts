@@ -1,4 +1,4 @@
-// Reachability checks: their steps, their results, and the askers that get them.
+// Tests reachability checks: their steps, their results, and the requesters that receive the results.
 
 import { beforeEach, describe, expect, test } from "vitest";
 import { addressOf } from "../../../../test/support/native-records.js";
@@ -31,7 +31,7 @@ beforeEach(() => {
   );
 });
 
-/** What was done since the last call. */
+/** Returns the actions that were recorded since the last call. */
 function doneNow(): string[] {
   return done.splice(0);
 }
@@ -40,7 +40,7 @@ function asker(seq: number): Asker {
   return { linkId: 1, seq };
 }
 
-test("a check sends a probe, and ends with its answer", () => {
+test("a reachability check sends a probe, and reports reachable once when the member answers", () => {
   checks.begin(BOB, undefined, NOW);
   expect(doneNow()).toEqual([`probe ${BOB}`]);
   expect([checks.has(BOB), checks.has(CAROL)]).toEqual([true, false]);
@@ -54,7 +54,7 @@ test("a check sends a probe, and ends with its answer", () => {
   expect(checks.has(BOB)).toBe(false);
 });
 
-test("a member that refuses every link is probed again at most twice", () => {
+test("a reachability check retries a probe at most twice when its link keeps closing, and then times out as silent", () => {
   checks.begin(BOB, undefined, NOW);
   for (let count = 0; count < 20; count += 1) checks.onLost(BOB, NOW + count);
   expect(doneNow()).toEqual([`probe ${BOB}`, `probe ${BOB}`, `probe ${BOB}`]);
@@ -65,19 +65,22 @@ test("a member that refuses every link is probed again at most twice", () => {
 test.each([
   ["a long probe timeout", 10_000, 0],
   ["a probe in congestion", 500, 20_000],
-])("a check outlasts %s", (_, probeTimeoutMs, patienceMs) => {
-  const context = {
-    probe: () => true,
-    probePort() {},
-    patienceMs: () => patienceMs,
-    onResult() {},
-  };
-  const patient = new ReachabilityChecks(context, probeTimeoutMs);
-  patient.begin(BOB, undefined, NOW);
-  expect(patient.nextAtMs()).toBe(NOW + 20_000);
-});
+])(
+  "the deadline of a reachability check is extended to allow for %s",
+  (_, probeTimeoutMs, patienceMs) => {
+    const context = {
+      probe: () => true,
+      probePort() {},
+      patienceMs: () => patienceMs,
+      onResult() {},
+    };
+    const patient = new ReachabilityChecks(context, probeTimeoutMs);
+    patient.begin(BOB, undefined, NOW);
+    expect(patient.nextAtMs()).toBe(NOW + 20_000);
+  },
+);
 
-test("one check serves all concurrent askers, each once", () => {
+test("concurrent requests about one member share one check, and each requester gets the result once", () => {
   checks.begin(BOB, asker(1), NOW);
   checks.begin(BOB, undefined, NOW);
   checks.begin(BOB, asker(2), NOW);
@@ -89,14 +92,17 @@ test("one check serves all concurrent askers, each once", () => {
   expect(told[1]).toEqual([asker(3)]);
 });
 
-test.each([MAX_ASKERS, MAX_ASKERS + 1])("the number of askers is capped when %i ask", (count) => {
-  for (let seq = 0; seq < count; seq += 1) checks.begin(BOB, asker(seq), NOW);
-  checks.onMissed(BOB, NOW);
-  expect(told[0]?.length).toBe(MAX_ASKERS);
-});
+test.each([MAX_ASKERS, MAX_ASKERS + 1])(
+  "a reachability check reports to at most 32 requesters when %i ask",
+  (count) => {
+    for (let seq = 0; seq < count; seq += 1) checks.begin(BOB, asker(seq), NOW);
+    checks.onMissed(BOB, NOW);
+    expect(told[0]?.length).toBe(MAX_ASKERS);
+  },
+);
 
-describe("a link that breaks", () => {
-  test("starts a check, in which a port counts as closed after two refusals 50 ms apart", () => {
+describe("when the link to a member breaks", () => {
+  test("its port is probed, and counts as closed after two refused dials 50 ms apart", () => {
     checks.onLinkBroken(BOB, NOW);
     expect(doneNow()).toEqual([`probePort ${BOB}`]);
     checks.onPortProbe(BOB, "refused", NOW + 1);
@@ -114,7 +120,7 @@ describe("a link that breaks", () => {
     expect(doneNow()).toEqual([]);
   });
 
-  test("starts one port probe, however many links break", () => {
+  test("only one port probe is started, however many of its links break", () => {
     checks.begin(BOB, asker(1), NOW);
     checks.onLinkBroken(BOB, NOW);
     checks.onLinkBroken(BOB, NOW);
@@ -124,7 +130,7 @@ describe("a link that breaks", () => {
     expect(told).toEqual([[asker(1)]]);
   });
 
-  test("is reopened at most twice while the port is open", () => {
+  test("the link is reopened at most twice while the port is open, and the member then counts as silent", () => {
     for (const _time of [1, 2]) {
       checks.onLinkBroken(BOB, NOW);
       checks.onPortProbe(BOB, "accepted", NOW);
@@ -134,7 +140,7 @@ describe("a link that breaks", () => {
     expect(doneNow()).toEqual([`silent ${BOB}`]);
   });
 
-  test("does not count as a closed port if the port reopens after the first refusal", () => {
+  test("the port does not count as closed if it accepts the second dial after refusing the first", () => {
     checks.onLinkBroken(BOB, NOW);
     checks.onPortProbe(BOB, "refused", NOW);
     checks.onTimeout(NOW + SECOND_PORT_PROBE_MS);
@@ -145,7 +151,7 @@ describe("a link that breaks", () => {
   });
 });
 
-describe("a probe that is lost with its link", () => {
+describe("a probe that is lost because its link closed", () => {
   test("is not sent again while the member's port is being probed", () => {
     checks.onLinkBroken(BOB, NOW);
     checks.onLost(BOB, NOW);
@@ -154,7 +160,7 @@ describe("a probe that is lost with its link", () => {
 });
 
 describe("a check without a result", () => {
-  test("times out as silent", () => {
+  test("reports the member as silent when its deadline passes", () => {
     checks.begin(BOB, asker(1), NOW);
     checks.begin(CAROL, undefined, NOW + 1);
     expect(checks.nextAtMs()).toBe(NOW + MAX_CHECK_MS);
@@ -166,7 +172,7 @@ describe("a check without a result", () => {
     expect(checks.nextAtMs()).toBe(NOW + 1 + MAX_CHECK_MS);
   });
 
-  test("is extended by a stall of this process", () => {
+  test("has its deadlines extended by a stall of this process", () => {
     checks.begin(BOB, undefined, NOW);
     checks.onLinkBroken(CAROL, NOW);
     checks.onPortProbe(CAROL, "refused", NOW);
@@ -184,7 +190,7 @@ describe("a check without a result", () => {
 test.each([
   ["refused", "refused"],
   ["accepted", "probe"],
-])("a closed port is rechecked by one port probe: %s", (outcome, next) => {
+])("a recheck of a closed port needs only one port probe, when the dial is %s", (outcome, next) => {
   checks.recheckPort(BOB, NOW);
   checks.onPortProbe(BOB, outcome, NOW);
   expect(doneNow()).toEqual([`probePort ${BOB}`, `${next} ${BOB}`]);

@@ -1,16 +1,19 @@
-// Checks whether one member is reachable: a probe over a link and, if the link breaks, a port probe. The result
-// goes to this peer and to those that asked by an indirect probe.
+// Checks whether a member is reachable, with a probe over a link and, if the link breaks, a port probe. The result goes
+// to this peer's detector, and to the watchers that requested it with an indirect probe.
 
 import { MAX_CHECK_MS, SECOND_PORT_PROBE_MS } from "../../../base/core/native-timing.js";
 import type { ProbeResult } from "../table/history.js";
 
-/** Maximum number of askers that wait for one result. No member has this many watchers. */
+/** The maximum number of requesters that can wait for one result. No member has this many watchers. */
 export const MAX_ASKERS = 32;
 
-/** Consecutive broken links before the member counts as silent. The first may be a mere reset. */
+/**
+ * How many times a link is reopened during one check before the member counts as silent. A single broken link may be
+ * only a connection reset.
+ */
 const MAX_RELINKS = 2;
 
-/** A peer that waits for the result of a check. */
+/** A watcher that requested a check with an indirect probe, and waits for the result. */
 export interface Asker {
   readonly linkId: number;
   readonly seq: number;
@@ -30,12 +33,14 @@ interface Check {
   endAtMs: number;
 }
 
-/** The dependencies of {@link ReachabilityChecks}. */
 export interface CheckContext {
   /** Sends a probe, opening a link if there is none. Returns false if it cannot. */
   probe(address: string, now: number): boolean;
   probePort(address: string, now: number): void;
-  /** A probe's timeout in congestion. A check that ended sooner would find every slow member silent. */
+  /**
+   * The extended probe timeout for a slow member during congestion. A check must last at least this long, or it would
+   * report every slow member as silent.
+   */
   patienceMs(address: string): number;
   onResult(
     address: string,
@@ -46,7 +51,7 @@ export interface CheckContext {
   ): void;
 }
 
-/** The checks under way, one for each member. */
+/** The running reachability checks, at most one for each member. */
 export class ReachabilityChecks {
   readonly #context: CheckContext;
   readonly #timeoutMs: number;
@@ -61,7 +66,7 @@ export class ReachabilityChecks {
     return this.#checks.has(address);
   }
 
-  /** Checks a member. A check under way also serves peers that ask meanwhile. */
+  /** Starts a check of a member. If a check is already running, the requester is added to it. */
   begin(address: string, asker: Asker | undefined, now: number): void {
     const held = this.#checks.get(address);
     if (held !== undefined) {
@@ -80,7 +85,10 @@ export class ReachabilityChecks {
     this.#probePort(check, now);
   }
 
-  /** The link closed with our probe on it. A member that refuses link after link is not redialled for the whole check. */
+  /**
+   * Resends a probe that was lost because its link closed. Retries are limited, so that a member that refuses every
+   * link is not redialled for the whole duration of the check.
+   */
   onLost(address: string, now: number): void {
     const check = this.#checks.get(address);
     if (check === undefined || check.portProbeAtMs !== undefined) return;
@@ -99,7 +107,10 @@ export class ReachabilityChecks {
     if (check.portProbeAtMs === undefined) this.#probePort(check, now);
   }
 
-  /** Another program answers at the member's port, so its process has ended. This counts as a closed port. */
+  /**
+   * Called when a different program answers at the member's port, which means that its process has exited. This counts
+   * as a closed port.
+   */
   onReplaced(address: string, now: number): void {
     this.#end(this.#checks.get(address) ?? this.#start(address, undefined, now), "refused", now);
   }
@@ -126,7 +137,7 @@ export class ReachabilityChecks {
     if (check !== undefined) this.#end(check, "reachable", now);
   }
 
-  /** A probe of that member was not answered in time. */
+  /** Ends the member's check as silent, because its probe timed out. */
   onMissed(address: string, now: number): void {
     const check = this.#checks.get(address);
     if (check !== undefined) this.#end(check, "silent", now);
@@ -171,13 +182,16 @@ export class ReachabilityChecks {
     return check;
   }
 
-  /** A member that we could not probe is not silent, so its check ends without a result. */
+  /**
+   * Sends the check's probe. If it cannot be sent, the check is dropped without a result, because that is no evidence
+   * that the member is silent.
+   */
   #probe(address: string, now: number): void {
     if (!this.#context.probe(address, now)) this.#checks.delete(address);
   }
 
   #probePort(check: Check, now: number): void {
-    // Marks the port probe as running, so that a link that breaks meanwhile does not start another.
+    // Mark the port probe as in flight, so that another broken link does not start a second one.
     check.portProbeAtMs = Number.POSITIVE_INFINITY;
     this.#context.probePort(check.address, now);
   }

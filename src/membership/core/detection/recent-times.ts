@@ -1,6 +1,6 @@
-// Maps from members to the time of a recent event, which forget old entries.
+// A helper for maps from a member to the time of a recent event. It evicts old entries.
 
-/** Notes when something happened to a member, and drops the entries older than `forMs`. */
+/** Records `now` as the member's latest event, and drops the entries that are older than `forMs`. */
 export function remember(
   times: Map<string, number>,
   address: string,

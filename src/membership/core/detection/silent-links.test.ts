@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { FRAME_BYTES } from "../replication/frame-batches.js";
 import { SilentLinks } from "./silent-links.js";
 
-test("the receiver of a backlog is heard once in each probe timeout, and that of small messages is not", () => {
+test("a peer that receives large message frames sends the sender one probe per probe timeout, and none for small frames", () => {
   const sent = [];
   const { facts } = new SilentLinks({
     timing: { probeTimeoutMs: 500 },

@@ -1,6 +1,8 @@
-// Watches the links that carry messages, since only neighbours are probed by schedule. A link that stays silent gets
-// a probe, then a second link beside it, and then the detector asks the member's watchers. Membership answers the
-// probe, so a slow handler is no silence. A link is given up only if its member answers over another or to a watcher.
+// Monitors the links that carry messages, because only neighbours are probed on a schedule. If such a link stays
+// silent, it is first probed, then a second link is opened, and finally the detector asks the member's watchers.
+//
+// The membership layer answers the probe, so a slow application handler does not count as silence. A silent link is
+// closed only if its member answers over another link, or answers a watcher.
 
 import type { LinkControl } from "../links/link-control.js";
 import type { LinkState } from "../links/link-table.js";
@@ -8,7 +10,6 @@ import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import { FRAME_BYTES } from "../replication/frame-batches.js";
 import type { Prober } from "./prober.js";
 
-/** The dependencies of {@link SilentLinks}. */
 export interface SilentLinksContext extends ModuleContext<"links"> {
   readonly control: LinkControl;
   readonly prober: Prober;
@@ -20,7 +21,7 @@ interface Silence {
   dueAtMs: number;
 }
 
-/** The links that have received nothing since they were used. */
+/** Tracks the links on which we have sent messages and have received nothing since. */
 export class SilentLinks implements Module {
   readonly #context: SilentLinksContext;
   readonly #silences = new Map<LinkState, Silence>();
@@ -32,7 +33,8 @@ export class SilentLinks implements Module {
       this.#silences.delete(link);
       if (frame.type !== "messages" || frame.data.length < FRAME_BYTES / 2) return;
       link.bulkAtMs = now;
-      // On a narrow line the sender's own probe waits behind its messages, so it must hear from us meanwhile.
+      // Send a probe as a sign of life. On a slow connection, the sender's own probe is queued behind its bulk data, so
+      // it would otherwise consider this link silent.
       const quietMs = now - (this.#probedAtMs.get(link) ?? Number.NEGATIVE_INFINITY);
       if (link.isReady && quietMs >= this.#context.timing.probeTimeoutMs) this.#probe(link, now);
     },
@@ -46,7 +48,7 @@ export class SilentLinks implements Module {
     this.#context = context;
   }
 
-  /** Expects to hear from a link. Returns true if that needs an earlier timeout. */
+  /** Starts waiting for any frame on a link. Returns true if the timer must be moved to an earlier time. */
   watch(link: LinkState, now: number): boolean {
     if (this.#silences.has(link)) return false;
     const dueAtMs = now + 2 * this.#context.timing.probeTimeoutMs;
@@ -56,7 +58,10 @@ export class SilentLinks implements Module {
     return true;
   }
 
-  /** The time of an ended silence stays: one idle wake-up costs less than a timer for each message. */
+  /**
+   * The deadline is not recomputed when a silence ends, because one needless wake-up is cheaper than resetting a timer
+   * for each message.
+   */
   nextAtMs(): number {
     return this.#dueAtMs;
   }
@@ -88,7 +93,10 @@ export class SilentLinks implements Module {
     }
   }
 
-  /** Any frame ends a silence, so the answer is not tracked, and a late one raises no suspicion. */
+  /**
+   * Sends a probe without tracking it. Any frame ends the silence, so the ack need not be matched, and a late ack
+   * raises no suspicion.
+   */
   #probe(link: LinkState, now: number): void {
     const { control, prober } = this.#context;
     this.#probedAtMs.set(link, now);

@@ -1,15 +1,14 @@
-// Detects that this process or its machine stalled. Timers are then overdue, and the stalled time must not
-// count.
+// Detects that this process or its machine has stalled, by noticing an overdue timer. The stalled time must not count
+// towards the timeouts of other members.
 
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { LocalHealth } from "./local-health.js";
 
-/** The dependencies of {@link Stalls}. */
 export interface StallsContext extends ModuleContext<"table"> {
   readonly health: LocalHealth;
 }
 
-/** The stalls of one peer. */
+/** Detects stalls, and reports each one to the other modules. */
 export class Stalls implements Module {
   readonly #context: StallsContext;
   /** When the core is due to wake up. */
@@ -18,7 +17,7 @@ export class Stalls implements Module {
   #untilMs = Number.NEGATIVE_INFINITY;
 
   readonly facts: FactHandlers = {
-    // A lone peer gets no acks, so timely timers restore its local health.
+    // A peer without other members gets no acks, so each ping period without a stall improves its local health instead.
     period: (_, now) => {
       const { table, health, timing } = this.#context;
       if (table.liveCount === 1 && now - this.#untilMs > timing.pingPeriodMs) health.onTimely();
@@ -29,9 +28,10 @@ export class Stalls implements Module {
     this.#context = context;
   }
 
-  /** Call on every input. */
+  /** Checks for a stall. Call this on every input to the core. */
   onInput(now: number): void {
-    // A deadline stays overdue until its timer runs, so the same stall must not be counted twice.
+    // Measure from the end of the last stall if that is later. A deadline stays overdue until its timer runs, so the
+    // same stall could otherwise be counted twice.
     const durationMs = now - Math.max(this.dueAtMs, this.#untilMs);
     this.dueAtMs = Number.POSITIVE_INFINITY;
     if (durationMs < this.#context.timing.stallMs) return;

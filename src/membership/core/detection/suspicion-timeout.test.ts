@@ -1,4 +1,5 @@
-// The suspicion timeout falls from its maximum with no confirmation to its minimum with most watchers confirming.
+// Tests that the suspicion timeout falls from its maximum, with no confirmations, to its minimum, when half of the
+// other watchers confirm.
 
 import { expect, test } from "vitest";
 import { nativeTiming } from "../../../base/core/native-timing.js";
@@ -15,11 +16,14 @@ test.each([
   [3, 2],
   [7, 4],
   [8, 4],
-])("with %i other watchers, the confirmations needed are %i", (watchers, needed) => {
-  expect(confirmationsNeeded(watchers)).toBe(needed);
-});
+])(
+  "with %i other watchers, the number of confirmations that a suspicion needs is %i",
+  (watchers, needed) => {
+    expect(confirmationsNeeded(watchers)).toBe(needed);
+  },
+);
 
-test("the timeout is longest with no confirmation, and shortest with at least the needed number", () => {
+test("the suspicion timeout is at its maximum with no confirmations, and at its minimum with at least the needed number", () => {
   expect([minSuspicionMs, maxSuspicionMs]).toEqual([1_000, 8_000]);
   for (const needed of [1, 2, 4, 100]) {
     expect(suspicionMs(0, needed, TIMING)).toBe(maxSuspicionMs);
@@ -29,11 +33,12 @@ test("the timeout is longest with no confirmation, and shortest with at least th
   }
 });
 
-test("each confirmation shortens the timeout, the first ones most", () => {
+test("each confirmation shortens the suspicion timeout, and earlier confirmations shorten it more", () => {
   const times = [0, 1, 2, 3, 4].map((confirmations) => suspicionMs(confirmations, 4, TIMING));
   const steps = times.slice(1).map((time, index) => (times[index] ?? 0) - time);
   expect(steps.every((step) => step > 0)).toBe(true);
   expect(steps).toEqual(steps.toSorted((a, b) => b - a));
-  // Lifeguard's logarithm: log(1 + 1) / log(4 + 1) of the way.
+  // Lifeguard's formula: one of four confirmations moves the timeout log(1 + 1) / log(4 + 1) of the way from the
+  // maximum to the minimum.
   expect(times[1]).toBeCloseTo(8_000 - 7_000 * (Math.log(2) / Math.log(5)));
 });

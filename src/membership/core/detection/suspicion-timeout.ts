@@ -1,15 +1,18 @@
-// How long a member is suspected, and how many of its watchers have to confirm that.
+// Computes the suspicion timeout, and the number of watchers that must confirm a suspicion.
 
 import type { NativeTiming } from "../../../base/core/native-timing.js";
 
-/** The confirmations that settle a suspicion: half of the other watchers, rounded up, and at least one. */
+/**
+ * Returns how many confirmations reduce the suspicion timeout to its minimum: half of the other watchers, rounded up,
+ * and at least one.
+ */
 export function confirmationsNeeded(watchers: number): number {
   return Math.max(1, Math.ceil(watchers / 2));
 }
 
 /**
- * How long a member is suspected, by Lifeguard's decay: from the maximum without a confirmation
- * down to the minimum with as many as needed.
+ * Returns the suspicion timeout, which decays logarithmically as in Lifeguard: from the maximum with no confirmations
+ * to the minimum with `needed` confirmations.
  */
 export function suspicionMs(
   confirmations: number,

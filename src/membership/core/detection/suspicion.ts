@@ -1,5 +1,5 @@
-// The suspicion of one member: when it began, which watchers confirm it, and when it times out. This combines
-// SWIM's indirect probes and suspicion, with Lifeguard's decay.
+// The suspicion of one member: when it began, which watchers confirm it, and when it times out. This combines SWIM's
+// indirect probes and suspicion with Lifeguard's decaying timeout.
 
 import {
   ACK_PATIENCE_MS,
@@ -17,7 +17,7 @@ import type { Isolation, IsolationContext } from "./isolation.js";
 import type { ReachabilityChecks } from "./reachability-checks.js";
 import { confirmationsNeeded, suspicionMs } from "./suspicion-timeout.js";
 
-/** A peer without recent acks rechecks its suspects this many times more slowly. */
+/** The factor by which a peer without recent acks lengthens the interval between rechecks of a suspect. */
 const UNPROVEN_PAUSE = 4;
 
 /** A result that confirms a suspicion. */
@@ -26,9 +26,9 @@ export type Confirmation = Exclude<ProbeResult, "reachable">;
 /** The decision that a member has failed. */
 export interface Declaration {
   readonly cause: FailureCause;
-  /** The cause in words, with the details that only this peer knows. */
+  /** A readable description of the cause, with details that only this peer knows. */
   readonly reason: string;
-  /** Whether most other watchers confirmed it. */
+  /** Whether enough other watchers confirmed the failure for it to take effect at once. */
   readonly isAgreed: boolean;
 }
 
@@ -38,62 +38,69 @@ interface Question {
   deadlineMs: number;
 }
 
-/** The dependencies of a {@link Suspicion}. */
 export interface SuspicionContext extends Pick<IsolationContext, "table" | "timing" | "health"> {
   readonly history: History;
   readonly congestion: Congestion;
   readonly checks: ReachabilityChecks;
   readonly isolation: Isolation;
-  /** True if so few of the `asked` confirm that they and we may be the ones who do not hear. */
+  /**
+   * True if so few of the `asked` watchers confirm that this peer and the confirming watchers may be the ones that are
+   * cut off.
+   */
   mayBeDeaf(address: string, asked: Iterable<string>, confirming: readonly string[]): boolean;
   /** When another member last died or was forgotten. */
   lastDeadAtMs(): number;
-  /** Also probes over a fresh link, if the existing one brought no answer. */
+  /** Opens a second link to the member and probes over it, if the existing link has brought no answer. */
   probeAfresh(address: string, now: number): void;
   /** Sends a watcher an indirect probe. Returns its sequence number, or undefined if it cannot be asked. */
   ask(watcher: string, address: string, qualityCheck: number, now: number): number | undefined;
   /** Ends the suspicion because the member is alive. */
   clear(address: string, reason: string, now: number): void;
-  /** A watcher reaches the member that we cannot reach. */
+  /** Called when a watcher has reached a member that this peer cannot reach. */
   onReachedBy(watcher: string, address: string, now: number): void;
-  /** Ends the suspicion with a declaration. */
+  /** Ends the suspicion by declaring the member failed. */
   declareFailed(address: string, declaration: Declaration, now: number): void;
-  /** Ends the suspicion without a declaration, because this peer is the one that is cut off. */
+  /**
+   * Ends the suspicion by marking the member as unreachable and not as failed, because this peer is the one that is
+   * isolated.
+   */
   setOutOfReach(address: string, now: number): void;
 }
 
-/** The suspicion of one member, from its first missed answer on. */
+/** The suspicion of one member, which begins with its first missed ack. */
 export class Suspicion {
   /** When {@link evaluate} is next due. */
   dueAtMs = 0;
-  /** The result of our own check. */
+  /** The result of this peer's own latest check of the member. */
   ownResult: Confirmation;
   readonly #context: SuspicionContext;
   /** The member's record when the suspicion began. */
   readonly #record: MemberRecord;
   #startedAtMs: number;
-  /** Since when other peers have been answering us. */
+  /**
+   * Since when our own connectivity has been good without interruption. The suspicion timeout counts from this time.
+   */
   #soundSinceMs: number;
-  /** The results of the watchers that confirm the suspicion. */
+  /** The result that each confirming watcher reported. */
   readonly #confirmations = new Map<string, Confirmation>();
   readonly #questions = new Map<string, Question>();
-  /** Watchers that did not answer us. */
+  /** The watchers that did not answer our indirect probe in time. */
   readonly #unanswering = new Set<string>();
   #hasAskedAgain = false;
-  /** Until then we leave the coordination to another watcher. */
+  /** When we start sending indirect probes. Until then, we leave the coordination to another watcher. */
   #askAtMs: number;
-  /** When we ask all watchers, not just the first few. */
+  /** When we send indirect probes to all watchers, and not just the first few. */
   #askAllAtMs: number;
   /** When we check the member again. */
   #lookAtMs: number;
-  /** Whether other peers were answering us at the last check. */
+  /** Whether we had recent acks from other peers when we last rechecked the member. */
   #wasProven = true;
-  /** Since when most watchers have found its port closed. */
+  /** When enough watchers had first reported the member's port as closed. */
   #refusedAtMs = Number.POSITIVE_INFINITY;
-  /** When we decide. */
+  /** When the suspicion times out, given the confirmations so far. */
   #decideAtMs = 0;
 
-  /** The watchers are asked from `askAtMs` on. */
+  /** No indirect probes are sent before `askAtMs`. */
   constructor(
     context: SuspicionContext,
     record: MemberRecord,
@@ -107,17 +114,23 @@ export class Suspicion {
     this.#startedAtMs = now;
     this.#soundSinceMs = now;
     this.#askAtMs = askAtMs;
-    // A closed port is settled at once.
+    // For a closed port, ask all watchers at once, so that the crash is confirmed without delay.
     this.#askAllAtMs = askAtMs + (ownResult === "refused" ? 0 : ASK_ALL_MS);
     this.#lookAtMs = now + context.timing.probeTimeoutMs;
   }
 
-  /** True while the member has neither refuted the suspicion nor restarted. */
+  /**
+   * Whether this suspicion still applies to the record, which it does until the member raises its incarnation or
+   * restarts.
+   */
   isOf({ generation, incarnation }: MemberRecord): boolean {
     return generation === this.#record.generation && incarnation === this.#record.incarnation;
   }
 
-  /** Another watcher sent us an indirect probe for the member. The first watcher to ask is the coordinator. */
+  /**
+   * Called when another watcher sends us an indirect probe for this member. The first watcher to ask coordinates the
+   * suspicion, so we postpone our own requests unless some are already in flight.
+   */
   onIndirectProbe(now: number): void {
     if (this.#questions.size > 0) return;
     this.#askAtMs = Math.max(this.#askAtMs, now + COORDINATOR_PATIENCE_MS);
@@ -133,7 +146,7 @@ export class Suspicion {
     history.add(address, { type: "indirect-result", watcher, result }, now);
     if (now <= question.deadlineMs) isolation.onTimely(now - 1);
     if (result === "reachable") {
-      // Others reach it and we do not: the fault may be ours.
+      // Another watcher reaches the member and we do not, so the fault may be ours.
       isolation.onOwnFault(now);
       clear(address, `${watcher} reaches it`, now);
       this.#context.onReachedBy(watcher, address, now);
@@ -144,13 +157,18 @@ export class Suspicion {
     return true;
   }
 
-  /** We hear other peers again after all were silent, so the timeout restarts. */
+  /**
+   * Restarts the suspicion timeout, because frames are arriving again after a period in which we received nothing from
+   * anyone.
+   */
   onHeardAgain(now: number): void {
     this.#startedAtMs = now;
     this.#soundSinceMs = now;
   }
 
-  /** We may have slept, so all earlier results are out of date. */
+  /**
+   * Restarts the suspicion and discards the watchers' results, because this machine may have slept and they are stale.
+   */
   onSlept(now: number): void {
     this.onHeardAgain(now);
     this.#confirmations.clear();
@@ -175,7 +193,10 @@ export class Suspicion {
     for (const question of this.#questions.values()) question.deadlineMs += durationMs;
   }
 
-  /** Rechecks the member, asks the watchers and decides, each when it is due. */
+  /**
+   * Advances the suspicion: rechecks the member, sends indirect probes to the watchers, and declares the failure, each
+   * if it is due.
+   */
   evaluate(now: number): void {
     this.#lookAgain(now);
     this.#giveUpQuestions(now);
@@ -190,19 +211,25 @@ export class Suspicion {
     const isProven = isolation.isProven(now);
     const isBack = isProven && !this.#wasProven;
     if (now < this.#lookAtMs && !isBack) return;
-    // Other peers answer us again, so the member must be probed once more before any declaration.
+    // Our connectivity has just returned. Restart the timeout, so that the member is probed again before it is declared
+    // failed.
     if (isBack) this.#soundSinceMs = now;
     this.#wasProven = isProven;
     this.#lookAtMs = now + (isProven ? 1 : UNPROVEN_PAUSE) * timing.probeTimeoutMs;
-    // A link would also find a member that is back, but an overloaded peer cannot afford one for each look.
+    // If this peer is overloaded, recheck a closed port with a cheap port probe. Opening a link would also detect a
+    // restarted member, but costs too much to do for every recheck.
     if (this.ownResult === "refused" && this.#context.health.score > 1)
       return checks.recheckPort(this.#record.address, now);
     checks.begin(this.#record.address, undefined, now);
-    // The link may be at fault instead of the member. The checks that others request do not wait for this.
+    // Also probe over a new link, because the old link may be at fault and not the member. Checks that other watchers
+    // request do not wait for this probe.
     probeAfresh(this.#record.address, now);
   }
 
-  /** A watcher that does not answer us gets checked itself. */
+  /**
+   * Expires the indirect probes that were not answered in time, and starts a reachability check of each unresponsive
+   * watcher.
+   */
   #giveUpQuestions(now: number): void {
     const { table, checks } = this.#context;
     for (const [watcher, { deadlineMs }] of this.#questions) {
@@ -213,7 +240,10 @@ export class Suspicion {
     }
   }
 
-  /** Asks a few watchers first, since usually one of them reaches the member, and then all. */
+  /**
+   * Sends indirect probes. It asks a few watchers first, because usually one of them reaches the member, and later asks
+   * all of them.
+   */
   #ask(watchers: ReadonlySet<string>, now: number): void {
     const { history, timing, health, ask } = this.#context;
     const { address } = this.#record;
@@ -244,8 +274,9 @@ export class Suspicion {
       return declareFailed(address, { cause: "port-closed", reason, isAgreed: true }, now);
     }
     const isConfirmed = this.#confirmations.size >= needed;
-    // Only time in which others ack us counts: a peer that was cut off must catch up first. Until most watchers
-    // agree, time in which our own network was seen to be bad does not count either.
+    // The timeout advances only while other peers acknowledge our probes, so that a peer that was isolated cannot
+    // declare failures right away. Until enough watchers confirm, it also restarts whenever this peer is found to be at
+    // fault.
     const isSound = isolation.isProvenSince(this.#startedAtMs, isRefused, now);
     if (!isSound) this.#soundSinceMs = now;
     else if (!isConfirmed) this.#soundSinceMs = Math.max(this.#soundSinceMs, isolation.faultAtMs);
@@ -257,7 +288,8 @@ export class Suspicion {
     }
     if (now < this.#decideAtMs || this.#context.table.isDeclaredFailed) return;
     if (!isConfirmed) {
-      // Another watcher coordinates, or results are on their way. We never declare a failure alone without asking.
+      // The timeout has passed without enough confirmations, perhaps because we deferred to another coordinator. Never
+      // declare a failure without asking: ask all watchers now, and wait for the pending answers.
       this.#askAtMs = Math.min(this.#askAtMs, now);
       this.#askAllAtMs = Math.min(this.#askAllAtMs, now);
       this.#giveSecondChance();
@@ -269,28 +301,40 @@ export class Suspicion {
     declareFailed(address, { cause, reason: this.#reason(watchers.size), isAgreed }, now);
   }
 
-  /** A closed port is an answer, which a deaf peer would not get. */
+  /**
+   * Whether this peer and the confirming watchers may be the ones that are cut off. That is ruled out for a closed
+   * port, because an isolated peer would not receive the refusal.
+   */
   #mayBeDeaf(watchers: ReadonlySet<string>): boolean {
     if (this.ownResult === "refused") return false;
     const asked = [...watchers, ...this.#unanswering];
     return this.#context.mayBeDeaf(this.#record.address, asked, [...this.#confirmations.keys()]);
   }
 
-  /** A question may have gone down with its link long ago: watchers that are linked now are asked once more. */
+  /**
+   * Allows one more indirect probe to each unresponsive watcher that has a link now, because the first request may have
+   * been lost with an earlier link.
+   */
   #giveSecondChance(): void {
     if (this.#hasAskedAgain) return;
     this.#hasAskedAgain = true;
     for (const watcher of this.#context.isolation.answering()) this.#unanswering.delete(watcher);
   }
 
-  /** Most watchers found the port closed, but one that is still checking may yet reach the member past a firewall. */
+  /**
+   * Whether to stop waiting for the remaining watchers after most have found the port closed. We wait up to
+   * `ACK_PATIENCE_MS`, because a firewall may be refusing only some watchers, and another may still reach the member.
+   */
   #isAckedByNone(watchers: ReadonlySet<string>, now: number): boolean {
     this.#refusedAtMs = Math.min(this.#refusedAtMs, now);
     if (now >= this.#refusedAtMs + ACK_PATIENCE_MS) return true;
     return ![...watchers].some((watcher) => this.#questions.has(watcher));
   }
 
-  /** No peer answers us, so the fault may be ours. We probe some others, and wait far longer. */
+  /**
+   * Handles a timeout while no peer answers us, in which case the fault may be ours. It probes other members to test
+   * our connectivity. Only after a far longer silence is the suspect marked as unreachable.
+   */
   #doubtOurselves(watchers: ReadonlySet<string>, now: number): void {
     const { isolation, setOutOfReach } = this.#context;
     const isAskedOut = [...watchers].every((watcher) => this.#unanswering.has(watcher));
@@ -299,16 +343,18 @@ export class Suspicion {
     } else isolation.askOthers(now);
   }
 
-  /** How long we wait before we decide. */
+  /** Returns the suspicion timeout, adjusted for confirmations, local health and congestion. */
   #waitMs(watchers: number, now: number): number {
     const { timing, health, congestion, lastDeadAtMs } = this.#context;
     let waitMs = suspicionMs(this.#confirmations.size, confirmationsNeeded(watchers), timing);
     if (this.ownResult === "refused" && watchers === 0) {
-      // Members that have just left are no longer watchers, but may still report that this one left too.
+      // Wait longer if another member has just died. A member that has just left is no longer a watcher, but may still
+      // report that the suspect left too, and did not crash.
       const isAfterOther = now - lastDeadAtMs() < JUST_DEAD_PERIODS * timing.pingPeriodMs;
       waitMs = isAfterOther ? timing.pingPeriodMs : REFUSED_ALONE_MS;
     }
-    // In congestion all watchers find a slow member silent, so their agreement proves little.
+    // During congestion, wait at least the extended probe timeout. All watchers then find a slow member silent, so
+    // their agreement proves little.
     const patienceMs =
       this.ownResult === "silent" ? congestion.patienceWith(this.#record.address) : 0;
     return Math.max(waitMs * health.factor, patienceMs);

@@ -1,4 +1,4 @@
-// Merging clusters: the smallest id stays current, and the merged ids are remembered.
+// Tests merging of cluster ids: the smallest id becomes the current one, and the others are remembered.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -16,11 +16,14 @@ test.each([
   ["ours is a former id of theirs", [5], [3, 5], true],
   ["theirs is a former id of ours", [3, 5], [5], true],
   ["both share a former id", [3, 9], [4, 9], true],
-])("a cluster is recognised only by a shared id: %s", (_, ours, theirs, isKnown) => {
-  expect(new ClusterIds(ours).knowsOneOf(theirs)).toBe(isKnown);
-});
+])(
+  "recognises another peer's cluster only if they share an id, when %s",
+  (_, ours, theirs, isKnown) => {
+    expect(new ClusterIds(ours).knowsOneOf(theirs)).toBe(isKnown);
+  },
+);
 
-test("two halves that merged with different clusters still recognise each other", () => {
+test("two halves of a cluster still recognise each other after each has merged with a different cluster", () => {
   const [a, b] = [new ClusterIds([7]), new ClusterIds([7])];
   a.merge([3]);
   b.merge([5]);
@@ -29,7 +32,7 @@ test("two halves that merged with different clusters still recognise each other"
   expect(a.knowsOneOf(b.all)).toBe(true);
 });
 
-test("two peers that exchange their ids agree on the smallest, in any order", () => {
+test("two peers that exchange their cluster ids end up with the same set, and with the smallest id as the current one", () => {
   fc.assert(
     fc.property(ids, ids, (left, right) => {
       const [a, b] = [new ClusterIds(left), new ClusterIds(right)];
@@ -43,9 +46,9 @@ test("two peers that exchange their ids agree on the smallest, in any order", ()
   );
 });
 
-test("the former ids are capped, and never include the current id", () => {
+test("the number of former cluster ids is capped, and the peer's original id is never evicted", () => {
   const cluster = new ClusterIds([]);
-  // The first id is kept, however many follow.
+  // The peer's first id, 2,000, must be kept however many ids are merged later.
   for (let id = 2_000; id > 2_000 - 2 * MAX_FORMER_IDS; id -= 1) cluster.merge([id]);
   expect(cluster.all).toHaveLength(MAX_FORMER_IDS + 1);
   expect(cluster.all[0]).toBe(2_001 - 2 * MAX_FORMER_IDS);
@@ -54,7 +57,7 @@ test("the former ids are capped, and never include the current id", () => {
   expect(cluster.all).not.toContain(1_999);
 });
 
-test("two peers with too many ids agree on all but one after an exchange", () => {
+test("two peers whose ids together exceed the cap converge after one exchange, and differ in at most one id", () => {
   const idsFrom = (first: number) => Array.from({ length: 200 }, (_, step) => first + 2 * step);
   const [a, b] = [new ClusterIds(idsFrom(1)), new ClusterIds(idsFrom(2))];
   expect(a.merge(b.all)).toBe(true);

@@ -1,16 +1,23 @@
-// Tracks which cluster a peer belongs to. Two clusters merge when a person connects them by a seed, but not
-// when a peer of one happens to have an address that the other remembers. The first two peers of a cluster draw
-// its id when they meet. A merge keeps the smaller id and remembers the other, to recognise peers that have not
-// heard of the merge.
+// Tracks which cluster a peer belongs to. Two clusters should merge when an operator connects them through a seed, but
+// not when a peer of one happens to take over an address that the other remembers.
+//
+// The first two peers of a cluster pick a random id when they meet. A merge makes the smaller id current, and remembers
+// the other id in order to recognise peers that have not learned of the merge yet.
 
-/** Maximum number of ids remembered beside the current one: the smallest, and one that was there from the start. */
+/**
+ * The maximum number of former ids that are remembered in addition to the current id. The smallest ids are kept, plus
+ * one of the peer's original ids.
+ */
 export const MAX_FORMER_IDS = 255;
 
 /** The ids of one peer's cluster. */
 export class ClusterIds {
   /** In ascending order: the current id, then those merged into it. Empty for a peer that was never part of a cluster. */
   all: readonly number[];
-  /** An id that is never evicted, however many others a member reports. Peers that were away recognise us by it. */
+  /**
+   * One of this peer's original ids, which is never evicted, however many ids other members report. Peers that were
+   * offline for a while recognise our cluster by it.
+   */
   #lasting: number | undefined;
 
   constructor(ids: readonly number[]) {
@@ -22,7 +29,7 @@ export class ClusterIds {
     return this.all.length === 0;
   }
 
-  /** True if we share an id with them. */
+  /** Whether any of the other peer's cluster ids is also one of ours. */
   knowsOneOf(theirs: readonly number[]): boolean {
     if (theirs[0] === this.all[0]) return theirs.length > 0;
     const ours = new Set(this.all);
@@ -30,9 +37,9 @@ export class ClusterIds {
   }
 
   /**
-   * Adds these ids to our cluster's, and returns whether any was new. If there are too many, the smallest stay, so that
-   * all peers keep the same ones (except `#lasting`). Otherwise peers would keep telling each other the ids that the
-   * others had just evicted.
+   * Adds another peer's ids to ours, and returns whether our set changed. If there are too many, the smallest are kept,
+   * so that all peers keep the same ids, apart from `#lasting`. Otherwise peers would endlessly send each other the ids
+   * that the receiver had just evicted.
    */
   merge(theirs: readonly number[]): boolean {
     const all = [...new Set([...this.all, ...theirs])].sort((a, b) => a - b);

@@ -1,4 +1,5 @@
-// The dial queue's limits on waiting, running and started dials, its eviction when full, and its backoff.
+// Tests the dial queue: its limits on queued dials, concurrent dials and dials per second, its eviction when full, and
+// its backoff.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -27,8 +28,8 @@ function takeAll(queue: DialQueue, now: number): string[] {
   }
 }
 
-describe("an address", () => {
-  test("waits, is dialled, and then leaves the queue", () => {
+describe("an address in the dial queue", () => {
+  test("stays in the queue while it waits and while it is dialled, and is removed when the dial ends", () => {
     const queue = dialQueue();
     expect(queue.has("a")).toBe(false);
     queue.suggest("a", NOW);
@@ -53,7 +54,7 @@ describe("an address", () => {
     expect(queue.take(NOW)).toBeUndefined();
   });
 
-  test("is dialled at once if its back-off is cancelled, and backs off longer the next time", () => {
+  test("is dialled at once if its back-off is cancelled, but keeps its attempt count for the next back-off", () => {
     const queue = dialQueue();
     queue.rest("a", BACKOFF, NOW);
     queue.suggest("a", NOW);
@@ -67,7 +68,7 @@ describe("an address", () => {
     expect(queue.waiting).toBe(0);
   });
 
-  test("is dialled once, however often it is suggested meanwhile", () => {
+  test("is dialled once, however often it is suggested while it is queued or being dialled", () => {
     const queue = dialQueue();
     queue.suggest("a", NOW);
     queue.suggest("a", NOW);
@@ -76,7 +77,7 @@ describe("an address", () => {
     expect(queue.waiting).toBe(0);
   });
 
-  test("doubles its back-off each time, up to the maximum", () => {
+  test("doubles its back-off with each attempt, up to the maximum", () => {
     const queue = dialQueue({}, () => 0.5);
     let now = NOW;
     for (const restMs of [750, 1_500, 3_000, 6_000, 12_000, 24_000, 45_000, 45_000]) {
@@ -90,7 +91,7 @@ describe("an address", () => {
     }
   });
 
-  test("returns to the shortest back-off once it is forgotten", () => {
+  test("starts again from the shortest back-off after forget is called", () => {
     const queue = dialQueue({}, () => 0.5);
     for (let time = 0; time < 5; time += 1) queue.rest("a", BACKOFF, NOW);
     queue.forget("a");
@@ -120,7 +121,7 @@ describe("an address", () => {
   });
 });
 
-describe("a full queue", () => {
+describe("a full dial queue", () => {
   test("evicts nothing for an address that is already queued", () => {
     const queue = dialQueue({ maxCandidates: 3 });
     for (const address of ["a", "b", "c"]) queue.suggest(address, NOW);
@@ -128,7 +129,7 @@ describe("a full queue", () => {
     expect(queue.waiting).toBe(3);
   });
 
-  test("lets a real address through an endless flood of invented ones", () => {
+  test("still dials a real address during a continuous flood of forged addresses", () => {
     const queue = dialQueue({ maxCandidates: 16, maxDialsPerSecond: 4 });
     let invented = 0;
     let dialled = 0;
@@ -143,13 +144,14 @@ describe("a full queue", () => {
       queue.end(address);
       if (address === "real") dialled += 1;
     }
-    // It would never be dialled if earlier addresses kept it out, or later ones always pushed it out.
+    // The real address would never be dialled if a full queue refused new addresses, or if it always evicted the
+    // oldest.
     expect(dialled).toBeGreaterThan(10);
   });
 });
 
 describe("dials", () => {
-  test("are taken at random, so that none waits behind a flood", () => {
+  test("are taken from the queue in random order, so that no address is starved by a flood", () => {
     const firsts = new Set<string | undefined>();
     for (let seed = 0; seed < 50; seed += 1) {
       const queue = dialQueue({}, seededRandom(seed));
@@ -159,19 +161,19 @@ describe("dials", () => {
     expect(firsts).toEqual(new Set(["a", "b", "c"]));
   });
 
-  test("are limited in concurrency, and the next begins when one ends", () => {
+  test("are limited to maxDials at a time, and the next starts when one ends", () => {
     const queue = dialQueue({ maxDials: 3 });
     for (const address of addresses(10)) queue.suggest(address, NOW);
     const taken = takeAll(queue, NOW);
     expect(taken.length).toBe(3);
-    // No wake-up is needed, because the end of a dial is reported.
+    // No timer is needed, because the caller checks the queue again whenever a dial ends.
     expect(queue.nextAtMs(NOW)).toBeUndefined();
     queue.end(taken[0] ?? "");
     expect(queue.nextAtMs(NOW)).toBe(NOW);
     expect(takeAll(queue, NOW).length).toBe(1);
   });
 
-  test("are limited per second, and the queue reports when the next can begin", () => {
+  test("are limited to maxDialsPerSecond, and nextAtMs returns when the next can start", () => {
     const queue = dialQueue({ maxDials: 1_000, maxDialsPerSecond: 10 });
     for (const address of addresses(100)) queue.suggest(address, NOW);
     expect(takeAll(queue, NOW).length).toBe(10);
@@ -181,12 +183,12 @@ describe("dials", () => {
     expect(takeAll(queue, NOW + 1_100).length).toBe(10);
   });
 
-  test("need no wake-up while the queue is empty", () => {
+  test("need no timer while the queue is empty", () => {
     expect(dialQueue().nextAtMs(NOW)).toBeUndefined();
   });
 });
 
-test("back-offs are kept for twice the queue's capacity, and the oldest is forgotten first", () => {
+test("the dial queue remembers back-offs for twice as many addresses as it can hold, and evicts the oldest first", () => {
   const queue = dialQueue({ maxCandidates: 10 });
   for (const address of addresses(21)) queue.rest(address, BACKOFF, NOW);
   for (const address of addresses(21)) queue.suggest(address, NOW);
@@ -194,7 +196,7 @@ test("back-offs are kept for twice the queue's capacity, and the oldest is forgo
   expect(takeAll(queue, NOW)).toEqual([oldest]);
 });
 
-test("the limits hold after any operations, and each address is kept, evicted or taken once", () => {
+test("the dial queue stays within its limits under random operations, and never loses or duplicates an address", () => {
   const limits = { maxCandidates: 4, maxDials: 2, maxDialsPerSecond: 5 };
   const address = fc.constantFrom(...addresses(8));
   const steps = fc.oneof(

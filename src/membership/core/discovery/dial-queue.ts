@@ -1,5 +1,6 @@
-// Addresses to dial outside the rotation: newly heard of, dead but reported live, or live but reported
-// otherwise. The peer believes no such claim before it has dialled.
+// The queue of addresses to dial in addition to the periodic probes: newly reported addresses, dead members that are
+// reported as live, and live members about which a conflicting report arrived. The peer verifies such a report by
+// dialling before it believes it.
 
 import { setLatest } from "../../../base/core/latest-entries.js";
 import type { Limits } from "../../../base/core/limits.js";
@@ -8,15 +9,15 @@ import { RandomSet } from "../../../base/core/random-set.js";
 import { RateLimit } from "../../../base/core/rate-limit.js";
 import type { BackoffRange } from "../../../base/core/shared-timing.js";
 
-/** An address's consecutive dials, and the end of its backoff. */
+/** The backoff state of an address: its number of consecutive attempts, and when its backoff ends. */
 interface Rest {
   readonly attempts: number;
   readonly untilMs: number;
 }
 
 /**
- * Limits how many of these dials wait, run, and start per second. After a dial the address backs off, longer with each
- * consecutive attempt.
+ * Limits how many dials are queued, run concurrently, and start per second. After a dial, the address backs off for
+ * longer with each consecutive attempt.
  */
 export class DialQueue {
   readonly #limits: Limits;
@@ -24,9 +25,12 @@ export class DialQueue {
   readonly #rate: RateLimit;
   readonly #waiting = new RandomSet();
   readonly #underWay = new Set<string>();
-  /** Running dials to repeat, because a peer may have started at the address since they began. */
+  /**
+   * The addresses whose dial in flight must be repeated when it ends, because a peer may have started there after the
+   * dial began.
+   */
   readonly #again = new Set<string>();
-  /** In the order of their last dial; the oldest is forgotten first. */
+  /** The backoff of each address, in the order of their last dials. The oldest is evicted first. */
   readonly #resting = new Map<string, Rest>();
 
   constructor(limits: Limits, random: Random, now: number) {
@@ -66,7 +70,10 @@ export class DialQueue {
     return evicted;
   }
 
-  /** Takes an address to dial now, at random so that none waits behind a flood. */
+  /**
+   * Returns an address to dial now, or undefined if none is queued or a limit is reached. The choice is random, so that
+   * no address is starved by a flood.
+   */
   take(now: number): string | undefined {
     if (this.#waiting.size === 0 || this.#underWay.size >= this.#limits.maxDials) return undefined;
     if (!this.#rate.take(now)) return undefined;
@@ -83,7 +90,7 @@ export class DialQueue {
     return this.#rate.nextAtMs(now);
   }
 
-  /** Ends a dial. */
+  /** Marks the dial of an address as finished, and queues it again if a repeat was requested. */
   end(address: string): void {
     this.#underWay.delete(address);
     if (this.#again.delete(address)) this.#waiting.add(address);
@@ -92,22 +99,26 @@ export class DialQueue {
   /** Starts an address's backoff, which grows with each consecutive attempt. */
   rest(address: string, range: BackoffRange, now: number): void {
     const last = this.#resting.get(address);
-    // The count restarts after a pause longer than the maximum backoff.
+    // Reset the attempt count if the last backoff ended more than `maxMs` ago.
     const isInARow = last !== undefined && now <= last.untilMs + range.maxMs;
     const attempts = isInARow ? last.attempts + 1 : 1;
     const untilMs = now + backoffMs(attempts, range, this.#random);
-    // Twice the queue's size, or a flood of addresses would evict the record of failed dials.
+    // Remember twice as many backoffs as the queue holds addresses. Otherwise a flood of addresses would evict the
+    // backoffs of failed dials.
     setLatest(this.#resting, address, { attempts, untilMs }, 2 * this.#limits.maxCandidates);
   }
 
-  /** A peer may just have started at the address. Ends its backoff, but keeps the count of attempts. */
+  /**
+   * Cancels an address's backoff, because a peer may just have started there. The attempt count is kept, and a dial in
+   * flight is repeated.
+   */
   endRest(address: string, now: number): void {
     const rest = this.#resting.get(address);
     if (rest !== undefined) this.#resting.set(address, { ...rest, untilMs: now });
     if (this.#underWay.has(address)) this.#again.add(address);
   }
 
-  /** Drops an address that no longer needs a dial. */
+  /** Removes an address that no longer needs a dial from the queue. Its backoff is kept. */
   giveUp(address: string): void {
     this.#again.delete(address);
     this.#waiting.delete(address);

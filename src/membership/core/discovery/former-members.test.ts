@@ -11,14 +11,14 @@ function formerMembers(count: number, maxFormerMembers = 1_024): FormerMembers {
   return new FormerMembers(members, { ...DEFAULT_LIMITS, maxFormerMembers }, NOW);
 }
 
-test("a peer that is alone dials 16 former members at once, and otherwise one at a time", () => {
+test("a peer dials up to 16 former members at once while it is alone, and otherwise one at a time", () => {
   expect(new Set(formerMembers(16).take(true, Math.random, NOW)).size).toBe(16);
   expect(new Set(formerMembers(17).take(true, Math.random, NOW)).size).toBe(16);
   expect(formerMembers(17).take(false, Math.random, NOW)).toHaveLength(1);
   expect(formerMembers(0).take(true, Math.random, NOW)).toEqual([]);
 });
 
-test("every former member can be picked", () => {
+test("every former member can be chosen for a dial", () => {
   const former = formerMembers(20);
   const taken = new Set<string>();
   for (let turn = 0; turn < 20; turn += 1) {
@@ -42,7 +42,7 @@ test("a former member is forgotten when it expires", () => {
   expect(former.size).toBe(1);
 });
 
-test("the remaining time of each former member is saved for the next boot", () => {
+test("saves each former member with its remaining retention time, for use after a restart", () => {
   const kept = [...formerMembers(2).kept(NOW + 100)];
   expect(kept).toEqual([
     { address: "10.0.0.0:1", remainingMs: 400 },

@@ -1,11 +1,11 @@
-// Members from an earlier boot or from before a long absence that this peer has not met since. It dials them
-// like dead members until they expire, so that a cluster finds itself again after a full restart.
+// Tracks the members that this peer knew before a restart or a long absence, and has not been in contact with since. It
+// dials them like dead members until they expire, so that a cluster forms again after all its members have restarted.
 
 import type { Limits } from "../../../base/core/limits.js";
 import { type Random, randomIndex } from "../../../base/core/random.js";
 import type { KeptMember } from "./snapshot.js";
 
-/** Former members dialled at once while this peer is alone. Otherwise it dials one at a time. */
+/** How many former members are dialled at once while this peer is alone. Otherwise it dials one at a time. */
 const SOUGHT_ALONE = 16;
 
 /** Former members that may come back. */
@@ -22,12 +22,12 @@ export class FormerMembers {
     for (const member of members) this.add(member, now);
   }
 
-  /** Starts looking for a member, if there is room. */
+  /** Adds a former member to be dialled, unless `maxFormerMembers` is reached. */
   add({ address, remainingMs }: KeptMember, now: number): void {
     if (this.#untilMs.size < this.#limit) this.#untilMs.set(address, now + remainingMs);
   }
 
-  /** Looks for members that the table has dropped, and that may still be alive. */
+  /** Adds members that were dropped from the table, but may still be alive. */
   addAll(addresses: readonly string[], remainingMs: number, now: number): void {
     for (const address of addresses) this.add({ address, remainingMs }, now);
   }
@@ -40,7 +40,7 @@ export class FormerMembers {
     return this.#untilMs.has(address);
   }
 
-  /** Stops looking for a member, because we now have newer information about it. */
+  /** Stops dialling a former member, because we have newer information about it. */
   delete(address: string): void {
     this.#untilMs.delete(address);
   }
@@ -56,7 +56,7 @@ export class FormerMembers {
     });
   }
 
-  /** The former members to save for the next boot. */
+  /** Yields the former members to persist for the next restart, each with its remaining time. */
   *kept(now: number): Generator<KeptMember> {
     for (const [address, untilMs] of this.#untilMs) yield { address, remainingMs: untilMs - now };
   }

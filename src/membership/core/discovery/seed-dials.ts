@@ -1,5 +1,5 @@
-// Finds the cluster by its seeds, in either dialect: looks them up, dials each of their addresses, and tells
-// whether one answered.
+// Finds the cluster through its seeds, for both the native and the legacy protocol. It resolves each seed, dials each
+// of its addresses, and reports whether any answered.
 
 import { parseAddress } from "../../../base/core/address.js";
 import { setLatest } from "../../../base/core/latest-entries.js";
@@ -13,11 +13,11 @@ export interface SeedResolved {
   readonly seed: string;
   readonly addresses: readonly string[];
   readonly reason: string;
-  /** The underlying error, which is only passed on. */
+  /** The underlying error. The core does not inspect it, and only passes it on. */
   readonly cause?: unknown;
 }
 
-/** Look up the addresses behind a seed's name. */
+/** An effect that asks the driver to resolve a seed's name to addresses. */
 export interface SeedLookup {
   readonly type: "lookup-seed";
   readonly seed: string;
@@ -32,13 +32,12 @@ export interface DialFailure {
   readonly cause?: unknown;
 }
 
-/** Why a seed is not dialled yet. */
+/** The reason that is reported for a seed that is not dialled, because this peer has yielded its address. */
 const YIELDED =
   "another process uses this peer's address, so this peer stays silent until that process ends";
 
 const MAX_REMEMBERED_FAILURES = 256;
 
-/** The dependencies of {@link SeedDials}. */
 export interface SeedDialsContext {
   /** Our own address. */
   readonly address: string;
@@ -46,21 +45,26 @@ export interface SeedDialsContext {
   readonly schedule: SeedSchedule;
   /** Whether the address needs no dial, because it is a member or already linked. */
   isKnown(address: string): boolean;
-  /** True while no other member is listed, so an answer has not found the cluster. */
+  /** True while no other member is listed. A seed's answer then does not mean that the cluster has been found. */
   isAlone(): boolean;
-  /** True while we stay quiet because another process uses our address. */
+  /** True while this peer stays silent, because another process uses its address. */
   hasYielded(): boolean;
   /** Dials an address for a seed. The outcome is reported to {@link SeedDials.onDialEnded}. */
   dialSeed(address: string, seed: string, now: number): void;
   emit(effect: SeedEffect): void;
 }
 
-/** The seeds of one peer, dialled for ever. */
+/** Dials the seeds of one peer, repeatedly, for as long as the peer runs. */
 export class SeedDials {
   readonly #context: SeedDialsContext;
-  /** Addresses that do not speak the native protocol, with the seeds that they were dialled for. */
+  /**
+   * The addresses that do not speak the native protocol and have yet to be tried with the legacy protocol, each with
+   * the seeds for which it was dialled.
+   */
   readonly #untried = new Map<string, readonly string[]>();
-  /** By address: how its latest real dial ended. That stands in for a dial that is skipped. */
+  /**
+   * The result of each address's latest actual dial. If a later dial is skipped, this result is reported in its place.
+   */
   readonly #failures = new Map<string, DialFailure | undefined>();
   #isEnded = false;
 
@@ -68,7 +72,7 @@ export class SeedDials {
     this.#context = context;
   }
 
-  /** Adds a seed and dials it at once. Returns false when there are too many. */
+  /** Adds a seed and dials it at once. Returns false if there are too many seeds. */
   add(seed: string, now: number): boolean {
     if (!this.#context.schedule.add(seed, now)) return false;
     if (this.#context.hasYielded()) this.#tell({ type: "seed-failed", seed, reason: YIELDED });
@@ -84,7 +88,7 @@ export class SeedDials {
   /** Begins an attempt for each seed that is due. */
   onTimeout(now: number): void {
     for (const seed of this.#context.schedule.takeDue(now)) {
-      // A seed that is not an address names a source, whose addresses the driver has.
+      // A seed that is not an IP address is a DNS name or the name of a seed source. The driver resolves both.
       if ((parseAddress(seed)?.hostType ?? "name") === "name") {
         this.#context.emit({ type: "lookup-seed", seed });
       } else this.#onAddresses(seed, [seed], now);
@@ -94,16 +98,20 @@ export class SeedDials {
   onResolved(input: SeedResolved, now: number): void {
     const { limits, schedule } = this.#context;
     const addresses = input.addresses.slice(0, limits.maxAddressesPerSeed);
-    // A peer may be at an address that is never dialled.
+    // Addresses beyond `maxAddressesPerSeed` are never dialled, but may have a peer. Record one as unanswered, so that
+    // this peer does not conclude that no cluster exists.
     const skipped = input.addresses[addresses.length];
     if (skipped !== undefined) schedule.onFound(input.seed, skipped, "unanswered");
     if (addresses.length > 0) return this.#onAddresses(input.seed, addresses, now);
-    // Forget its old addresses: a peer that later takes one of them was never named as a seed.
+    // Forget the seed's old addresses. A peer that later takes over one of them must not be treated as a seed.
     schedule.setAddresses(input.seed, []);
     this.#tell(this.#failed(input.seed, input, now));
   }
 
-  /** The address does not speak the native protocol. {@link onTried} reports whether it speaks the legacy one. */
+  /**
+   * Records that an address does not speak the native protocol. {@link onTried} later reports whether it speaks the
+   * legacy protocol.
+   */
   onOtherDialect(seed: string, address: string): void {
     this.#untried.set(address, [...(this.#untried.get(address) ?? []), seed]);
   }
@@ -114,7 +122,8 @@ export class SeedDials {
   }
 
   /**
-   * Reports whether a legacy peer is at the address. Any gRPC server gives some answer, so it may be something else.
+   * Handles the result of trying the legacy protocol at an address. The attempt is needed because any gRPC server
+   * answers the native call somehow, so the address may not be a peer at all.
    */
   onTried(address: string, failure: string | undefined, now: number): void {
     const seeds = this.#untried.get(address) ?? [];
@@ -123,7 +132,7 @@ export class SeedDials {
     for (const seed of seeds) this.onDialEnded({ seed, address }, failed, now);
   }
 
-  /** A dial for a seed has succeeded or failed. */
+  /** Handles the end of a dial for a seed. `latest` is the failure, or undefined if the dial succeeded. */
   onDialEnded({ seed, address }: SeedDial, latest: DialFailure | undefined, now: number): void {
     const earlier = latest && isSkipped(latest.reason) ? this.#failures.get(address) : undefined;
     const failure = earlier ?? latest;
@@ -132,7 +141,7 @@ export class SeedDials {
     this.#endDial(failure ? this.#failed(seed, failure, now) : this.#answered(seed, now), now);
   }
 
-  /** A seed's address answered only a ping: a peer is there, but we learnt nothing from it. */
+  /** Handles a seed's address that answered only a ping: a peer is there, but we did not get its member list. */
   onPong({ seed, address }: SeedDial, now: number): void {
     this.#context.schedule.onFound(seed, address, "other");
     this.#endDial(this.#context.schedule.onAnswered(seed, false, now), now);
@@ -144,7 +153,9 @@ export class SeedDials {
     this.#dial(now);
   }
 
-  /** A seed list that all peers share includes our own address, which is not dialled. */
+  /**
+   * Dials a seed's resolved addresses. Our own address is skipped; it appears whenever all peers share one seed list.
+   */
   #onAddresses(seed: string, addresses: readonly string[], now: number): void {
     const { schedule } = this.#context;
     schedule.setAddresses(seed, addresses);
@@ -160,8 +171,8 @@ export class SeedDials {
     while (!this.#isEnded) {
       const next = schedule.takeDial();
       if (next === undefined) return;
-      // A listed seed gets probes and exchanges like any member. If all peers also dialled it every period, its load
-      // would grow with the cluster.
+      // Do not dial a seed that is already a member, because it is probed like any other member. If all peers also
+      // dialled it periodically, its load would grow with the size of the cluster.
       if (!this.#context.isKnown(next.address)) {
         this.#context.dialSeed(next.address, next.seed, now);
         continue;
@@ -172,7 +183,10 @@ export class SeedDials {
     }
   }
 
-  /** A peer that is still alone retries soon: the answer came from itself, or from another lone peer. */
+  /**
+   * Records that a seed answered. If this peer is still alone, the seed is retried soon, because the answer came from
+   * this peer itself or from another peer that is alone.
+   */
   #answered(seed: string, now: number): SeedOutcome | undefined {
     const { schedule, isAlone } = this.#context;
     return schedule.onAnswered(seed, !isAlone(), now);
