@@ -24,7 +24,10 @@ export const CAPABILITIES = {
    * their copies.
    */
   storeMoves: 16_384,
-  /** One registry change can carry a bundle of related changes, called its siblings. */
+  /**
+   * The changes of many registry keys that differ only in a leading number, such as a shard's, can be sent as one
+   * bundle.
+   */
   registryBundles: 32_768,
   /**
    * New subscriptions are sent ahead of the messages and requests that follow them. The peer also accepts groups of

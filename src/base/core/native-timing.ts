@@ -115,8 +115,8 @@ export const IDLE_LINK_MS = 10_000;
 export const STALE_LINK_MS = 60_000;
 export const STALE_LINK_PERIODS = 20;
 /**
- * The timeout of a link that carries only application messages. It is long because calls are spread over many members,
- * so each link is used rarely.
+ * Replaces `STALE_LINK_MS` for a link to a non-neighbour that is kept for application messages. It is longer because
+ * calls are spread over many members, so each link is used rarely.
  */
 export const MESSAGE_LINK_MS = 5 * 60_000;
 /** A link that a feature keeps open is probed after this much silence, so that neither end closes it as stale. */
@@ -222,12 +222,16 @@ export const LONGEST_ADDRESS_CHECK_MS = 5 * 60_000;
  * member receives the change at once, and may refute twice per second.
  */
 export const TAKEN_BACK_MS = 2_000;
-/** The window in which repeated refutations put a member's info in dispute. */
+/**
+ * If a member's info is reverted repeatedly within this window, the info counts as disputed: another peer may be
+ * forging it.
+ */
 export const DISPUTE_MS = 15_000;
 
 /**
- * Allows for small differences between the members' clocks. It must stay small: a member whose clock was this far
- * ahead, and is then corrected, would never rise above the record that we accepted.
+ * Extra tolerance for a future generation in a record that a member sends about itself, which allows for small clock
+ * differences. It must stay small: if we accepted a record from a clock that was far ahead and is then corrected, the
+ * member could never supersede that record.
  */
 export const OWN_WORD_SLACK_MS = 60_000;
 

@@ -218,7 +218,8 @@ export class Detector implements Module {
   /** Handles another watcher's request to probe a member. */
   #onIndirectProbe(link: LinkState, ask: IndirectProbe, now: number): void {
     const { table, counters } = this.#context;
-    // Drop the request if we are working through a backlog: it is stale, and its sender has stopped waiting.
+    // Drop the request if we are reading a backlog of frames after a long stall: the request is stale, and its sender
+    // has stopped waiting.
     if (this.#context.control.congestion.isCatchingUp(now)) return;
     counters.indirectProbesServed += 1;
     const { address, seq, qualityCheck } = ask;

@@ -12,7 +12,7 @@ const FORGIVEN_STALLS = 8;
 
 /**
  * How an anti-entropy exchange ended. `same` and `different` are the results of comparing the two member lists.
- * `whole-list` means that the complete list had to be sent, and `busy` that the other peer was too busy to compare.
+ * `whole-list` means that the other peer sent its complete list, and `busy` that it was too busy to send its list.
  * `unanswered` means a timeout or a lost link.
  */
 export type ExchangeOutcome = "same" | "different" | "whole-list" | "busy" | "unanswered";

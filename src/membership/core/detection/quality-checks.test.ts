@@ -254,7 +254,7 @@ describe("a joint quality check, which collects the results of the other watcher
     ["goes on after one late ack", 1, [`declareFailed ${BOB}`]],
     ["goes on without its answer", undefined, [`declareFailed ${BOB}`]],
   ])(
-    "waits for the result of a watcher that can veto the failure, and then %s",
+    "waits for the result of a watcher that can veto the failure (case: the check %s)",
     (_, late, expected) => {
       doneNow();
       vetoers = ["c"];

@@ -50,7 +50,7 @@ export interface SuspicionContext extends Pick<IsolationContext, "table" | "timi
   mayBeDeaf(address: string, asked: Iterable<string>, confirming: readonly string[]): boolean;
   /** When another member last died or was forgotten. */
   lastDeadAtMs(): number;
-  /** Opens a second link to the member and probes over it, if the existing link has brought no answer. */
+  /** Opens a second link to the member and probes over it, if the existing link has missed an ack. */
   probeAfresh(address: string, now: number): void;
   /** Sends a watcher an indirect probe. Returns its sequence number, or undefined if it cannot be asked. */
   ask(watcher: string, address: string, qualityCheck: number, now: number): number | undefined;
