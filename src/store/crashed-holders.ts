@@ -1,9 +1,10 @@
-// Tells a holder that has crashed from one that is only out of reach, and may still answer reads.
+// Distinguishes a holder that has crashed from a holder that is only unreachable, and may still be answering reads.
 //
-// A crash ends the holder's links before it is declared failed, and closes its port. The port is probed as soon as the
-// links end, so the result is there before the take-over needs it.
+// A crash closes the holder's links before the holder is declared failed, and also closes its port. The port is probed
+// as soon as the links close, so the result is ready before the take-over needs it.
 //
-// A wrong verdict allows a stale read, so the longer probe of shards will not do: a live TLS server closes that one too.
+// A false positive would allow a stale read. So the longer port probe that shards use is not suitable, because a live
+// TLS server closes that probe's connection too.
 
 import type { ReadyLink } from "../membership/core/links/link-details.js";
 import { FIRST_TUNNEL_ID } from "../mesh/core/ready-links.js";
@@ -19,7 +20,7 @@ interface Verdict {
   hasCrashed: boolean;
 }
 
-/** What one peer knows of the holders that it has just lost, for all its stores. */
+/** Tracks whether recently lost holders have crashed. One instance serves all stores of a peer. */
 export class CrashedHolders {
   readonly #context: FeatureContext;
   readonly #onCrashed: (address: string, now: number) => void;
@@ -35,18 +36,27 @@ export class CrashedHolders {
     this.#verdicts.delete(address);
   }
 
-  /** If a link has lasted until the failure, a closed port only shows a firewall. */
+  /**
+   * Records no crash if a link was still open when the member was declared dead. A closed port would then only indicate
+   * a firewall.
+   */
   onDead(address: string, now: number): void {
     if (this.#context.mesh.context.links.to(address) !== undefined) this.#note(address, now);
   }
 
-  /** The same holds for a member that was reached through a tunnel. */
+  /**
+   * Probes a holder's port when its link closes. A member that was reached through a tunnel is not probed, because its
+   * port may be firewalled.
+   */
   onLinkOver({ address, linkId }: ReadyLink, isHolder: boolean, now: number): void {
     if (linkId >= FIRST_TUNNEL_ID) this.#note(address, now);
     else if (isHolder) this.check(address, now);
   }
 
-  /** Returns true if the crash is known. Otherwise `onCrashed` may follow. */
+  /**
+   * Returns true if the member is known to have crashed. Otherwise it may start a port probe, which calls `onCrashed`
+   * if the port is closed.
+   */
   check(address: string, now: number): boolean {
     const { mesh, environment } = this.#context;
     const known = this.#verdicts.get(address);
@@ -59,7 +69,8 @@ export class CrashedHolders {
       if (verdict.hasCrashed) mesh.run((atMs) => this.#onCrashed(address, atMs));
       else this.#verdicts.delete(address);
     };
-    // The connection is held, because a proxy in front of a dead process accepts it before it closes it.
+    // Keep the probe's connection open for a while, because a proxy in front of a dead process first accepts it and
+    // then closes it.
     environment.transport.probePort(address, PROBE_TIMEOUT_MS, onEnd, LEASE_WAIT_MS);
     return false;
   }

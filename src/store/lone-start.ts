@@ -1,5 +1,5 @@
-// The member that was the last to run has every write in its journal. So it opens its store after a wait, although its
-// seeds do not answer.
+// Lets a member open its store alone when its seeds do not answer. The member that was the last to run has every write
+// in its journal, so it only waits for a limited time.
 
 import { DEFAULT_RECOVERY_MS } from "./core/cluster/recovery-gate.js";
 import type { StoreState } from "./store-state.js";
@@ -7,7 +7,9 @@ import type { StoresContext } from "./stores-context.js";
 
 type Context = Pick<StoresContext, "join" | "standing">;
 
-/** Resolves with true if the store should open alone, which it has then reported. */
+/**
+ * Waits for the cluster to be found. Resolves with true, and reports the possible loss, if the store should open alone.
+ */
 export async function waitForSeeds(store: StoreState, context: Context): Promise<boolean> {
   const { join, standing } = context;
   const timeoutMs = store.rules.recoveryMs ?? DEFAULT_RECOVERY_MS;

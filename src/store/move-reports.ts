@@ -1,4 +1,4 @@
-// Reports each failover, hand-over and recovery of a store once it has ended: to the log, and to the admin service.
+// Reports each completed failover, hand-over and recovery of a store to the log and to the admin service.
 
 import { CANDIDATES_TABLE, readClaimKey } from "../shards/core/shard-entries.js";
 import { groupText } from "../shards/shard-faults.js";
@@ -14,16 +14,15 @@ import {
 import type { StoresContext } from "./stores-context.js";
 import { MAX_UNOPENED_STORES } from "./stores-context.js";
 
-/** Shards move a few at a time, so a move has ended only when no copy has changed for this long. */
+/** A move counts as complete only when no copy has changed for this long, because shards move a few at a time. */
 const QUIET_MS = 1_000;
 const MAX_NAMED_MEMBERS = 5;
 
-/** A move, with its line for an operator. */
+/** A completed move, with a message for operators. */
 export interface MoveReport extends Move {
   readonly message: string;
 }
 
-/** What the reports read. */
 export interface MoveSources
   extends Pick<StoresContext, "mesh" | "registry" | "environment" | "logger"> {
   hasOpened(name: string): boolean;
@@ -37,7 +36,7 @@ interface WatchedStore {
   cancelTimer: (() => void) | undefined;
 }
 
-/** Watches the stores that this peer has opened, and all others while it has a listener. */
+/** Watches the stores that this peer has opened. While there is a listener, it watches all other stores too. */
 export class MoveReports {
   readonly #sources: MoveSources;
   readonly #stores = new Map<string, WatchedStore>();
@@ -59,14 +58,14 @@ export class MoveReports {
     );
   }
 
-  /** Returns a function that removes the listener. */
+  /** Adds a listener for completed moves. Returns a function that removes the listener. */
   listen(listener: (report: MoveReport) => void): () => void {
     this.#listeners.add(listener);
     for (const name of this.#sources.registry.core.keys(HOLDERS_TABLE)) this.watch(name);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Notes where the shards are now, so that the next move can be counted. */
+  /** Starts to watch a store, and records where its shards are so that the next move can be measured. */
   watch(name: string): void {
     if (!this.#stores.has(name)) this.#add(name, this.#sources.environment.now());
   }
@@ -77,7 +76,10 @@ export class MoveReports {
     this.#stores.clear();
   }
 
-  /** A leaver stays a candidate. A member that fails or restarts loses all its entries at once. */
+  /**
+   * Distinguishes a leave from a failure. A leaving member stays a candidate, but a member that fails or restarts loses
+   * all its registry entries at once.
+   */
   #isLeaving(name: string, address: string): boolean {
     const { mesh, registry, directoryOf } = this.#sources;
     const candidates = registry.core.ownersOf(CANDIDATES_TABLE, directoryOf(name).group);
@@ -95,7 +97,7 @@ export class MoveReports {
     if (mesh.context.membership.statusOf(owner) === "failed") tracker.onFailed(owner, now);
   }
 
-  /** Returns the store's tracker, if it is watched. */
+  /** Records the time of a change, and schedules a check. Returns the store's tracker if the store is watched. */
   #onChanged(name: string, now: number): MoveTracker | undefined {
     const store = this.#stores.get(name) ?? this.#add(name, now);
     if (store === undefined) return undefined;
@@ -126,7 +128,7 @@ export class MoveReports {
     const directory = directoryOf(name);
     store.cancelTimer = undefined;
     if (directory.candidates.size + directory.journals.size === 0) {
-      // The move ends when the store has a holder again.
+      // The store has no holder. Keep watching if it may return, because the move completes when it has a holder again.
       const mayReturn = store.tracker.hasFailure || directory.copiesOf(0).size > 0;
       if (!hasOpened(name) && !mayReturn) this.#stores.delete(name);
       return;

@@ -1,4 +1,4 @@
-// The stores of one peer: hands frames and changes of the registry to each, and reports their figures.
+// Manages all stores of one peer: dispatches frames and registry changes to them, and reports their statistics.
 
 import { knownOptions } from "../base/call-options.js";
 import type { HistogramFigures } from "../base/core/histogram.js";
@@ -43,7 +43,10 @@ import { StoreValues } from "./store-values.js";
 import type { MemberContext, StoresContext } from "./stores-context.js";
 import { MAX_UNOPENED_STORES } from "./stores-context.js";
 
-/** Each shard costs claims and frames in every move, so more would slow failovers and deploys. */
+/**
+ * The number of shards in a store. Each shard adds claims and frames to every move, so more shards would slow down
+ * failovers and deploys.
+ */
 const SHARD_COUNT = 64;
 const OPTIONS = [
   "schema",
@@ -59,36 +62,38 @@ const OPTIONS = [
   "onError",
 ];
 
-/** One store, as {@link Peer.storeStats} gives it. */
+/** The statistics of one store, as returned by {@link Peer.storeStats}. */
 export interface StoreStats {
-  /** Its name. */
+  /** The store's name. */
   readonly name: string;
-  /** The addresses of the members that hold it, sorted. */
+  /** The sorted addresses of the members that hold the store. */
   readonly holders: readonly string[];
-  /** The number of its shards. */
+  /** The number of shards in the store. */
   readonly shards: number;
-  /** The shards that are open nowhere, so that calls to them wait. */
+  /** The number of shards that no member serves. Calls to these shards wait. */
   readonly closedShards: number;
-  /** The shards that are not open with a whole backup. While there are any, a crash may lose keys. */
+  /** The number of shards that are closed or have no up-to-date backup. While it is above 0, a crash may lose keys. */
   readonly shardsWithoutBackup: number;
-  /** This member's part; undefined if it has not opened the store, and keeps no copies for others. */
+  /**
+   * This member's share of the store. Undefined if it has not opened the store and keeps no copies for other members.
+   */
   readonly own: StoreShare | undefined;
-  /** This member's calls; absent if it has not opened the store. */
+  /** Statistics about this member's calls to the store. Absent if it has not opened the store. */
   readonly calls?: {
     /** The number of failed calls, by reason. */
     readonly failures: Readonly<Record<string, number>>;
-    /** How long the calls took. */
+    /** A histogram of the calls' durations. */
     readonly durations: HistogramFigures;
   };
 }
 
-/** The stores that this peer has opened, or of which it keeps copies for others. */
+/** The stores that this peer has opened, or of which it keeps copies for other members. */
 export class PeerStores implements Feature, Service<StoreFrame> {
   readonly timesOutAlone = true;
   readonly members = new Map<string, StoreMember>();
   readonly moves: MoveReports;
   readonly #context: MemberContext;
-  /** The stores whose journals this peer has looked for. */
+  /** The names of the stores for which this peer has already checked its disk for a journal. */
   readonly #sought = new Set<string>();
   #isClosed = false;
 
@@ -114,7 +119,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       this.#context.blockedMembers.onLinkOver(link.address);
       this.#onLinkChanged(link);
     },
-    // Too few members may be left to write without a backup.
+    // Notify the holders too, because too few members may be left to write without a backup.
     "member-dead": ({ address }, now) => {
       this.#context.blockedMembers.unwatch(address, now);
       this.#context.crashedHolders.onDead(address, now);
@@ -176,23 +181,23 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     context.registry.core.observe(JOURNALS_TABLE, (name, owner, value, now) => {
       const member = this.members.get(name);
       member?.core.gate.onAnnouncement(owner, now);
-      // An heir journals its copies once the member that did so has gone.
+      // An heir starts to journal its copies when the member that journaled them has gone.
       if (value === undefined && member?.role === "heir" && hasShare(member)) void member.load();
       void this.#offerJournal(name);
     });
   }
 
-  /** Whether some keys would be lost if this peer were killed before its leave. */
+  /** Whether some keys would be lost if this peer were killed instead of leaving gracefully. */
   get dependOnLeave(): boolean {
     return [...this.members.values()].some((member) => dependsOnLeave(member, this.#context));
   }
 
-  /** Problems that need an operator. */
+  /** Descriptions of current problems that need an operator's attention. */
   get warnings(): string[] {
     return [...this.members.values()].flatMap(({ warnings }) => warnings);
   }
 
-  /** The simulator passes a smaller `shardCount`, which makes its runs cheaper. */
+  /** Opens a store. The simulator passes a smaller `shardCount`, which makes its runs cheaper. */
   open<Schema extends StandardSchema | undefined, Value>(
     name: string,
     given: StoreOptions<Schema, Value>,
@@ -222,8 +227,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   }
 
   /**
-   * For the admin service: calls a store with its holders' default lifetime, and leaves this member's role and options
-   * as they are. Undefined if nobody holds it.
+   * Returns a store handle for the admin service. It uses the holders' default lifetime, and does not change this
+   * member's role or options. Returns undefined if no member holds the store.
    */
   visit(name: string): Store | undefined {
     const [rules] = this.#directoryOf(name).holders.values();
@@ -288,7 +293,10 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     return atMs;
   }
 
-  /** A call also waits for the one member that keeps a claim from being confirmed. */
+  /**
+   * The members that calls made at or before `atMs` are waiting for. If exactly one member has yet to confirm a claim,
+   * it is included too.
+   */
   #awaitedSince(atMs: number): string[] {
     if (this.#oldestCallAtMs > atMs) return [];
     const { awaited } = this.#context.registry.core;
@@ -296,7 +304,10 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     return awaited.length === 1 ? [...holders, ...awaited] : holders;
   }
 
-  /** Whether this peer has copies of a store that the member holds. */
+  /**
+   * Whether this peer could take over from the member at `address`, because it has copies of a store which that member
+   * holds.
+   */
   #maySucceed(address: string): boolean {
     return [...this.members.values()].some(
       ({ core, directory }) => core.copies.all.size > 0 && directory.candidates.has(address),
@@ -331,7 +342,10 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     return heirs.length < MAX_UNOPENED_STORES ? this.#add(name) : undefined;
   }
 
-  /** The application may open a store only at its first use, but the other members need its journal now. */
+  /**
+   * Loads a store's journal even if the application has not opened the store. The application may open it only at first
+   * use, but other members need the journal now.
+   */
   async #offerJournal(name: string): Promise<void> {
     const { storeFolder } = this.#context;
     if (!storeFolder || this.#sought.has(name) || this.#sought.size >= MAX_UNOPENED_STORES) return;
@@ -345,7 +359,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     return Math.min(this.#context.shards.directory.countOf(group) ?? SHARD_COUNT, SHARD_COUNT);
   }
 
-  /** A store as it is now, whether or not this peer has opened it. */
+  /** Returns the current directory of a store, whether or not this peer has opened it. */
   #viewOf(name: string): StoreDirectory {
     const member = this.members.get(name);
     if (member !== undefined) return member.directory;
@@ -409,7 +423,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   }
 }
 
-/** Whether the application has opened the store, or this member keeps copies for others. */
+/** Whether the application has opened the store, or this member keeps copies of it for other members. */
 function hasShare({ role, core }: StoreMember): boolean {
   return role !== "heir" || core.copies.all.size > 0;
 }

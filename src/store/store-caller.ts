@@ -1,4 +1,4 @@
-// Hands the application's calls to a store's core, and turns their results into promises and errors.
+// Passes the application's calls to a store's core, and converts the results to promises and errors.
 
 import { kept } from "../base/callbacks.js";
 import { endOfTurn } from "../base/clock.js";
@@ -20,10 +20,13 @@ import { timeoutError, timeoutReason } from "./store-timeouts.js";
 import { type Change, StoreUpdates } from "./store-updates.js";
 import type { MemberContext } from "./stores-context.js";
 
-/** A loop of reads that need no other member lets the event loop turn after this many, or after this time. */
+/** A loop of locally answered reads yields to the event loop after this many reads, or after this much time. */
 const AT_ONCE = { reads: 4_096, ms: 5 };
 
-/** Stands for any key that cannot exist. A call with it is answered here, because no holder would accept it. */
+/**
+ * A placeholder for any key that cannot exist. A call with this key is answered locally, because no holder would accept
+ * it.
+ */
 export const IMPOSSIBLE_KEY = "";
 
 /** The calls of this peer to one store. */
@@ -32,11 +35,17 @@ export class StoreCaller {
   readonly updates: StoreUpdates;
   readonly #context: MemberContext;
   readonly #store: StoreState;
-  /** The reads of this turn of the event loop that were answered at once. */
+  /** Counts the reads that were answered locally in the current event-loop iteration. */
   #turn: { readonly next: Promise<void>; readonly startMs: number; reads: number } | undefined;
-  /** One for all refused calls, whose promises and stack traces would fill the heap too. */
+  /**
+   * A rejected promise that is shared by all calls refused for lack of memory. Separate promises and stack traces would
+   * fill the heap further.
+   */
   #refusal: Promise<never> | undefined;
-  /** A call among the updates has a deadline there and one in the core, but counts as one failure. */
+  /**
+   * Calls whose timeout has been counted. A call queued with the updates has one deadline there and one in the core,
+   * but must count as a single failure.
+   */
   readonly #timedOutCalls = new WeakSet<Operation>();
 
   constructor(context: MemberContext, store: StoreState) {
@@ -58,7 +67,10 @@ export class StoreCaller {
     });
   }
 
-  /** Makes an operation, sends it, and reads its answer. Whatever they throw rejects the promise. */
+  /**
+   * Builds an operation with `make`, sends it, and converts its answer with `read`. An error thrown by either function
+   * rejects the promise.
+   */
   call<Result>(
     make: () => Operation,
     read: (answer: Answer, now: number) => Result,
@@ -66,7 +78,7 @@ export class StoreCaller {
     return this.#begin(make, (operation) => this.#startInOrder(operation, read));
   }
 
-  /** The same for an update, whose operation is its `set` without a value. */
+  /** Like `call`, but for an update. `make` returns the update's `set` operation without a value. */
   update<Result>(
     make: () => Operation,
     change: Change,
@@ -76,7 +88,10 @@ export class StoreCaller {
     return this.#begin(make, start, "update");
   }
 
-  /** Runs a check of the application's input. A refusal is also logged, because nobody may await the call. */
+  /**
+   * Runs a validation of the application's input. An error is logged as well as thrown, because the application may not
+   * await the call.
+   */
   warnIfRefused<Result>(check: () => Result): Result {
     try {
       return check();
@@ -85,7 +100,7 @@ export class StoreCaller {
     }
   }
 
-  /** Warns of the refusal, and returns it. */
+  /** Logs a warning about a refused call, and returns the error. */
   refused<Thrown>(error: Thrown): Thrown {
     warnOfRefusal(this.#context.logger, `a call to ${this.#store.subject}`, error);
     return error;
@@ -177,7 +192,7 @@ export class StoreCaller {
     const onEnd = (): void => {
       this.#turn = undefined;
     };
-    // Simulated time must pass too.
+    // Use a delay of 1 ms, so that simulated time advances too.
     return endOfTurn(this.#context.environment, onEnd, 1);
   }
 
@@ -201,7 +216,7 @@ export class StoreCaller {
     });
   }
 
-  /** The expiry of an answer as a time of day. */
+  /** Converts an answer's expiry to a wall-clock time, or undefined if the value never expires. */
   expiryOf({ expiresAtMs }: Answer, now: number): number | undefined {
     if (expiresAtMs === 0) return undefined;
     return Math.round(this.#context.environment.wallClockMs()) + expiresAtMs - clockAt(now);
@@ -233,7 +248,7 @@ export class StoreCaller {
   }
 
   #unsupported({ name }: Operation): GossipError {
-    // `getOrSet` does without its two operations.
+    // Do not count these two as failures, because `getOrSet` falls back to other operations.
     if (name !== "reserve" && name !== "fill") this.figures.onFailed("unsupported");
     const message = `${this.#store.subject} has a holder of release 0.3.0, which does not know ${name}: upgrade all holders first`;
     return new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });

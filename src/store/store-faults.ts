@@ -1,4 +1,4 @@
-// Reports the faults of one store that belong to no call.
+// Reports the errors of one store that do not belong to a particular call.
 
 import type { GossipErrorCode } from "../base/core/errors.js";
 import { GossipError } from "../base/core/errors.js";
@@ -7,7 +7,7 @@ import type { StoresContext } from "./stores-context.js";
 
 type Context = Pick<StoresContext, "mesh" | "shards">;
 
-/** The way from a store to the application's `onError`, and to the log. */
+/** Delivers a store's errors to the application's `onError` and to the log. */
 export class StoreFaults {
   readonly #context: Context;
   readonly #subject: string;
@@ -22,7 +22,9 @@ export class StoreFaults {
     this.#listener = keepContext(listener);
   }
 
-  /** `isQuiet`: a program without a logger or a listener gets no process warning. */
+  /**
+   * Reports an error. With `isQuiet`, no process warning is emitted even if there is neither a logger nor a listener.
+   */
   onError(error: GossipError, { isQuiet = false } = {}): void {
     this.#context.shards.report(error, this.#listener ?? (isQuiet ? () => {} : undefined));
   }
@@ -31,12 +33,15 @@ export class StoreFaults {
     this.onError(new GossipError(code, `${this.#subject}: ${message}`));
   }
 
-  /** The application must not be called during a step of the core. */
+  /** Reports an error after the current step, because application code must not run during a step of the core. */
   reportLater(code: GossipErrorCode, message: string): void {
     this.#afterStep(() => this.report(code, message));
   }
 
-  /** Nothing is lost yet, so it counts as no loss. It stands among the warnings while it lasts. */
+  /**
+   * Reports a journal failure. It is not counted as a loss, because no data is lost yet. It appears among the store's
+   * warnings while it lasts.
+   */
   onJournalFailed(fault: string): void {
     const error = new GossipError("STATE_LOST", `${this.#subject}: its journal ${fault}`);
     this.#afterStep(() => this.#context.shards.report(error, this.#listener, false));

@@ -1,5 +1,5 @@
-// The last step of a leave: a member gives its copies to the new holders, or else to members that have not opened the
-// store.
+// The last step of a leave: the member hands its copies to the new holders, or else to members that have not opened the
+// store (heirs).
 
 import { GossipError } from "../base/core/errors.js";
 import { SILENT_LOGGER } from "../base/logger.js";
@@ -10,7 +10,7 @@ import type { Copy } from "./core/copy/copy.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
 
-/** A leaving member offers its last copies to this many others at most. */
+/** A leaving member offers its last copies to at most this many other members. */
 const MAX_HEIR_CANDIDATES = 6;
 
 type Context = Pick<StoresContext, "mesh" | "members" | "leaveTimeoutMs"> & {
@@ -26,7 +26,7 @@ export async function giveCopiesAway(store: StoreState, context: Context): Promi
   await new Promise<void>((resolve) =>
     context.mesh.run(() => store.core.handOffLastCopies(candidates, resolve)),
   );
-  // A candidate may have opened the store meanwhile.
+  // Drain again, because a candidate may have opened the store during the handoff.
   await drain(store, context);
 }
 
@@ -43,8 +43,8 @@ export function dependsOnLeave(
 }
 
 /**
- * Reports the keys that no other member has, once this member has left or stopped. `areSaved`: its data directory has
- * the copies.
+ * Reports the keys of which this member had the last copy, after it has left or stopped. `areSaved` is true if its data
+ * directory has those copies.
  */
 export function reportLastCopies(
   store: StoreState,
@@ -60,17 +60,20 @@ export function reportLastCopies(
     ({ address, reason }) => address !== own && reason !== SHUTDOWN_REASON,
   );
   if (areSaved) {
-    // In development each save restarts this process, and no other application misses its keys meanwhile.
+    // In development, every saved file restarts this process, and no other application needs its keys during the
+    // restart.
     if (context.isDev && areOthersObservers(members(), own)) return;
     const warning = `${subject}: this member has left with the last copies of ${lost.length} shards. Their keys are absent until a member starts with its dataDir`;
-    // A member with a journal would have taken the copies, unless it leaves too.
+    // Warn only if a remaining member has no journal. A member with a journal would have taken the copies, unless it is
+    // leaving too.
     if (staying.some(({ address }) => !directory.journals.has(address))) logger.warn({}, warning);
     return;
   }
   const message = `${subject}: ${lossText(lost)}`;
-  // An evicting store may drop any key at any time, so only the log and onError learn of its loss.
+  // An evicting store may drop any key at any time, so its loss goes only to the log and `onError`, without a process
+  // warning.
   const isCache = store.rules.whenFull === "evict";
-  // The last member of a cluster is expected to take its memory along.
+  // When the last member of a cluster leaves, losing its in-memory data is expected.
   const isLastMember =
     staying.length === 0 && directory.holders.size === 0 && core.handoff === undefined;
   if (hasLeft && !isLastMember)
@@ -85,7 +88,7 @@ function lossText(lost: readonly Copy[]): string {
   return `${keys} lost, because this member has ended with the last copies of ${lost.length} shards. Keep it running until its replacement is ready, give it a dataDir (GOSSIP_DATA_DIR) that outlasts it, or let agents hold the store`;
 }
 
-/** A copy that is still on its way saves nothing. */
+/** Whether another member has a complete copy of the shard. A copy that is still being transferred does not count. */
 function hasOtherCopy({ directory, core }: StoreState, shard: number): boolean {
   const own = core.channels.own.address;
   return [...directory.copiesOf(shard)].some(
@@ -98,7 +101,10 @@ function copiesWithKeys({ core }: StoreState): Copy[] {
   return copies.filter(({ records }) => records.valueCount > 0);
 }
 
-/** The oldest member outlasts a bad release, and the youngest a deploy. So those two come first. */
+/**
+ * Returns the possible heirs, starting with the oldest and the youngest member. The oldest is most likely to survive a
+ * bad release, and the youngest to survive a deploy.
+ */
 function heirCandidates(context: Pick<Context, "mesh" | "members">): string[] {
   const { membership } = context.mesh.context;
   const youngestFirst = [...context.members().values()]
@@ -111,7 +117,10 @@ function heirCandidates(context: Pick<Context, "mesh" | "members">): string[] {
   return [...oldest, ...youngestFirst].slice(0, MAX_HEIR_CANDIDATES);
 }
 
-/** Waits for the member's own calls, and for as long as the new holders take over copies. */
+/**
+ * Waits for this member's own calls to complete, and for new holders to take over its copies, as long as there is
+ * progress.
+ */
 async function drain(
   store: StoreState,
   { stores, leaveTimeoutMs: timeoutMs }: Context,
@@ -126,7 +135,8 @@ async function drain(
     try {
       await store.waits.until(() => left() < before, { timeoutMs }, String);
     } catch {
-      // Its copies may wait behind those of other shards or stores. Otherwise the stop reports what is left.
+      // Keep waiting if any copy of any store has become current, because this member's copies may be queued behind
+      // others. Otherwise give up, and let the stop report what is left.
       const { size } = seen;
       for (const copy of allCopies()) seen.add(copy);
       if (seen.size === size) return;
@@ -134,7 +144,10 @@ async function drain(
   }
 }
 
-/** Names them by shard, member and store, so that a copy that is resynced again and again cannot prolong a leave. */
+/**
+ * Yields an id for each current copy, made of its shard, member and store. A copy that is resynced repeatedly keeps its
+ * id, so it cannot prolong a leave.
+ */
 function* currentCopies({ directory, shardCount }: StoreState): Generator<string> {
   for (let shard = 0; shard < shardCount; shard += 1) {
     for (const [address, { state }] of directory.copiesOf(shard))

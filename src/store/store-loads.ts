@@ -1,5 +1,6 @@
-// `getOrSet`: the calls of this process take turns at a key, and ask the holder for a token to load it. One runs at a
-// time until a loader fails: no other call may get that error, so each must then run its own.
+// Implements `getOrSet`. This process's calls for a key queue up, and ask the holder for a token to load the key. Only
+// one loader runs at a time until a loader fails. A loader's error is not shared with other calls, so each call must
+// then run its own loader.
 
 import { GossipError, stopped } from "../base/core/errors.js";
 import { LinkedQueue } from "../base/core/linked-queue.js";
@@ -13,67 +14,70 @@ import type { StoreCaller } from "./store-caller.js";
 import type { StoreState } from "./store-state.js";
 import type { StoreValues } from "./store-values.js";
 
-/** While another member loads, the holder is asked again after this share of the time so far. */
+/** While another member loads the key, the holder is polled again after this fraction of the time waited so far. */
 const ASK_AGAIN = { share: 0.2, leastMs: 2, mostMs: 100 };
-/** A call waits for this many loads of others that hang. */
+/** A call gives up after it has waited as long as this many hanging loads of other calls would take. */
 const AWAITED_LOADS = 3;
 
-/** What a loader has found. */
+/** The result of a loader. */
 export interface Loaded {
-  /** The value as the store keeps it. */
+  /** The value, encoded as the store keeps it. */
   readonly text: string;
-  /** Replaces the lifetime of the operation. */
+  /** Overrides the lifetime given in the operation. */
   readonly ttlMs?: number | undefined;
 }
 
-/** How a call has ended. */
+/** The result of a `getOrSet` call. */
 export interface LoadResult {
   /** Undefined if the value does not exist. */
   readonly text: string | undefined;
-  /** Whether the call's own loader has run, and its value was stored. */
+  /** Whether the call's own loader ran, and its value was stored. */
   readonly isStored: boolean;
 }
 
-/** One call of `getOrSet` that has missed. */
+/** A `getOrSet` call that did not find a value. */
 export interface Load {
   /** The key, and the lifetime of its value. */
   readonly operation: Operation;
   readonly timeoutMs: number;
-  /** The schema and the codec of its caller. */
+  /** The caller's schema and codec. */
   readonly values: StoreValues;
-  /** Whether its loader may find nothing. Only such a call shares that result of another call. */
+  /** Whether the call's loader may return no value. Only such a call accepts another call's empty result. */
   readonly mayFindNothing?: boolean;
   run(signal: AbortSignal): Promise<Loaded | undefined>;
 }
 
 interface Waiter extends Load {
-  /** Rises with each call. */
+  /** Increases with each call. */
   readonly id: number;
   readonly givesUpAtMs: number;
-  /** Its turn may come within another call, but its loader and its traces need its own async context. */
+  /**
+   * Asks the holder for the value or a token. It is bound to the call's own async context, which its loader and traces
+   * need even when another call triggers it.
+   */
   ask(): Promise<boolean>;
   resolve(result: LoadResult): void;
   reject(error: unknown): void;
 }
 
-/** The calls to one key. */
+/** The pending `getOrSet` calls for one key. */
 interface KeyCalls {
   readonly key: string;
-  /** The calls that neither ask nor load, the oldest first. */
+  /** The calls that are neither asking the holder nor loading, oldest first. */
   readonly waiters: LinkedQueue<Waiter>;
   isAsking: boolean;
   runningLoads: number;
-  /** Since the latest load that succeeded with no other running. */
+  /** The number of failed loads since the last load that succeeded while no other load was running. */
   failures: number;
 }
 
-/** A call's turn to load. */
+/** A call's permission to load, with the operations that complete the load. */
 interface LoadTurn {
   /** Stores the loaded value. */
   readonly write: Operation;
-  /** A `fill` without a value, which gives the token back. Undefined if the holder has no tokens. */
+  /** A `fill` without a value, which releases the token. Undefined if the holder does not support tokens. */
   readonly release: Operation | undefined;
-  /** True if the write replaces an invalid entry. Such a write does not end the token. */
+  /** True if the write replaces an invalid entry. Such a write does not release the token. */
   readonly isReplacing: boolean;
 }
 
@@ -93,7 +97,10 @@ export class StoreLoads {
     this.#store = store;
   }
 
-  /** Only if all holders evict. In any other store, an entry that this member cannot read may be the only copy. */
+  /**
+   * Whether entries that fail validation are reloaded. That is safe only if all holders evict. In any other store, an
+   * entry that this member cannot decode may be the only copy of the data.
+   */
   get replacesInvalid(): boolean {
     return this.#store.core.shortage.evicts;
   }
@@ -123,7 +130,10 @@ export class StoreLoads {
     this.#stopped.abort(stopped());
   }
 
-  /** More calls ask at once while the holder refuses none, so that its distance does not limit their rate. */
+  /**
+   * Serves a key's waiting calls. The number of calls that ask in parallel doubles while the holder refuses none, so
+   * that the round-trip time does not limit their rate.
+   */
   async #serve(calls: KeyCalls): Promise<void> {
     if (calls.isAsking) return;
     calls.isAsking = true;
@@ -147,7 +157,7 @@ export class StoreLoads {
     return pause(this.#environment, pauseMs, this.#stopped.signal);
   }
 
-  /** Ends the call, or starts its load. Returns false if it must wait. */
+  /** Completes the call, or starts its load. Returns false if the call must keep waiting. */
   async #ask(waiter: Waiter, calls: KeyCalls): Promise<boolean> {
     try {
       if (this.#environment.now() >= waiter.givesUpAtMs)
@@ -164,7 +174,7 @@ export class StoreLoads {
     return true;
   }
 
-  /** The key's value, or the turn to load it. Undefined if the call must ask again. */
+  /** Returns the key's value, or the permission to load it. Returns undefined if the call must ask again. */
   async #reserve(waiter: Waiter): Promise<string | LoadTurn | undefined> {
     const { operation } = waiter;
     const [reserved, release] = await this.#askForToken(operation, waiter.timeoutMs);
@@ -177,8 +187,9 @@ export class StoreLoads {
   }
 
   /**
-   * The same for a key with an invalid entry, which stays for the members that can read it until the load succeeds.
-   * Holders give tokens only for absent keys, so the members compete for the token of a key that is never written.
+   * Like `#reserve`, but for a key with an invalid entry. Until the load succeeds, the entry stays for the members that
+   * can decode it. Holders grant tokens only for absent keys, so members compete for the token of a stand-in key that
+   * is never written.
    */
   async #reserveInvalid(waiter: Waiter, version: number): Promise<string | LoadTurn | undefined> {
     const { operation } = waiter;
@@ -187,7 +198,7 @@ export class StoreLoads {
     const standIn = { ...operation, key, hash, shard: shardOf(hash, this.#store.shardCount) };
     const [reserved, release] = await this.#askForToken(standIn, waiter.timeoutMs);
     if (reserved?.outcome === "loading-elsewhere") return undefined;
-    // The token's previous owner may just have replaced the entry.
+    // Read the key again, because the token's previous owner may have just replaced the entry.
     const found = await this.#call(operation);
     if (found.value === undefined || this.#accepts(waiter, found.value)) {
       this.#release(release);
@@ -197,7 +208,10 @@ export class StoreLoads {
     return { write, release, isReplacing: true };
   }
 
-  /** The holder's answer, and the `fill` that ends the token. Holders of release 0.3.0 have no tokens. */
+  /**
+   * Requests a token. Returns the holder's answer and the `fill` that releases the token, or an empty array for release
+   * 0.3.0, which has no tokens.
+   */
   async #askForToken(operation: Operation, timeoutMs: number): Promise<[Answer, Operation] | []> {
     const fill = { ...operation, name: "fill", ifVersion: this.#environment.uniqueId() } as const;
     const ttlMs = timeoutMs + TOKEN_MARGIN_MS;
@@ -205,17 +219,23 @@ export class StoreLoads {
     return answer === undefined ? [] : [answer, fill];
   }
 
-  /** If this fails, the token runs out. */
+  /** Releases a token. Errors are ignored, because the token expires anyway. */
   #release(fill: Operation | undefined): void {
     if (fill !== undefined) this.#send(fill).catch(() => {});
   }
 
-  /** Whether the call ends with this value. Where invalid entries are not replaced, it then rejects. */
+  /**
+   * Whether the call should complete with this value. If invalid entries are not replaced, an invalid value is accepted
+   * here, and the call then rejects.
+   */
   #accepts({ values }: Waiter, text: string): boolean {
     return !this.replacesInvalid || values.decodeQuietly(text).type === "set";
   }
 
-  /** `lastId` is the last call that began before the value was known to be current. */
+  /**
+   * Resolves the call, and shares its result with waiting calls up to `lastId`, the last call that started before the
+   * value was known to be current.
+   */
   #share(result: LoadResult, waiter: Waiter, calls: KeyCalls, lastId: number): void {
     const { text } = result;
     const isServed = (other: Waiter): boolean =>
@@ -249,9 +269,9 @@ export class StoreLoads {
       const lastIdAfter = this.#lastId;
       if (loaded === undefined) this.#release(release);
       const isStored = loaded !== undefined && (await this.#write(write, loaded, calls));
-      // Loads that still run may hang, and would then take up the only turn.
+      // Reset the failures only if no other load is running. Such a load may hang, and would then occupy the only slot.
       if (calls.runningLoads === 1) calls.failures = 0;
-      // A value that a write has overtaken goes only to the calls that began before its load.
+      // If a concurrent write prevented storing the value, share it only with the calls that started before the load.
       this.#share(
         { text: loaded?.text, isStored },
         waiter,
@@ -271,14 +291,14 @@ export class StoreLoads {
     void this.#serve(calls);
   }
 
-  /** Returns false if a write has overtaken the load. */
+  /** Stores a loaded value. Returns false if a concurrent write has invalidated the load. */
   async #write(write: Operation, loaded: Loaded, calls: KeyCalls): Promise<boolean> {
     const { text, ttlMs = write.ttlMs } = loaded;
     const lastId = this.#lastId;
     try {
       return (await this.#send({ ...write, value: text, ttlMs }))?.outcome === "done";
     } catch (error) {
-      // The calls that would have shared the value need not load it only to be refused too.
+      // Reject the calls that would have shared the value too. They would otherwise load it only to be refused as well.
       if (error instanceof GossipError && error.code === "STORE_FULL")
         for (const other of takeUpTo(calls, lastId)) other.reject(error);
       throw error;
@@ -305,7 +325,7 @@ export class StoreLoads {
     );
   }
 
-  /** Undefined if a holder does not know the operation. */
+  /** Sends an operation. Returns undefined if a holder does not support it. */
   async #send(operation: Operation): Promise<Answer | undefined> {
     try {
       return await this.#call(operation);
@@ -322,7 +342,7 @@ export class StoreLoads {
   }
 }
 
-/** Removes the oldest waiters, as far as their loads could start. */
+/** Removes and returns the oldest waiters: at most `most`, and no more than could start a load now. */
 function takeAskers({ waiters, failures, runningLoads }: KeyCalls, most: number): Waiter[] {
   const length = Math.min(most, parallelLoadsAfter(failures) - runningLoads);
   return Array.from({ length }).flatMap(() => waiters.shift() ?? []);

@@ -1,5 +1,6 @@
-// The store's protocol, frame by frame. Each scenario begins with a counter at 1, of which `holder` and `backup` have
-// copies. `spare` could keep a copy, and `client` only calls. The members keep these names when their roles change.
+// Plays the store's protocol frame by frame. Each scenario starts with a counter at 1, of which `holder` and `backup`
+// have copies. `spare` can keep a copy but has none, and `client` only makes calls. The members keep these names when
+// their roles change.
 
 import {
   clientWaits,
@@ -11,11 +12,11 @@ import {
 scenario("a write", [
   increment,
   "client -> holder: calls",
-  // The backup gets the new value, and a receipt that has the answer.
+  // The backup receives the new value, and a receipt that contains the answer.
   "holder -> backup: writes",
   copiesAre({ holder: 1, backup: 2 }),
   clientWaits,
-  // The holder commits and answers only once the backup has both.
+  // The holder commits and answers only after the backup has acknowledged both.
   "backup -> holder: ack",
   "holder -> client: answers",
 ]);
@@ -28,7 +29,7 @@ scenario("a repeated call", [
   // The answer is lost with its link, so the client sends the call again.
   ({ net, client }) => net.relink(client),
   "client -> holder: calls",
-  // The holder finds the receipt, and does not count again. It only makes sure that the backup has the write.
+  // The holder finds the receipt, and does not increment again. It only makes sure that the backup has the write.
   "holder -> backup: writes",
   "backup -> holder: ack",
   "holder -> client: answers",
@@ -36,7 +37,7 @@ scenario("a repeated call", [
 
 scenario("a replaced backup", [
   ({ backup }) => backup.setWeight(0),
-  // An adoption binds a copy to one holder. The summary tells what that copy has: here, nothing.
+  // An adoption binds a copy to one holder. The summary describes the copy's contents, which are empty here.
   "holder -> spare: adopt",
   "spare -> holder: summary",
   // While the new copy is sent, the old backup stays, and a write goes to both.
@@ -45,7 +46,7 @@ scenario("a replaced backup", [
   "holder -> backup: writes",
   "backup -> holder: ack",
   copiesAre({ holder: 1, backup: 2 }),
-  // One page has the records, and the last has the receipts.
+  // The first page carries the records, and the last page carries the receipts.
   "holder -> spare: resync",
   "holder -> spare: resync",
   "holder -> spare: writes",
@@ -53,7 +54,7 @@ scenario("a replaced backup", [
   "spare -> holder: ack",
   "spare -> holder: ack",
   "holder -> backup: release",
-  // The answer lingers briefly, to share its frame with others.
+  // The answer is held briefly, so that it can be batched with other answers.
   ({ net }) => net.skip(5),
   "holder -> client: answers",
   copiesAre({ holder: 2, backup: undefined, spare: 2 }),
@@ -61,7 +62,7 @@ scenario("a replaced backup", [
 
 scenario("a hand-over", [
   ({ net, backup }) => net.moveTo(backup),
-  // The new holder serves only once it has merged every listed copy.
+  // The new holder serves only after it has merged every listed copy.
   increment,
   "client -> backup: calls",
   "backup -> holder: adopt",
@@ -81,12 +82,12 @@ scenario(
     increment,
     "client -> holder: calls",
     "holder -> backup: writes",
-    // The holder crashes before it answers. The shard opens at the spare, where the client repeats its call.
+    // The holder crashes before it answers. The shard opens at the spare, where the client retries its call.
     ({ net, holder }) => net.crash(holder),
     "client -> spare: calls",
     "spare -> backup: adopt",
     "backup -> spare: summary",
-    // The copies differ, so the new holder pulls the backup's.
+    // The copies differ, so the new holder pulls the backup's copy.
     "spare -> backup: pull",
     "backup -> spare: page",
     clientWaits,
@@ -95,12 +96,12 @@ scenario(
     "spare -> backup: ack",
     "spare -> backup: same",
     "backup -> spare: ack",
-    // The receipt came with the copy, so the call counts once.
+    // The receipt arrived with the copy, so the increment is not applied twice.
     "spare -> backup: writes",
     "backup -> spare: ack",
     "spare -> client: answers",
     copiesAre({ backup: 2, spare: 2 }),
   ],
-  // The backup has the last copy, so only the spare may crash too.
+  // The backup has the last copy, so the spare is the only other member that may crash.
   ["spare"],
 );

@@ -1,7 +1,7 @@
 // One store at one member, as a pure state machine. It connects the caller, the holder and the local copies to their
 // channels.
 //
-// Invariant: a link's frames are handled in their order, and each page and each `writes` is acknowledged.
+// Invariant: a link's frames are handled in order, and every page and every `writes` frame is acknowledged.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { LastCopyHandoff } from "./backup/last-copy-handoff.js";
@@ -30,12 +30,17 @@ import { lastChangeOf } from "./model/store-record.js";
 import { Timers } from "./model/timers.js";
 import { Sweep } from "./sweep.js";
 
-/** Stamps may be this far ahead of the time of day: 35 years. So a holder can always pass a forged one. */
+/**
+ * Stamps more than this far ahead of the time of day (35 years) are rejected. A holder can therefore always generate a
+ * stamp above a forged one.
+ */
 const STAMP_HEADROOM = 2 ** 50;
-/** With this many frames waiting, a member is not reading what it asks for. */
+/**
+ * With more than this many frames queued for a member, that member is not reading its replies, and its channel is
+ * closed.
+ */
 const MAX_UNREAD_FRAMES = 65_536;
 
-/** The core of one store. */
 export class StoreCore {
   readonly calls: Calls;
   readonly copies: LocalCopies;
@@ -43,12 +48,12 @@ export class StoreCore {
   readonly missing: MissingHolders;
   readonly gate: RecoveryGate;
   handoff: LastCopyHandoff | undefined;
-  /** Undefined at a member that only calls. */
+  /** Undefined at a member that does not hold the store. */
   holder: Holder | undefined;
   readonly shortage: OwnShortage;
   readonly cache: NearCache;
   readonly channels: Channels;
-  /** Whether it has had an input since its deadline was last read. */
+  /** Whether the core has received input since `nextAtMs` was last called. */
   #hasInput = true;
   readonly #timers = new Timers();
   readonly #leases: Leases;
@@ -100,7 +105,7 @@ export class StoreCore {
     timers.on("compaction", () => this.usage.slabs.compact());
   }
 
-  /** Idle stores are spared the steps of a busy one. */
+  /** Whether this store has work to do. It lets the peer skip idle stores while another store is busy. */
   get needsUpdate(): boolean {
     return this.#hasInput || this.channels.hasDue || this.shortage.hasNews;
   }
@@ -110,13 +115,13 @@ export class StoreCore {
     this.calls.add(operation, onResult, now);
   }
 
-  /** From now on this member keeps copies, and serves the shards that it claims. */
+  /** Makes this member a holder: from now on it keeps copies, and serves the shards that it claims. */
   hold(): Holder {
     this.holder = new Holder(this.#context, this.copies, this.#leases);
     return this.holder;
   }
 
-  /** Gives all copies to the first candidates that take them. */
+  /** Hands all copies to the first `candidates` that accept them as heirs. */
   handOffLastCopies(candidates: string[], onEnd: () => void): void {
     const copies = Array.from(this.copies.all.values(), ({ copy }) => copy);
     this.handoff = new LastCopyHandoff(this.#context, copies, candidates, onEnd);
@@ -142,7 +147,7 @@ export class StoreCore {
     this.gate.onShardsChanged();
   }
 
-  /** A link has become ready, has room again, or is over. */
+  /** Called when a link has become ready, has drained, or has closed. */
   onLinkChanged({ linkId, address }: ReadyLink): void {
     const channel = this.channels.find(linkId);
     this.#hasInput = true;
@@ -170,7 +175,7 @@ export class StoreCore {
     }
     this.handoff?.update(now);
     this.calls.update(now);
-    // A leaving holder must not update: it would take back the copies that it is handing off.
+    // Skip the holder's update during a handoff, because it would take back the copies that are being handed off.
     if (this.handoff === undefined) this.holder?.update(now);
     this.channels.own.flush(now);
     this.holder?.budget.update(now);
@@ -178,11 +183,14 @@ export class StoreCore {
     if (this.usage.slabs.needsCompaction) this.#timers.setIfEarlier("compaction", now);
     if (this.holder !== undefined || this.copies.all.size > 0) this.#sweep.schedule(now);
     this.channels.flush(now);
-    // The mesh sends the frames only after this update.
+    // The mesh sends frames only after this update, so the journal is written before they leave.
     this.copies.log?.flush();
   }
 
-  /** The mesh asks once its steps have ended, so all input counts as handled from here on. */
+  /**
+   * Returns the next deadline. The mesh calls this after it has finished its steps, so all input counts as handled from
+   * here on.
+   */
   nextAtMs(): number {
     this.#hasInput = false;
     return this.#timers.nextAtMs;
@@ -245,7 +253,10 @@ export class StoreCore {
     channel.send({ kind: "ack" });
   }
 
-  /** A former holder keeps its copy until its readers have dropped their entries, so the next cannot write before. */
+  /**
+   * Handles an adoption. A former holder refuses it until its readers have dropped their cached entries, so that the
+   * new holder cannot write before then.
+   */
   #onAdopt(channel: Channel, frame: AdoptFrame, now: number): void {
     const { shard, round } = frame;
     const isRefused = this.holder?.awaitsReaders(shard) ?? !this.copies.all.has(shard);

@@ -1,4 +1,5 @@
-// Frees what has expired. Every member that keeps a copy does that, whether or not it holds the store.
+// Periodically frees expired values, receipts and tombstones. Every member that keeps a copy does this, whether or not
+// it holds the store.
 
 import { nextTickMs } from "../../base/core/ticks.js";
 import type { LocalCopies, LocalCopy } from "./backup/local-copies.js";
@@ -7,16 +8,18 @@ import type { Holder } from "./holder/holder.js";
 import { clockAt } from "./model/store-frames.js";
 
 const PERIOD_MS = 1_000;
-/** One sweep looks at about this many records. If more are due, the next follows sooner. */
+/** One sweep scans about this many records. If more are due, the next sweep runs sooner. */
 const SWEPT_RECORDS = 5_000;
 
 type Context = Pick<StoreContext, "shardCount" | "timers" | "stamps">;
 
-/** The sweeps of one store. */
+/** Runs the periodic sweeps of one store. */
 export class Sweep {
   readonly #context: Context;
   readonly #copies: LocalCopies;
-  /** Each shard takes two: its values expire, and then its tombstones go. */
+  /**
+   * The position in the sweep. Each shard takes two steps: one expires its values, and the next drops its tombstones.
+   */
   #steps = 0;
 
   constructor(context: Context, copies: LocalCopies) {
@@ -49,7 +52,10 @@ export class Sweep {
   }
 }
 
-/** Until a holder adopts an inherited copy, its keeper drops the old tombstones of expired keys. Returns their number. */
+/**
+ * Drops old expiry tombstones from an inherited copy, as long as no holder has adopted it. Returns how many were
+ * dropped.
+ */
 function forgetExpired({ copy, channel }: LocalCopy, now: number): number {
   if (channel?.isOver === false) return 0;
   const { size } = copy.records;

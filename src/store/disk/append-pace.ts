@@ -1,16 +1,20 @@
-// Tells how slow a journal's disk is. An append blocks the process, and so every write of which this member has a copy.
-// Without it, one disk that writes in 150 ms makes calls of the other members take most of a second.
+// Measures how slow a journal's disk is. An append blocks the process, and so delays every write to a shard of which
+// this member has a copy. Without this check, one disk that needs 150 ms for a write makes other members' calls take
+// most of a second.
 
-/** One slow append may be a pause of the process, so it takes several in a row. */
+/**
+ * The disk counts as unusable after `count` consecutive appends that each take over `ms`. A single slow append may only
+ * be a process pause.
+ */
 const UNUSABLE = { ms: 200, count: 3 };
 const SLOW = { ms: 100, bytesPerMs: 20_000 };
 /**
- * Slow appends may block the process for this share of its time, and for `spareMs` beyond that. Meanwhile the other
- * members can announce that their disks are slow too.
+ * Slow appends may block the process for the fraction `share` of the time, plus a burst allowance of `spareMs`. The
+ * allowance gives other members time to announce that their disks are slow too.
  */
 const ALLOWED = { share: 0.1, spareMs: 1_500 };
 
-/** The latest appends to one journal. */
+/** Tracks the duration of recent appends to one journal. */
 export class AppendPace {
   #unusableCount = 0;
   #slowCount = 0;
@@ -21,7 +25,7 @@ export class AppendPace {
     return this.#slowCount < 2;
   }
 
-  /** Whether it holds up the members with quick disks. Once true, it stays so until an append is quick. */
+  /** Whether this disk is delaying the members with fast disks. It stays true until an append is fast. */
   get isHindering(): boolean {
     return this.#blockedMs > ALLOWED.spareMs;
   }

@@ -1,4 +1,4 @@
-// Sorts the errors of a disk.
+// Classifies disk errors.
 
 import { thrownCode } from "../../base/core/thrown.js";
 
@@ -6,12 +6,18 @@ export function lacksSpace(error: unknown): boolean {
   return thrownCode(error) === "ENOSPC" || thrownCode(error) === "EDQUOT";
 }
 
-/** A flood of connections passes, and appends go on meanwhile. */
+/**
+ * Whether the process has run out of file descriptors. This is usually a temporary flood of connections, and appends to
+ * open files still work.
+ */
 export function lacksDescriptors(error: unknown): boolean {
   return thrownCode(error) === "EMFILE" || thrownCode(error) === "ENFILE";
 }
 
-/** For a step whose failure needs no report, because the journal reports a disk that fails. */
+/**
+ * Runs `act`, and returns whether it succeeded. Use it where an error needs no report, because the journal already
+ * reports a failing disk.
+ */
 export function succeeds(act: () => void): boolean {
   try {
     act();

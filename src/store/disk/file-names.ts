@@ -1,35 +1,41 @@
-// The names of the stores' files. Those of one store share a stem.
+// The names of the stores' files. All files of one store share a stem.
 
 import { createHash } from "node:crypto";
 
-/** Earlier releases take a name that begins so for a temporary file, and remove it at their start. */
+/** Earlier releases treat a file with this prefix as temporary, and remove it when they start. */
 const UNTIL_ROLLBACK = "snapshot.json.";
-/** Release 0.3.0 removes it. So a journal with another id may have missed the writes of that release. */
+/**
+ * The file that contains the directory's id. Release 0.3.0 removes it, so a journal with a different id may have missed
+ * writes made by that release.
+ */
 export const DIRECTORY_ID_NAME = `${UNTIL_ROLLBACK}directory-id`;
 const NUMBER_DIGITS = 10;
 
-/** A hash, because a name may hold any text. A start under another cluster name leaves the files alone. */
+/**
+ * The stem is a hash, because a store's name may contain any text. It includes the cluster name, so a start under
+ * another cluster name leaves the files alone.
+ */
 export function stemOf(cluster: string, store: string): string {
   const hash = createHash("sha256").update(JSON.stringify([cluster, store]));
   return `store-${hash.digest("hex").slice(0, 16)}`;
 }
 
-/** Releases 0.3.0 and 0.4.0 remove it, so it never describes files that they have changed. */
+/** Releases 0.3.0 and 0.4.0 remove the manifest, so it never describes files that they have changed. */
 export function manifestName(stem: string): string {
   return UNTIL_ROLLBACK + stem;
 }
 
-/** For the file of a stop that has missed changes since. Earlier releases remove it. */
+/** The name for a file saved at a stop that has since become outdated. Earlier releases remove it. */
 export function oldSavedName(stem: string): string {
   return `${UNTIL_ROLLBACK}${stem}.old`;
 }
 
-/** Every release removes it at its start. */
+/** The name of the file that reserves spare disk space. Every release removes it at start. */
 export function spareName(stem: string): string {
   return `${UNTIL_ROLLBACK}${stem}.spare`;
 }
 
-/** Whether the file only looks like a temporary one. */
+/** Whether a file belongs to a store and must be kept, although its name looks like that of a temporary file. */
 export function isKeptByStores(name: string): boolean {
   return name === DIRECTORY_ID_NAME || /^snapshot\.json\.store-[0-9a-f]{16}(\.old)?$/.test(name);
 }
@@ -42,7 +48,7 @@ export function isSegment(name: string): boolean {
   return /\.\d+\.(journal|old)$/.test(name);
 }
 
-/** For a segment that has missed changes. Earlier releases ignore that name. */
+/** The new name for a segment that has missed changes. Earlier releases ignore files with that name. */
 export function oldNameOf(segment: string): string {
   return segment.replace(/journal$/, "old");
 }
@@ -51,7 +57,7 @@ export function isOldFile(name: string): boolean {
   return name.endsWith(".old");
 }
 
-/** 0 without a segment. */
+/** Returns the sequence number in a segment's name, or 0 if there is no segment. */
 export function numberOf(segment: string | undefined): number {
   return Number(segment?.split(".")[1] ?? 0);
 }

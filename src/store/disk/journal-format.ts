@@ -1,8 +1,9 @@
-// The format of a store's journal. Every later release must open it: see test/released/store-journal-1.bin.
+// The file format of a store's journal. Every later release must be able to read it: see
+// test/released/store-journal-1.bin.
 //
-// A segment is "GOSSIPJOURNAL", the version as four bytes, and blocks. A block is its length, the same length XOR a
-// constant, the CRC-32 of its content, and the content. Numbers of four bytes have the lowest first. The content is a
-// protobuf message whose fields are entries, in their order. A block takes effect whole or not at all.
+// A segment consists of "GOSSIPJOURNAL", a four-byte version, and blocks. A block consists of its length, the same
+// length XOR a constant, the CRC-32 of its content, and the content. Four-byte numbers are little-endian. The content
+// is a protobuf message whose fields are the entries, in order. A block is applied atomically.
 
 import { crc32 } from "../../base/crc32.js";
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
@@ -20,9 +21,9 @@ export const SEGMENT_HEADER = Buffer.concat([Buffer.from(MAGIC), Uint8Array.of(V
 const BLOCK_HEAD_BYTES = 12;
 const LENGTH_MASK = 0x9e37_79b9;
 
-/** The members for which a restart waits, and those that were missing already. */
+/** The journals for which a restart must wait, and the holders that were already missing. */
 export interface Roster {
-  /** The id under which they know this journal, if that is not the directory's. Otherwise 0. */
+  /** The id by which other members know this journal, if it differs from the directory's id. Otherwise 0. */
   readonly ownId: number;
   readonly ids: readonly number[];
   readonly missing: readonly MissingHolder[];
@@ -30,19 +31,28 @@ export interface Roster {
 
 export type JournalEntry =
   | CopyChange
-  /** A release that leaves an old copy. It is a `release` with one more field, so release 0.4.0 drops the copy. */
+  /**
+   * Releases a copy, but keeps it on disk as an old copy. It is encoded as a `release` with an extra field, so release
+   * 0.4.0 drops the copy.
+   */
   | { readonly type: "keep"; readonly shard: number }
-  /** Begins each block: the time on the clock of its expiries, and in milliseconds since 1970. */
+  /** The first entry of each block: the current time on the expiry clock, and in milliseconds since 1970. */
   | { readonly type: "clock"; readonly clockMs: number; readonly wallMs: number }
-  /** Begins each segment: the id of the data directory, and the length of the whole blocks of the segment before. */
+  /**
+   * Starts each segment: the id of the data directory, and the length of the previous segment up to its last complete
+   * block.
+   */
   | { readonly type: "start"; readonly id: number; readonly previousBytes: number }
-  /** From here on this segment has all copies, and needs no earlier one. */
+  /** Marks the end of a compaction: this segment now contains all copies, and earlier segments are not needed. */
   | { readonly type: "complete" }
   | ({ readonly type: "roster" } & Roster);
 
 type FieldType = Exclude<JournalEntry["type"], "keep">;
 
-/** By field number, from 1. Records and receipts are `Store.Record` and `Store.Receipt`. */
+/**
+ * The entry types in order of their field number, starting at 1. Records and receipts are encoded as `Store.Record` and
+ * `Store.Receipt`.
+ */
 const TYPES: readonly FieldType[] = [
   "commit",
   "receipt",
@@ -56,10 +66,10 @@ const TYPES: readonly FieldType[] = [
   "start",
   "complete",
 ];
-/** The fields of the other entries. */
+/** The field tags of entries other than records and receipts. */
 const FIELD = { first: 0x08, second: 0x10, summary: 0x1a, ids: 0x22, missing: 0x2a } as const;
 
-/** Gathers the entries of one block. */
+/** Collects entries, and encodes them as one block. */
 export class BlockWriter {
   readonly #writer = new ByteWriter(1_048_576);
 
@@ -76,7 +86,7 @@ export class BlockWriter {
     writer.close(start);
   }
 
-  /** The block, which is valid until the next entry. */
+  /** Finishes and returns the block. The bytes are valid only until the next entry is added. */
   take(): Uint8Array {
     const block = this.#writer.since(0);
     const content = block.subarray(BLOCK_HEAD_BYTES);
@@ -117,7 +127,7 @@ function writeEntry(writer: ByteWriter, entry: JournalEntry): void {
   }
 }
 
-/** Throws if the content of a block is malformed. */
+/** Decodes the entries of a block. Throws if the content is malformed. */
 export function entriesIn(content: Uint8Array): JournalEntry[] {
   const reader = new ByteReader(content);
   const entries: JournalEntry[] = [];
@@ -150,17 +160,26 @@ function readEntry(type: FieldType, reader: ByteReader, end: number): JournalEnt
   return { type, ownId: first, ids, missing: readAll(fields, FIELD.missing, items.missingOf) };
 }
 
-/** Finds the blocks in the chunks of one segment. Whatever follows the last whole block is a torn tail. */
+/**
+ * Parses the blocks of one segment from a stream of chunks. Anything after the last complete block is treated as a torn
+ * write.
+ */
 export class SegmentReader {
-  /** The length of the segment up to the end of the last block that has been used. */
+  /** The length of the segment up to the end of the last block that was consumed. */
   wholeBytes = 0;
   #chunks: Uint8Array[] = [];
   #bytes = 0;
   #neededBytes = SEGMENT_HEADER.length;
-  /** After a bad block, it only looks whether a good one follows. */
+  /**
+   * Set after a corrupt block. From then on the reader only checks whether a valid block follows, which would mean
+   * damage instead of a torn write.
+   */
   #isTorn = false;
 
-  /** Yields the content of each block. Throws, in words that follow the file's name, if the segment is damaged. */
+  /**
+   * Yields the content of each complete block. Throws if the segment is damaged, with a message that is meant to follow
+   * the file's name.
+   */
   *add(chunk: Uint8Array): Generator<Uint8Array> {
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
@@ -184,7 +203,7 @@ export class SegmentReader {
   }
 
   #skipHeader(bytes: Buffer): number {
-    // After a power cut, a new file may have its length but only zeros.
+    // After a power cut, a new file may have the right length but contain only zeros.
     this.#isTorn ||= bytes.subarray(0, SEGMENT_HEADER.length).every((byte) => byte === 0);
     if (this.#isTorn) return 0;
     if (bytes.toString("latin1", 0, MAGIC.length) !== MAGIC) throw new Error("is not a journal");
@@ -196,7 +215,7 @@ export class SegmentReader {
   }
 }
 
-/** Undefined unless the head of a block stands there. */
+/** Returns the block's length if a valid block header is at `at`, and otherwise undefined. */
 function lengthAt(bytes: Buffer, at: number): number | undefined {
   if (at + BLOCK_HEAD_BYTES > bytes.length) return undefined;
   const length = bytes.readUInt32LE(at);

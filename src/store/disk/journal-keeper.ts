@@ -1,5 +1,5 @@
-// The journal of one store in a directory that belongs to its user, who may copy, restore or clean it. Loads the journal,
-// notices files that do not belong together, and writes missing ones again.
+// Manages the journal of one store in a data directory that the user may copy, restore or clean up. It loads the
+// journal, detects files that do not belong together, and rewrites missing files.
 
 import { DIRECTORY_ID_NAME, isOldFile, numberOf, oldSavedName } from "./file-names.js";
 import { Journal } from "./journal.js";
@@ -14,11 +14,11 @@ import type { StoreFileNames, StoreFolder } from "./store-folder.js";
 
 const CHECK_PERIOD_MS = 5_000;
 
-/** The files of one journal, from the start of a member to its stop. */
+/** Manages the files of one journal from a member's start until its stop. */
 export class JournalKeeper {
   journal: Journal | undefined;
   readonly manifest: Manifest;
-  /** Whether the journal has a current copy of every shard, and knows of no other journal. */
+  /** Whether the journal has a current copy of every shard, and its roster lists no other journal. */
   wasLastHolder = false;
   readonly #folder: StoreFolder;
   readonly #store: SavedStore;
@@ -34,7 +34,10 @@ export class JournalKeeper {
     this.manifest = new Manifest(folder.disk, folder.stemOf(store.name));
   }
 
-  /** The files to load. Sets aside those that are later than a backup which has been copied over them. */
+  /**
+   * Returns the files to load. If a backup has been copied over the directory, files that are newer than the backup are
+   * set aside.
+   */
   async findFiles(): Promise<StoreFileNames> {
     await this.manifest.read();
     const files = await this.#folder.filesOf(this.#store.name);
@@ -43,7 +46,8 @@ export class JournalKeeper {
     if (!isStopped || !hasBackup) return files;
     const later = files.segments.filter((name) => numberOf(name) > newestNumber || isOldFile(name));
     if (later.length === 0) return files;
-    // The file of the last stop may be of either time, and the backup's journal has all its keys.
+    // Set the saved files aside too. They may date from the backup or from later, and the backup's journal has all the
+    // backup's keys.
     const places = await this.#keepAside([...files.saved, ...later]);
     this.#report(
       `a backup has been copied over later files, which are kept as ${places}. It opens the backup, but other members may have the later changes`,
@@ -51,7 +55,10 @@ export class JournalKeeper {
     return { saved: [], segments: files.segments.filter((name) => !later.includes(name)) };
   }
 
-  /** Reads the journal, and continues it if it `goesOn`. Returns the id under which the other members know it. */
+  /**
+   * Replays the journal, and reopens it for writing if `goesOn` is true. Returns the id by which other members know the
+   * journal.
+   */
   async load(files: StoreFileNames, goesOn: boolean): Promise<number> {
     const [folder, store] = [this.#folder, this.#store];
     const { gate, missing } = store.core;
@@ -74,7 +81,9 @@ export class JournalKeeper {
     return replay.roster.ownId || id;
   }
 
-  /** Earlier releases would take an old copy for a current one, so it is released. */
+  /**
+   * Closes the journal. Old copies are released first, because earlier releases would mistake them for current copies.
+   */
   close(): void {
     this.#isClosed = true;
     this.#cancelCheck?.();
@@ -83,21 +92,24 @@ export class JournalKeeper {
     this.journal?.close();
   }
 
-  /** The file of a stop stays as an old copy, until the journal works. */
+  /** Keeps a file saved at an earlier stop as an old copy, until the journal works again. */
   async keepSaved(name: string, bytes: number): Promise<void> {
     const oldName = oldSavedName(this.#folder.stemOf(this.#store.name));
     this.#segments?.addOld(oldName, bytes);
     if (name !== oldName) await this.#folder.disk.rename(name, oldName);
   }
 
-  /** The store goes on without a journal. */
+  /** Closes the journal. The store continues without one. */
   end(): void {
     this.close();
     this.journal = undefined;
     this.#store.run(() => this.#store.core.gate.setQuick(false));
   }
 
-  /** After {@link close}, with a journal that has every change: a copy of the directory is a backup from now on. */
+  /**
+   * Records a clean stop in the manifest if the journal has every change. A copy of the directory is then a valid
+   * backup. Call it after {@link close}.
+   */
   async markStopped(): Promise<void> {
     const segments = this.#segments;
     if (segments === undefined || this.journal?.isWhole !== true || segments.hasOld) return;
@@ -146,7 +158,7 @@ export class JournalKeeper {
   }
 
   async #keepChecking(journal: Journal, segments: JournalSegments): Promise<void> {
-    // The journal reports a disk that fails.
+    // Ignore errors, because the journal itself reports a failing disk.
     await this.#check(journal, segments).catch(() => {});
     if (this.#isClosed) return;
     const again = (): void => void this.#keepChecking(journal, segments);
@@ -165,7 +177,7 @@ export class JournalKeeper {
       await manifest.write(number, "running");
   }
 
-  /** Writes the id again if it is missing. Returns the directory's files. */
+  /** Rewrites the directory's id file if it is missing. Returns the names of the files in the directory. */
   async #checkId(): Promise<string[]> {
     const folder = this.#folder;
     const present = await folder.disk.list();
@@ -200,7 +212,7 @@ export class JournalKeeper {
       );
   }
 
-  /** Returns where the files are now. */
+  /** Renames the files so that they are not loaded again, and returns their new paths. */
   async #keepAside(names: readonly string[]): Promise<string> {
     const places = await Promise.all(names.map((name) => this.#folder.keepAside(name)));
     return places.join(", ");

@@ -94,22 +94,22 @@ test.each([
     "old a",
     "first has an unknown shard",
   ],
-])("no copy is current after %s", async (_, segments, expected, fault) => {
+])("a replay yields no current copy after %s", async (_, segments, expected, fault) => {
   const { replay, outline } = await replayed(segments);
   expect([outline, replay.fault, replay.isComplete]).toEqual([expected, fault, false]);
 });
 
-test("a journal that lacks its end is old", async () => {
+test("a journal whose newest segment is missing yields old copies", async () => {
   expect((await replayed({ first: COMPACTED }, { hasEnd: false })).outline).toBe("old a");
 });
 
-test("foreign and empty segments are not read", async () => {
+test("segments from another directory, and empty segments, are not replayed", async () => {
   const { replay, outline } = await replayed({ other: [{ ...START, id: 8 }, put("b")], empty: [] });
   expect([outline, replay.foreign, replay.segments]).toEqual([undefined, ["other"], []]);
   expect(replay.roster).toEqual({ ownId: 0, ids: [], missing: [] });
 });
 
-test("a summary drops the earlier receipts", async () => {
+test("a replayed summary drops the earlier receipts", async () => {
   const [early, late] = [1, 2].map((id) => ({ type: "receipt", receipt: receipt(id) }));
   const { copy } = await replayed({ first: [...COMPACTED, early, WHOLE, late] });
   expect(copy.receipts.all().map(({ answer }) => answer.id)).toEqual([2]);
@@ -120,7 +120,7 @@ test.each([
   [-1_000, 11_000, 100, false],
   [-1_001, 10_000, 100, true],
 ])(
-  "after %i ms offline, %i ms are left of ten seconds",
+  "after %i ms offline, a ten-second lifetime has %i ms left",
   async (ageMs, leftMs, missingForMs, isSetBack) => {
     const roster = {
       type: "roster",
@@ -142,7 +142,7 @@ test.each([
   },
 );
 
-test("a copy that was replayed as old is marked so again before the journal closes", async () => {
+test("a copy that was replayed as old is marked as old again before the journal closes", async () => {
   const { copies } = await replayed({ first: [...COMPACTED, KEEP, { ...WHOLE, shard: 1 }] });
   const all = new Map(Array.from(copies.all, ([shard, copy]) => [shard, { copy }]));
   const keeper = new JournalKeeper(

@@ -1,7 +1,7 @@
 // Rebuilds a member's copies from its journal, segment by segment.
 //
-// Invariant: a copy counts as current only if no change is missing between a whole state of it and the journal's end.
-// Whatever precedes a gap is an old copy.
+// Invariant: a copy counts as current only if no change is missing between a complete state of it and the end of the
+// journal. Anything before a gap becomes an old copy.
 
 import { thrownText } from "../../base/core/thrown.js";
 import type { CopyChange } from "../core/model/change-log.js";
@@ -15,22 +15,25 @@ import type { StoreFolder } from "./store-folder.js";
 
 const CLOCK_SLACK_MS = 1_000;
 
-/** One reading of a journal. */
+/** One replay of a journal. */
 export class JournalReplay {
   roster: Roster = { ownId: 0, ids: [], missing: [] };
   /** The segments that were read, oldest first. */
   readonly segments: Segment[] = [];
-  /** The segments that have another id than the directory, and were not read. */
+  /** The segments that were skipped because their id differs from the directory's id. */
   readonly foreign: string[] = [];
-  /** Whether the segments since the last gap had all copies. */
+  /** Whether the segments after the last gap contained all copies. */
   isComplete = false;
-  /** Whether the copies differ from those that the journal would go on with. */
+  /**
+   * Whether the loaded copies differ from the state that the journal's files describe, so that the journal must be
+   * rewritten.
+   */
   differs = false;
-  /** The first damage. */
+  /** A description of the first damage found. */
   fault: string | undefined;
   readonly #folder: StoreFolder;
   readonly #copies: LoadedCopies;
-  /** From the clock of the present block to ours. */
+  /** The offset that converts the current block's times to this process's clock. */
   #shiftMs = 0;
   #blockAgeMs = 0;
 
@@ -39,7 +42,10 @@ export class JournalReplay {
     this.#copies = copies;
   }
 
-  /** `names` are the segments in their order. `hasEnd` is false if later ones are missing. Never rejects. */
+  /**
+   * Replays the segments in `names`, which must be in order. Pass false for `hasEnd` if later segments are known to be
+   * missing. Never rejects.
+   */
   async run(names: readonly string[], id: number, hasEnd: boolean): Promise<void> {
     for (const name of names) {
       try {
@@ -51,10 +57,11 @@ export class JournalReplay {
     const isStale = isOldFile(this.segments.at(-1)?.name ?? "");
     if (isStale || !hasEnd || !this.isComplete) this.#onGap();
     this.differs = this.#copies.reviveOld(this.#folder.clock.now());
-    // The clock has been set back, but the time offline was not negative.
+    // A negative age means that the clock was set back. In that case, treat the time offline as zero.
     if (this.#blockAgeMs >= -CLOCK_SLACK_MS) return;
     this.#copies.shiftExpiries(this.#blockAgeMs);
-    // Some blocks may have had the right time, so any other copy knows the lifetimes better.
+    // Some blocks may have had the correct time, so mark the expiry times as unreliable and prefer those of any other
+    // copy.
     for (const copy of this.#copies.all.values()) copy.onClockStepped();
     this.differs = true;
   }
@@ -74,7 +81,7 @@ export class JournalReplay {
     if (hasStarted) this.segments.push({ name, bytes: reader.wholeBytes });
   }
 
-  /** Returns false if the segment is of another directory. */
+  /** Checks a segment's `start` entry. Returns false if the segment belongs to another directory. */
   #start(name: string, entries: readonly JournalEntry[], id: number): boolean {
     const start = entries.find((entry) => entry.type === "start");
     const previous = this.segments.at(-1);
@@ -93,7 +100,7 @@ export class JournalReplay {
 
   #onGap(): void {
     for (const [shard, copy] of this.#copies.all) {
-      // What such a copy lacks proves nothing.
+      // The copy may be incomplete, so a record's absence must not count as a delete.
       if (!this.isComplete) copy.resetVersions();
       this.#copies.setAsOld(shard, this.#folder.clock.now());
     }

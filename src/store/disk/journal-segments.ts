@@ -1,4 +1,5 @@
-// The files of one journal. Blocks are appended to the newest segment, and each names the length of the one before.
+// Manages the segment files of one journal. Blocks are appended to the newest segment, and each segment records the
+// length of the previous segment.
 
 import { unlessMissing } from "../../base/core/thrown.js";
 import type { Disk, GrowingFile } from "../../base/disk.js";
@@ -8,26 +9,29 @@ import { SEGMENT_HEADER } from "./journal-format.js";
 
 export interface Segment {
   readonly name: string;
-  /** Up to the end of its last whole block. */
+  /** The segment's length up to the end of its last complete block. */
   bytes: number;
 }
 
-/** The segments of one journal. Methods fail with the system's error, unless they say otherwise. */
+/** The segments of one journal. Methods throw the operating system's errors unless noted otherwise. */
 export class JournalSegments {
   readonly #disk: Disk;
   readonly #stem: string;
   /** Oldest first. */
   #segments: Segment[];
-  /** Files that are removed before the next is made. */
+  /** Obsolete files, which are removed before the next segment is created. */
   #uselessNames: string[];
-  /** The sizes of the files that have missed changes, by name. They stay until a journal has all copies. */
+  /**
+   * The sizes of the files that have missed changes, by name. These files are kept until the journal has all copies
+   * again.
+   */
   readonly #old = new Map<string, number>();
   readonly #unsynced: Set<Segment>;
   #isListSynced = false;
   #lastNumber: number;
   #file: GrowingFile | undefined;
 
-  /** `names` are all files of the journal, and `segments` those that have blocks. */
+  /** `names` are all files of the journal, and `segments` are the files that contain blocks. */
   constructor(disk: Disk, stem: string, names: readonly string[], segments: Segment[]) {
     this.#disk = disk;
     this.#stem = stem;
@@ -37,7 +41,7 @@ export class JournalSegments {
     this.#uselessNames = names.filter(
       (name) => !isOldFile(name) && !segments.some((each) => each.name === name),
     );
-    // The last process may have crashed before it synced them.
+    // The previous process may have crashed before it synced these segments.
     this.#unsynced = new Set(this.#segments);
     this.#lastNumber = numberOf(names.at(-1));
   }
@@ -70,7 +74,7 @@ export class JournalSegments {
     return this.#file !== undefined;
   }
 
-  /** Starts a segment with that block. */
+  /** Starts a new segment, with `block` as its first block. */
   begin(block: Uint8Array): void {
     const { name, file } = this.#create();
     const bytes = Buffer.concat([SEGMENT_HEADER, block]);
@@ -103,7 +107,10 @@ export class JournalSegments {
     if (!isListSynced) await this.#disk.sync();
   }
 
-  /** The newest segment must be complete and synced. Oldest first, so that what a crash leaves has no hole. */
+  /**
+   * Removes all files but the newest segment, which must be complete and synced. The oldest are removed first, so that
+   * a crash leaves no hole in the sequence.
+   */
   async removeOlder(): Promise<void> {
     for (const name of [...this.#old.keys(), ...this.names.slice(0, -1)]) {
       if (!this.isOpen) return;
@@ -119,14 +126,17 @@ export class JournalSegments {
     this.#old.set(name, bytes);
   }
 
-  /** Never throws. */
+  /** Removes the files that have missed changes. Never throws. */
   removeOld(): void {
     this.#uselessNames.push(...this.#old.keys());
     this.#old.clear();
     this.#removeUseless();
   }
 
-  /** Needs no free space. Oldest first, so that no earlier state can pass for the latest. Never throws. */
+  /**
+   * Renames all segments to mark them as old, which needs no free space. The oldest is renamed first, so that a crash
+   * cannot make an earlier state look like the latest. Never throws.
+   */
   markAsOld(): void {
     for (const { name, bytes } of this.#segments.splice(0)) {
       const isRenamed = succeeds(() => this.#disk.renameNow(name, oldNameOf(name)));
@@ -134,20 +144,23 @@ export class JournalSegments {
     }
   }
 
-  /** Ends all segments at once. They replace the old ones if they have all copies, and are removed otherwise. Never throws. */
+  /**
+   * Stops using all current segments. If they have all copies, they replace the old files. Otherwise they are removed.
+   * Never throws.
+   */
   abandon(hasAllCopies: boolean): void {
     this.close();
     if (hasAllCopies) {
       this.removeOld();
       this.markAsOld();
     } else this.#uselessNames.push(...this.#segments.splice(0).map(({ name }) => name));
-    // Release 0.4.0 sees only this empty segment, and reports the loss.
+    // Leave an empty segment. Release 0.4.0 sees only that segment, and reports the loss.
     succeeds(() => this.#create());
     this.close();
     void this.#disk.sync();
   }
 
-  /** Never throws. */
+  /** Closes the open segment file. Never throws. */
   close(): void {
     succeeds(() => this.#file?.close());
     this.#file = undefined;

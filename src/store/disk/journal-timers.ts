@@ -1,11 +1,11 @@
-// The timers of a journal, each of which runs at most once at a time.
+// The named timers of a journal. Each name has at most one pending timer.
 
 import type { Clock } from "../../base/clock.js";
 import { waitInSteps } from "../../base/stepped-wait.js";
 
 type Timer = "sync" | "slow" | "page" | "retry" | "hand-over";
 
-/** The timers of one journal. After a close, none starts. */
+/** The timers of one journal. No timer starts after `close`. */
 export class JournalTimers {
   readonly #clock: Clock;
   readonly #cancels = new Map<Timer, () => void>();
@@ -19,7 +19,10 @@ export class JournalTimers {
     return this.#cancels.has(timer);
   }
 
-  /** A stall of this process uses up only one of the steps. */
+  /**
+   * Sets or replaces a timer. The delay is counted in steps of `stepMs`, so a stall of this process uses up only one
+   * step.
+   */
   set(timer: Timer, delayMs: number, call: () => void, stepMs = delayMs): void {
     this.cancel(timer);
     if (this.#isClosed) return;
@@ -32,7 +35,7 @@ export class JournalTimers {
     this.#cancels.set(timer, waitInSteps(this.#clock, stepMs, goesOn));
   }
 
-  /** Returns true if the timer was running. */
+  /** Cancels a timer, and returns true if it was pending. */
   cancel(timer: Timer): boolean {
     this.#cancels.get(timer)?.();
     return this.#cancels.delete(timer);

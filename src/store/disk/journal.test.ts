@@ -11,7 +11,7 @@ import type { JournalEntry } from "./journal-format.js";
 import { entriesIn, SegmentReader } from "./journal-format.js";
 import { JournalSegments } from "./journal-segments.js";
 
-/** Enough for a few syncs, and far less than their period. */
+/** Long enough for a few syncs, but much shorter than the sync period. */
 const MOMENT_MS = 50;
 const SPARE_BYTES = 8 * 2 ** 20;
 /** Two such values fill a page of a compaction. */
@@ -26,7 +26,7 @@ function entriesOf(chunks: Uint8Array[]): JournalEntry[] {
   return [...new SegmentReader().add(Buffer.concat(chunks))].flatMap(entriesIn);
 }
 
-/** The keys of the records, and the types of the other entries. */
+/** Summarises a file as the keys of its records and the types of its other entries. */
 function outlineOf(chunks: Uint8Array[]): string[] {
   const entries = entriesOf(chunks).filter(({ type }) => type !== "clock");
   return entries.map((entry) => ("record" in entry ? entry.record.key : entry.type));
@@ -38,7 +38,7 @@ function failWith(code: string): () => never {
   };
 }
 
-/** A journal of one copy, on a disk in memory that has the segments of earlier runs. */
+/** A journal of one copy, on an in-memory disk that already has segments from earlier runs. */
 class Rig {
   readonly clock = new ManualClock();
   readonly drive = new SimDisk();
@@ -97,7 +97,7 @@ class Rig {
     return [...this.drive.files.values()].at(-1);
   }
 
-  /** What a power cut would leave of the newest file. */
+  /** The part of the newest file that would survive a power cut. */
   get synced(): string[] {
     return outlineOf(this.newest.chunks.slice(0, this.newest.syncedChunks));
   }
@@ -113,20 +113,22 @@ class Rig {
     this.drive.isFull = false;
   }
 
-  /** The returned list gets what was synced when the journal called back. */
+  /**
+   * Calls `whenSynced`. When the journal calls back, the contents synced at that moment are added to the returned list.
+   */
   awaitSync(): string[][] {
     const calls: string[][] = [];
     this.journal.whenSynced(() => calls.push(this.synced));
     return calls;
   }
 
-  /** By default far enough to make a compaction due. */
+  /** Moves the wall clock. The default step is large enough to trigger a compaction. */
   stepClock(byMs = 5_000): void {
     this.clock.wallOffsetMs += byMs;
     this.journal.onClockStepped();
   }
 
-  /** Whether a write starts a compaction if the files have that size after it. */
+  /** Returns whether a write starts a compaction if it brings the files to the size `bytes`. */
   async compactsAt(bytes: number): Promise<boolean> {
     const before = this.newest;
     Object.defineProperty(this.segments, "bytes", { value: bytes, configurable: true });
@@ -146,7 +148,7 @@ class Rig {
   }
 }
 
-/** An open journal at rest, with a large value for each key. */
+/** Opens a journal, writes a large value for each key, and waits until it is idle. */
 async function opened(...keys: string[]): Promise<Rig> {
   const rig = new Rig();
   await rig.journal.open();
@@ -155,8 +157,8 @@ async function opened(...keys: string[]): Promise<Rig> {
   return rig;
 }
 
-describe("a start", () => {
-  test("continues complete files with a segment that names the one before", async () => {
+describe("opening a journal", () => {
+  test("continues complete files with a new segment that records the previous segment's length", async () => {
     const rig = await opened();
     expect(entriesOf(rig.newest.chunks)).toEqual([
       { type: "clock", clockMs: clockAt(0), wallMs: 1e12 },
@@ -169,7 +171,7 @@ describe("a start", () => {
   test.each([
     ["are incomplete", false, (rig: Rig) => rig.copy.records.put(record(1))],
     ["have missed a change", true, (rig: Rig) => rig.write("k")],
-  ])("replaces files that %s", async (_, isComplete, addKey) => {
+  ])("rewrites files that %s", async (_, isComplete, addKey) => {
     const rig = new Rig({ isComplete });
     addKey(rig);
     await rig.journal.open();
@@ -180,13 +182,16 @@ describe("a start", () => {
   test.each([
     [4, [[], [], [], [], HEAD]],
     [5, [compacted()]],
-  ])("waits for a compaction only from five segments on: %i", async (segmentCount, files) => {
-    const rig = new Rig({ segmentCount });
-    const onOpen = vi.fn();
-    void rig.journal.open().then(() => onOpen(rig.files));
-    await rig.clock.advance(MOMENT_MS);
-    expect(onOpen).toHaveBeenCalledWith(files);
-  });
+  ])(
+    "waits for a compaction only if there are at least five segments (%i segments)",
+    async (segmentCount, files) => {
+      const rig = new Rig({ segmentCount });
+      const onOpen = vi.fn();
+      void rig.journal.open().then(() => onOpen(rig.files));
+      await rig.clock.advance(MOMENT_MS);
+      expect(onOpen).toHaveBeenCalledWith(files);
+    },
+  );
 
   test("writes nothing until the directory's id is saved", async () => {
     const rig = new Rig({ segmentCount: 0 });
@@ -199,7 +204,7 @@ describe("a start", () => {
   });
 });
 
-test("a flush writes the changes since the last one as one block", async () => {
+test("a flush writes all changes since the previous flush as one block", async () => {
   const { journal, copy, roster, newest } = await opened();
   copy.put(record(1));
   roster.ids = [3];
@@ -216,7 +221,7 @@ test("a flush writes the changes since the last one as one block", async () => {
 });
 
 describe("a sync", () => {
-  test("comes a second after a write, and later writes do not postpone it", async () => {
+  test("runs one second after a write, and later writes do not postpone it", async () => {
     const rig = await opened();
     for (const key of ["a", "b", "c"]) {
       rig.write(key);
@@ -227,7 +232,7 @@ describe("a sync", () => {
     expect([rig.synced, rig.clock.hasTimers]).toEqual([[...HEAD, "a", "b", "c"], false]);
   });
 
-  test("comes at once if it is awaited, and covers changes that were not flushed", async () => {
+  test("runs immediately if a caller awaits it, and covers changes that were not yet flushed", async () => {
     const rig = await opened();
     rig.copy.put(record(1));
     const calls = rig.awaitSync();
@@ -235,7 +240,7 @@ describe("a sync", () => {
     expect(calls).toEqual([[...HEAD, "k"]]);
   });
 
-  test("that is awaited takes the place of the periodic one", async () => {
+  test("that a caller awaits replaces the periodic sync", async () => {
     const rig = await opened();
     for (const key of ["a", "b"]) {
       rig.write(key);
@@ -250,7 +255,7 @@ describe("a sync", () => {
     expect(rig.clock.hasTimers).toBe(false);
   });
 
-  test("that is under way does not count for a later change", async () => {
+  test("in progress does not satisfy a wait for a later change", async () => {
     const rig = await opened();
     rig.write("a");
     const first = rig.awaitSync();
@@ -264,7 +269,7 @@ describe("a sync", () => {
     ]);
   });
 
-  test("that falls due during another one follows it", async () => {
+  test("that becomes due during another sync runs afterwards", async () => {
     const rig = await opened();
     rig.drive.syncMs = 1_500;
     rig.write("a");
@@ -274,7 +279,7 @@ describe("a sync", () => {
     expect(rig.synced).toEqual([...HEAD, "a", "b"]);
   });
 
-  test("does not count while the files lack some copies", async () => {
+  test("does not notify waiters while the files lack some copies", async () => {
     const rig = new Rig({ isComplete: false });
     const calls = rig.awaitSync();
     await rig.clock.advance(MOMENT_MS);
@@ -283,7 +288,7 @@ describe("a sync", () => {
     expect(calls).toEqual([compacted()]);
   });
 
-  test("holds up nobody for over three seconds", async () => {
+  test("never keeps a caller waiting for more than three seconds", async () => {
     const rig = await opened();
     rig.drive.syncMs = 5_000;
     rig.write("a");
@@ -295,7 +300,7 @@ describe("a sync", () => {
     expect([first, second, rig.awaitSync()]).toEqual([[HEAD], [HEAD], [HEAD]]);
   });
 
-  test("that is slow is reported once, and is a fault until a quick one follows", async () => {
+  test("that is slow logs one warning, and sets the journal's fault until a fast sync follows", async () => {
     const rig = await opened();
     rig.drive.syncMs = 5_000;
     for (const key of ["a", "b"]) {
@@ -308,7 +313,7 @@ describe("a sync", () => {
     expect(rig.journal.fault).toBeUndefined();
   });
 
-  test("is not slow because the process has stood still", async () => {
+  test("does not count as slow if the process was only stalled", async () => {
     const rig = await opened();
     rig.drive.syncMs = 12_000;
     rig.write("a");
@@ -319,18 +324,21 @@ describe("a sync", () => {
     expect([calls.length, rig.warn.mock.calls, rig.journal.fault]).toEqual([1, [], undefined]);
   });
 
-  test.each(["EMFILE", "ENFILE"])("is tried again after %s, which is no fault", async (code) => {
-    const rig = await opened();
-    rig.sync.mockImplementationOnce(failWith(code));
-    rig.write("a");
-    const calls = rig.awaitSync();
-    await rig.clock.advance(1_000 + MOMENT_MS);
-    expect([calls, rig.journal.fault]).toEqual([[[...HEAD, "a"]], undefined]);
-  });
+  test.each(["EMFILE", "ENFILE"])(
+    "is retried after %s, without marking the journal as failed",
+    async (code) => {
+      const rig = await opened();
+      rig.sync.mockImplementationOnce(failWith(code));
+      rig.write("a");
+      const calls = rig.awaitSync();
+      await rig.clock.advance(1_000 + MOMENT_MS);
+      expect([calls, rig.journal.fault]).toEqual([[[...HEAD, "a"]], undefined]);
+    },
+  );
 });
 
 describe("a compaction", () => {
-  test("begins when the files exceed 1.5 times the records and receipts by 8 MiB", async () => {
+  test("starts when the files exceed 1.5 times the size of the records and receipts, plus 8 MiB", async () => {
     const rig = await opened("a");
     rig.copy.receipts.add(receipt(1), 0);
     const limit = 1.5 * (rig.copy.bytes + rig.copy.receipts.bytes) + SPARE_BYTES;
@@ -340,7 +348,7 @@ describe("a compaction", () => {
     expect(results).toEqual([false, true, false, true]);
   });
 
-  test("allows for keys that take more room on disk than they count", async () => {
+  test("adjusts its threshold for keys that are larger on disk than in memory", async () => {
     const rig = await opened();
     for (const letter of "日本語") rig.write(letter.repeat(300));
     await rig.compactsAt(Infinity);
@@ -352,7 +360,7 @@ describe("a compaction", () => {
     [2_000, 0],
     [2_001, 1],
     [-2_001, 1],
-  ])("follows a clock step of %i ms %i times", async (stepMs, count) => {
+  ])("after a clock step of %i ms runs %i times", async (stepMs, count) => {
     const rig = await opened();
     rig.create.mockClear();
     rig.stepClock(stepMs);
@@ -361,7 +369,7 @@ describe("a compaction", () => {
     expect(rig.clock.hasTimers).toBe(false);
   });
 
-  test("writes one page in a turn, and more if the store writes much", async () => {
+  test("writes one page in each event-loop iteration, and more if the store is writing heavily", async () => {
     const rig = await opened(..."abcdefghij");
     rig.stepClock();
     await rig.clock.step();
@@ -375,7 +383,7 @@ describe("a compaction", () => {
     ["key that is removed", (copy: Copy) => copy.records.remove("c"), ["summary"]],
     ["copy that is discarded", (copy: Copy) => copy.discard(), ["release"]],
     ["copy that moves to another journal", (copy: Copy) => copy.logTo(new Rig().journal), []],
-  ])("writes no more of a %s meanwhile", async (_, drop, rest) => {
+  ])("skips the remaining records of a %s while it runs", async (_, drop, rest) => {
     const rig = await opened("a", "b", "c");
     rig.stepClock();
     await rig.clock.step();
@@ -384,7 +392,7 @@ describe("a compaction", () => {
     expect(rig.files).toEqual([[...HEAD, "a", "b", ...rest, "complete"]]);
   });
 
-  test("gives way to a copy that a retiring member keeps, until it takes work again", async () => {
+  test("is aborted when a retiring member keeps an old copy, and runs when the member takes work again", async () => {
     const rig = await opened("a", "b", "c");
     rig.stepClock();
     await rig.clock.step();
@@ -397,7 +405,7 @@ describe("a compaction", () => {
     expect(await rig.compactsAt(0)).toBe(true);
   });
 
-  test("drops the old copies of a busy member only if its hand-over is stuck, and warns", async () => {
+  test("drops a retiring member's old copies only after its hand-over is stuck, and logs a warning", async () => {
     const rig = await opened("a");
     rig.isRetiring = true;
     rig.copy.discard();
@@ -407,7 +415,7 @@ describe("a compaction", () => {
     expect(rig.warn.mock.calls).toEqual([[expect.stringContaining("drops the old copies")]]);
   });
 
-  test("drops large old copies a minute after the hand-over, although nothing is written", async () => {
+  test("drops large old copies one minute after the hand-over, even without further writes", async () => {
     const rig = await opened();
     rig.write("a", "x".repeat(SPARE_BYTES));
     rig.isRetiring = true;
@@ -419,7 +427,7 @@ describe("a compaction", () => {
     expect(rig.files).toEqual([[...HEAD, "complete"]]);
   });
 
-  test("removes the older files only after a sync that began after its last page", async () => {
+  test("removes the older files only after a sync that started after its last page", async () => {
     const rig = await opened("a", "b", "c");
     rig.write("d");
     rig.awaitSync();
@@ -429,7 +437,7 @@ describe("a compaction", () => {
     expect(rig.synced).toEqual(compacted(..."abcd"));
   });
 
-  test("that falls due during another one follows it", async () => {
+  test("that becomes due during another compaction runs afterwards", async () => {
     const rig = await opened();
     rig.create.mockClear();
     for (const stepMs of [5_000, 5_000]) {
@@ -441,7 +449,7 @@ describe("a compaction", () => {
     expect(rig.create).toHaveBeenCalledTimes(2);
   });
 
-  test("waits a second for a file descriptor, while writes go on", async () => {
+  test("is retried after one second if no file descriptor is free, while writes continue", async () => {
     const rig = await opened();
     rig.create.mockImplementationOnce(failWith("EMFILE"));
     rig.stepClock();
@@ -455,7 +463,7 @@ describe("a compaction", () => {
 });
 
 describe("when the disk fails", () => {
-  test("files that lack a change are old when its flush returns, and nobody waits", async () => {
+  test("files that lack a change are marked as old before the flush returns, and sync waiters are released", async () => {
     const rig = await opened("a");
     const calls = rig.awaitSync();
     rig.failWrite("b");
@@ -466,7 +474,7 @@ describe("when the disk fails", () => {
     expect(rig.filesNamed("")).toEqual([compacted("a", "b")]);
   });
 
-  test("to sync, again and again, only the latest old files stay", async () => {
+  test("after repeated sync failures, only the latest old files are kept", async () => {
     const rig = await opened();
     rig.sync.mockImplementation(async (name) => name && failWith("EIO")());
     for (const [index, key] of [..."abcd"].entries()) {
@@ -478,7 +486,7 @@ describe("when the disk fails", () => {
   });
 
   test.each(["sync", "create", "remove"] as const)(
-    "to %s, the files stay until a record changes",
+    "a failed %s leaves the files in place until a record changes",
     async (call) => {
       const rig = await opened("a");
       rig[call].mockImplementationOnce(failWith("EIO"));
@@ -499,7 +507,7 @@ describe("when the disk fails", () => {
     },
   );
 
-  test("an entry that was not flushed yet does not count as written", async () => {
+  test("an entry that was not yet flushed does not count as written", async () => {
     const rig = await opened();
     rig.sync.mockImplementationOnce(() => {
       rig.journal.onRosterChanged();
@@ -512,7 +520,7 @@ describe("when the disk fails", () => {
     expect(rig.journal.bytes).toBe(bytes);
   });
 
-  test("a sync from before the failure does not end the next attempt's compaction", async () => {
+  test("a sync that started before the failure does not complete the retry's compaction", async () => {
     const rig = await opened("a");
     rig.drive.syncMs = 1_200;
     rig.stepClock();
@@ -527,7 +535,7 @@ describe("when the disk fails", () => {
     expect(rig.files).toEqual([compacted("a")]);
   });
 
-  test("while older files are removed, no compaction begins before the next attempt", async () => {
+  test("a failure during the removal of older files starts no compaction before the next retry", async () => {
     const rig = await opened();
     rig.remove.mockImplementationOnce(async () => {
       rig.stepClock();
@@ -538,7 +546,7 @@ describe("when the disk fails", () => {
     expect(rig.files).toEqual([[]]);
   });
 
-  test("a lack of descriptors counts too, if no segment is open", async () => {
+  test("running out of file descriptors counts as a failure if no segment is open", async () => {
     const { journal, create } = new Rig();
     create.mockImplementationOnce(failWith("EMFILE"));
     await journal.open();
@@ -551,7 +559,7 @@ describe("when the disk fails", () => {
     ["do not count on an ordinary network disk", Array(100).fill(20), 0, false],
     ["do not count if they are rare", Array(11).fill(150), 2_000, false],
     ["do not count if they may be pauses", [9_000, 9_000, 1, 9_000], 0, false],
-  ])("slow appends %s", async (_, durationsMs, gapMs, isFault) => {
+  ])("as a sign of failure, slow appends %s", async (_, durationsMs, gapMs, isFault) => {
     const rig = await opened();
     for (const appendMs of durationsMs) {
       rig.appendMs = appendMs;
@@ -561,7 +569,7 @@ describe("when the disk fails", () => {
     expect(/blocks the process/.test(rig.journal.fault)).toBe(isFault);
   });
 
-  test("a journal that has yielded to quicker ones goes on as soon as they do not", async () => {
+  test("a journal suspended in favour of faster journals resumes as soon as those are no longer fast", async () => {
     const rig = await opened();
     rig.appendMs = 150;
     while (rig.journal.isWhole) rig.write("a");
@@ -571,7 +579,7 @@ describe("when the disk fails", () => {
     expect(rig.journal.isWhole).toBe(true);
   });
 
-  test("during a hand-over, no retry replaces the files that have the released copies", async () => {
+  test("during a hand-over, a retry does not replace the files that contain the released copies", async () => {
     const rig = await opened("a");
     rig.failWrite("b");
     rig.isRetiring = true;
@@ -580,7 +588,7 @@ describe("when the disk fails", () => {
     expect(rig.filesNamed(".old")).toContainEqual([...HEAD, "a"]);
   });
 
-  test("it is reported once, and the pauses between attempts double up to a minute", async () => {
+  test("the failure is reported once, and the retry backoff doubles up to one minute", async () => {
     const rig = await opened();
     const seconds: number[] = [];
     const failedAtMs = rig.clock.nowMs;
@@ -594,7 +602,7 @@ describe("when the disk fails", () => {
     expect(rig.onFailed).toHaveBeenCalledOnce();
   });
 
-  test("all copies are written anew once it works, and the next failure starts afresh", async () => {
+  test("all copies are rewritten when the disk works again, and the next failure is reported and retried as a new one", async () => {
     const rig = await opened();
     for (const key of ["a", "b"]) {
       rig.failWrite(key);
@@ -605,7 +613,7 @@ describe("when the disk fails", () => {
   });
 
   test.each([0, 1, 2, 3])(
-    "after %i turns of a compaction, only the next attempt writes",
+    "after %i steps of a compaction, nothing more is written until the next retry",
     async (turns) => {
       const rig = await opened("a", "b", "c");
       rig.stepClock();
@@ -619,7 +627,7 @@ describe("when the disk fails", () => {
   );
 
   test.each([0, 1])(
-    "in turn %i of a compaction, the older files stay until the next attempt",
+    "in step %i of a compaction, the older files are kept until the next retry",
     async (turn) => {
       const rig = await opened("a", "b", "c");
       rig.stepClock();
@@ -635,8 +643,8 @@ describe("when the disk fails", () => {
   );
 });
 
-describe("a close", () => {
-  test("flushes, ends all waits and timers, and leaves the files alone from then on", async () => {
+describe("closing a journal", () => {
+  test("flushes, releases all waiters, cancels all timers, and writes nothing afterwards", async () => {
     const rig = await opened();
     rig.copy.put(record(1));
     const calls = rig.awaitSync();
@@ -646,7 +654,7 @@ describe("a close", () => {
     expect([calls.length, rig.awaitSync().length, rig.clock.hasTimers]).toEqual([1, 1, false]);
   });
 
-  test("during the start leaves no new file", async () => {
+  test("while it is opening creates no new file", async () => {
     const { journal, create } = new Rig();
     const opening = journal.open();
     journal.close();
@@ -655,7 +663,7 @@ describe("a close", () => {
   });
 
   test.each(["EIO", "EMFILE"])(
-    "during a sync that ends in %s leaves no fault and no timer",
+    "during a sync that fails with %s leaves no fault and no timer",
     async (code) => {
       const rig = await opened();
       rig.sync.mockImplementationOnce(() => {

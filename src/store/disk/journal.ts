@@ -1,8 +1,8 @@
-// Writes the changes of one store's copies to its journal: at once, with a sync each second, and with a compaction in
-// the background. A compaction writes all copies to a new segment, between the changes that go on.
+// Appends the changes to one store's copies to its journal. Changes are written immediately, synced every second, and
+// compacted in the background. A compaction writes all copies to a new segment, interleaved with ongoing changes.
 //
-// Invariant: the files replay to the copies as of the last flush. If the disk fails, they are marked as old before a
-// change that they lack is acknowledged, and the store goes on in memory.
+// Invariant: replaying the files yields the copies as of the last flush. If the disk fails, the files are marked as old
+// before any change that they lack is acknowledged, and the store continues in memory.
 
 import type { Clock } from "../../base/clock.js";
 import { assert } from "../../base/core/assert.js";
@@ -23,32 +23,37 @@ import type { SpareSpace } from "./spare-space.js";
 const SYNC_PERIOD_MS = 1_000;
 const CLOCK_STEP_MS = 2_000;
 const SLOW_SYNC_MS = 3_000;
-/** A hand-over that has released no copy for this long is over or stuck, and no longer holds up compactions. */
+/** A hand-over that has released no copy for this long has finished or is stuck, and stops delaying compactions. */
 const HAND_OVER_MS = 60_000;
 const RETRY_BACKOFF = { baseMs: 2_000, maxMs: 60_000 };
-/** A compaction begins when the files have this size. With its own segment they stay below three times the data. */
+/**
+ * A compaction starts when the files exceed `timesData` times the data plus `spareBytes`, or when a start finds
+ * `segments` segments. Including the compaction's own segment, the files stay below about three times the data.
+ */
 const COMPACTED_AT = { timesData: 1.5, spareBytes: 8 * 1_024 * 1_024, segments: 5 };
-/** One turn of a compaction writes a page, or several times what the store has written since the turn before. */
+/**
+ * Each step of a compaction writes one page, or `timesWritten` times what the store has written since the previous step
+ * if that is more.
+ */
 const PAGE = { bytes: 64 * 1_024, bytesAtStart: 512 * 1_024, timesWritten: 4 };
 
-/** What a journal needs of its store. */
 export interface JournalParts {
   readonly clock: Clock;
   readonly segments: JournalSegments;
   readonly spare: Pick<SpareSpace, "growWith" | "release" | "canBeWritten">;
   readonly id: number;
   readonly usage: Usage;
-  /** Writes the files that must precede a segment. */
+  /** Writes the files that must exist before a segment is created. */
   prepare(): Promise<void>;
-  /** Whether this member gives its copies away, so that those which it releases stay as old ones. */
+  /** Whether this member is giving its copies away. Copies that it releases then stay on disk as old copies. */
   isRetiring(): boolean;
-  /** Whether other holders exist, and each has a quick journal. */
+  /** Whether there are other holders, and all of them have a fast journal. */
   areOthersQuick(): boolean;
-  /** Tells the others whether this journal works, and is quick. */
+  /** Announces to other members whether this journal works and is fast. */
   announce(isQuick: boolean): void;
   copies(): Copy[];
   roster(): Roster;
-  /** Calls into the core. */
+  /** Runs a callback as a step of the store's core. */
   run(call: () => void): void;
   onFailed(fault: string): void;
   warn(fault: string): void;
@@ -59,30 +64,36 @@ export class Journal implements ChangeLog {
   readonly #parts: JournalParts;
   readonly #block = new BlockWriter();
   readonly #timers: JournalTimers;
-  /** Why the files lack changes, until they are written anew. */
+  /** Why the files are missing changes. It is cleared when they have been rewritten. */
   #failure: string | undefined;
   #isSlow = false;
-  /** `partial` files lack copies. `outdated` ones have all, perhaps from before a failure, and are being written anew. */
+  /**
+   * `partial` files lack some copies. `outdated` files have all copies, possibly from before a failure, and are being
+   * rewritten.
+   */
   #files: "partial" | "outdated" | "complete";
   /** Whether a record has changed since the last flush. */
   #hasChanges = false;
-  /** Only a sync that began after its last page may end it. */
+  /** The state of the current compaction. Only a sync that started after its last page may complete it. */
   #compaction: Iterator<void> | "written" | "syncing" | undefined;
   #bytesSincePage = 0;
-  /** The bytes that the last compaction wrote for its records, over what they count. Keys in UTF-8 may be longer. */
+  /**
+   * The ratio of the bytes that the last compaction wrote to the records' counted size. It can exceed 1, because keys
+   * may be longer in UTF-8.
+   */
   #expansion = 1;
-  /** The time of day less the monotonic clock, as the files have it. */
+  /** The wall clock minus the monotonic clock, as recorded in the files. */
   #clockOffsetMs: number;
   #isSyncing = false;
-  /** Those that wait for the next sync, and for the one under way. */
+  /** The callbacks that wait for the next sync. `#syncing` has those that wait for the sync in progress. */
   readonly #waiting: (() => void)[] = [];
   readonly #syncing: (() => void)[] = [];
   readonly #pace = new AppendPace();
-  /** Whether it has stopped only because the other journals are quicker. */
+  /** Whether this journal is suspended only because it is slow while the other holders' journals are fast. */
   #hasYielded = false;
-  /** Whether the files have released copies that the next start would load. */
+  /** Whether the files contain released copies, which the next start would load as old copies. */
   #hasOldCopies = false;
-  /** Ends the wait of {@link open} for the last page of its compaction. */
+  /** Resolves the promise with which {@link open} waits for the last page of its compaction. */
   #onWritten: (() => void) | undefined;
   #retries = 0;
   #isClosed = false;
@@ -94,13 +105,13 @@ export class Journal implements ChangeLog {
     this.#clockOffsetMs = offsetOf(parts.clock);
   }
 
-  /** Why the journal does not keep its promise now. */
+  /** Why the journal currently cannot guarantee durability, or undefined if it is healthy. */
   get fault(): string | undefined {
     const slow = `takes over ${SLOW_SYNC_MS} ms to sync, so a power cut would lose more than the last seconds: use a faster disk, or give the process more CPU`;
     return this.#failure ?? (this.#isSlow ? slow : undefined);
   }
 
-  /** Whether the files have all copies, and every change. */
+  /** Whether the files contain all copies and every change. */
   get isWhole(): boolean {
     return this.#files === "complete" && this.#failure === undefined;
   }
@@ -110,8 +121,8 @@ export class Journal implements ChangeLog {
   }
 
   /**
-   * `differs`: the copies are not what the files would replay to, so no change may follow before all are written. Never
-   * rejects.
+   * Opens the journal for writing. Pass `differs` if the copies differ from what the files would replay to. No change
+   * may then be made until all copies are rewritten, which this method awaits. Never rejects.
    */
   async open(differs = false): Promise<void> {
     const written = new Promise<void>((resolve) => {
@@ -124,7 +135,8 @@ export class Journal implements ChangeLog {
       return this.#onError(error);
     }
     if (this.#isClosed) return;
-    // Each start adds a segment. A process that keeps crashing must still finish a compaction.
+    // Each start adds a segment, so wait for a compaction if there are many. A process that keeps crashing would
+    // otherwise never finish one.
     const hasManySegments = this.#parts.segments.count >= COMPACTED_AT.segments;
     const mustRewrite = this.#failure !== undefined || hasManySegments || differs;
     if (mustRewrite && this.#files === "complete") this.#files = "outdated";
@@ -140,7 +152,10 @@ export class Journal implements ChangeLog {
     else if (this.#parts.segments.isOpen) this.#write(change);
   }
 
-  /** Releases a copy, which the next start still loads. A compaction would drop it, and so gives way. */
+  /**
+   * Releases a copy, but leaves it in the files for the next start to load as an old copy. A running compaction would
+   * drop that copy, so it is aborted.
+   */
   keepAsOld(shard: number): void {
     const { segments } = this.#parts;
     if (this.#files === "complete" || !segments.isOpen) {
@@ -154,7 +169,10 @@ export class Journal implements ChangeLog {
     if (typeof this.#compaction === "object") this.#compaction = undefined;
   }
 
-  /** Removes the old files if the copies in memory can then be written in their place. Returns true if it has. */
+  /**
+   * Frees disk space by removing the old files, but only if the copies in memory could then be written instead. Returns
+   * true if it removed them.
+   */
   makeRoom(): boolean {
     const { segments, spare } = this.#parts;
     if (this.#files !== "partial" || !segments.hasOld || this.#isHandingOver) return false;
@@ -162,12 +180,14 @@ export class Journal implements ChangeLog {
     segments.abandon(false);
     if (!wouldFit || !spare.canBeWritten()) return false;
     segments.removeOld();
-    // It leaves an empty segment, from which a start learns of the loss.
+    // This leaves an empty segment, from which the next start detects the loss.
     segments.abandon(false);
     return true;
   }
 
-  /** Appends to a file that is gone would still succeed. */
+  /**
+   * Fails the journal because one of its files was removed. Appends to a removed file would otherwise keep succeeding.
+   */
   onFileRemoved(): void {
     if (this.#parts.segments.isOpen) this.#fail("one of its files has been removed");
     this.#abandon();
@@ -254,13 +274,15 @@ export class Journal implements ChangeLog {
     this.#parts.announce(this.#failure === undefined && this.#pace.isQuick);
   }
 
-  /** About what a compaction writes. */
+  /** The approximate number of bytes that a compaction writes. */
   get #dataBytes(): number {
     const { usage } = this.#parts;
     return this.#expansion * usage.recordBytes + usage.receiptBytes;
   }
 
-  /** Meanwhile the files have copies that memory lacks, so they are not written anew. */
+  /**
+   * True during a hand-over. The files then contain copies that are no longer in memory, so they must not be rewritten.
+   */
   get #isHandingOver(): boolean {
     return this.#hasOldCopies && this.#parts.isRetiring() && this.#timers.has("hand-over");
   }
@@ -276,7 +298,8 @@ export class Journal implements ChangeLog {
     const isLarge =
       segments.bytes > COMPACTED_AT.timesData * this.#dataBytes + COMPACTED_AT.spareBytes;
     if (this.#hasOldCopies) return isLarge || !isRetiring();
-    // A replay would take a step of the clock as time that has passed for the earlier lifetimes.
+    // Compact after a clock step. A replay would treat the step as elapsed time for the lifetimes that were written
+    // before it.
     const hasClockStepped = Math.abs(offsetOf(clock) - this.#clockOffsetMs) > CLOCK_STEP_MS;
     return isLarge || hasClockStepped;
   }
@@ -307,7 +330,10 @@ export class Journal implements ChangeLog {
     this.#writePage(this.#compaction);
   }
 
-  /** A copy that is made meanwhile has all its changes in the new segment anyway. */
+  /**
+   * Writes all records of `copies`, and yields after each. A copy that is created during the compaction already has all
+   * its changes in the new segment.
+   */
   *#rewrite(copies: readonly Copy[]): Generator<void> {
     let [writtenBytes, countedBytes] = [0, 1];
     this.#clockOffsetMs = offsetOf(this.#parts.clock);
@@ -395,7 +421,10 @@ export class Journal implements ChangeLog {
     this.#releaseAll();
   }
 
-  /** Only a retry makes room, so that a program which fills the disk has had time to take the spare space. */
+  /**
+   * Handles a disk error. Old files are removed only after a failed retry, so that another program that is filling the
+   * disk has had time to take the spare space.
+   */
   #onError(error: unknown): void {
     const isRetry = this.#failure !== undefined && !this.#isClosed;
     this.#fail(thrownText(error));

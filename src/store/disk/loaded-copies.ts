@@ -1,4 +1,4 @@
-// The copies that a member reads from its disk, before it lists them.
+// Holds the copies that a member reads from its disk, until it lists them in the registry.
 
 import { mergeInto } from "../core/backup/local-copies.js";
 import type { Usage } from "../core/copy/copy.js";
@@ -7,11 +7,11 @@ import { HARMLESS_BYTES } from "../core/memory/memory-guard.js";
 import type { ChangeLog } from "../core/model/change-log.js";
 import { shift } from "../core/model/store-frames.js";
 
-/** The copies of one store. */
+/** The loaded copies of one store. */
 export class LoadedCopies {
   readonly all = new Map<number, Copy>();
   readonly shardCount: number;
-  /** The copies that the journal has gone on without, until a whole one replaces them. */
+  /** Copies that the journal continued without. Each is kept until a complete copy replaces it. */
   readonly #old = new Map<number, Copy>();
   readonly #usage: Usage;
   #log: ChangeLog | undefined;
@@ -21,7 +21,10 @@ export class LoadedCopies {
     this.shardCount = shardCount;
   }
 
-  /** Throws, in words that follow a file's name, for a shard that the store does not have, or without memory. */
+  /**
+   * Returns the shard's copy, and creates it if necessary. Throws if the shard is unknown or memory is exhausted, with
+   * a message that is meant to follow a file's name.
+   */
   of(shard: number): Copy {
     const { guard, recordBytes } = this.#usage;
     if (guard.isExhausted && recordBytes > HARMLESS_BYTES)
@@ -39,7 +42,7 @@ export class LoadedCopies {
     this.all.delete(shard);
   }
 
-  /** Later changes of the shard begin a new copy. */
+  /** Sets the shard's copy aside as an old copy. Later changes to the shard start a new copy. */
   setAsOld(shard: number, now: number): void {
     const [old, copy] = [this.#old.get(shard), this.all.get(shard)];
     if (copy === undefined) return;
@@ -50,7 +53,7 @@ export class LoadedCopies {
     mergeInto(old, copy, now);
   }
 
-  /** Without a shard, all old copies. */
+  /** Discards a shard's old copy, or all old copies if no shard is given. */
   dropOld(shard?: number): void {
     for (const each of shard === undefined ? this.#old.keys() : [shard]) {
       this.#old.get(each)?.discard();
@@ -58,7 +61,7 @@ export class LoadedCopies {
     }
   }
 
-  /** Makes the old copies count again, with the changes that followed them. Returns true if there were any. */
+  /** Restores the old copies, merged with the changes that followed them. Returns true if there were any old copies. */
   reviveOld(now: number): boolean {
     const hasOld = this.#old.size > 0;
     for (const [shard, old] of this.#old) {

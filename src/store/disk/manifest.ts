@@ -1,17 +1,18 @@
-// A small file that names the newest segment of a journal, and says whether its member has stopped there. With it a start
-// notices segments that were removed, and those that a restored backup has not overwritten.
+// A small file that records the newest segment of a journal, and whether the member stopped cleanly there. It lets a
+// start detect segments that were removed, and newer segments that a restored backup did not overwrite.
 //
-// Invariant: the segment that it names has been written, and while it says "stopped", no later one has a block.
+// Invariant: the recorded segment has been written, and while the state is "stopped", no later segment contains a
+// block.
 
 import { unlessMissing } from "../../base/core/thrown.js";
 import type { Disk } from "../../base/disk.js";
 import { readWhole } from "../../base/disk.js";
 import { manifestName } from "./file-names.js";
 
-/** The manifest of one journal. Methods fail with the system's error. */
+/** The manifest of one journal. Methods reject with the operating system's errors. */
 export class Manifest {
   readonly name: string;
-  /** 0 without a file. */
+  /** The number of the newest segment, or 0 if there is no manifest file. */
   newestNumber = 0;
   isStopped = false;
   readonly #disk: Disk;
@@ -22,7 +23,7 @@ export class Manifest {
     this.#disk = disk;
   }
 
-  /** A file that makes no sense counts as none, because it has no keys. */
+  /** Reads the manifest. A malformed file is treated as missing, which is safe because it contains no keys. */
   async read(): Promise<void> {
     const file = await readWhole(this.#disk, this.name).catch(unlessMissing);
     const [, number = 0, state] = /^(\d+) (running|stopped)\n/.exec(String(file)) ?? [];
@@ -30,7 +31,7 @@ export class Manifest {
     this.isStopped = state === "stopped";
   }
 
-  /** Writes take effect in their order. */
+  /** Replaces the manifest. Concurrent writes take effect in the order of their calls. */
   write(newestNumber: number, state: "running" | "stopped"): Promise<void> {
     const replace = async (): Promise<void> => {
       await this.#disk.replace(this.name, [Buffer.from(`${newestNumber} ${state}\n`)]);

@@ -1,10 +1,9 @@
-// What the files of a store need of it.
+// The interface through which the disk code accesses a store.
 
 import type { KindLogger } from "../../base/logger.js";
 import type { Copy } from "../core/copy/copy.js";
 import type { StoreCore } from "../core/store-core.js";
 
-/** A store, as its files see it. */
 export interface SavedStore {
   readonly name: string;
   readonly subject: string;
@@ -16,9 +15,9 @@ export interface SavedStore {
   };
   readonly shardCount: number;
   readonly stage: "running" | "flushing" | "stopped";
-  /** 0 unless a shard is closed until they return. */
+  /** The number of absent journals that are awaited. It is 0 unless a shard stays closed until they return. */
   readonly awaitedJournals: number;
-  /** Calls into the core. */
+  /** Runs a callback as a step of the store's core. */
   run(call: (now: number) => void): void;
 }
 

@@ -1,6 +1,7 @@
-// A file that only takes up space, until its journal fails. It tells two kinds of full disk apart. If its space can be
-// written again, then so can that of the journal's old files. If not, another program takes whatever is freed, or has
-// filled the blocks that are reserved for root, and removing the old files would only lose their keys.
+// A file that reserves disk space, and is removed when its journal fails. It distinguishes two kinds of full disk. If
+// the freed space can be written again, then removing the journal's old files would help too. If not, another program
+// is taking all freed space, or has filled the blocks reserved for root, and removing the old files would only lose
+// their keys.
 
 import { createHash } from "node:crypto";
 import type { Disk, GrowingFile } from "../../base/disk.js";
@@ -35,7 +36,7 @@ export class SpareSpace {
     this.#bytes = 0;
   }
 
-  /** To be called after {@link release}. */
+  /** Tests whether the freed space can be written. Call it after {@link release}. */
   canBeWritten(): boolean {
     const isWritten = this.#add(CHUNK_BYTES / 2);
     this.release();
@@ -47,7 +48,7 @@ export class SpareSpace {
     this.#bytes += bytes;
     return succeeds(() => {
       this.#file ??= this.#disk.create(this.#name);
-      // A file system that compresses would store zeros in no space.
+      // Write incompressible bytes, because zeros would take no space on a compressing file system.
       this.#file.append(createHash("shake128", { outputLength: bytes }).digest());
     });
   }

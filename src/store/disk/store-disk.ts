@@ -1,5 +1,5 @@
-// One store in a data directory: loads its copies from the journal and from the file of the last stop, starts the
-// journal, and saves the file at the next stop.
+// Persists one store in a data directory. It loads the copies from the journal and from the file saved at the last
+// stop, starts the journal, and saves that file again at the next stop.
 
 import { thrownText } from "../../base/core/thrown.js";
 import { readWhole, saveTimeoutMs } from "../../base/disk.js";
@@ -18,14 +18,14 @@ import { StrandedJournals } from "./stranded-journals.js";
 
 /** The files of one store. No method rejects. */
 export class StoreDisk {
-  /** Only then does a stop save the copies. */
+  /** True after the files have been loaded. A stop saves the copies only if this is set. */
   isLoaded = false;
   readonly #folder: StoreFolder;
   readonly #store: SavedStore;
   readonly #loaded: LoadedCopies;
   readonly #keeper: JournalKeeper;
   readonly #stranded: StrandedJournals;
-  /** The sizes of the stops' files that have been read, by name. */
+  /** The sizes of the files saved at earlier stops that have been loaded, by name. */
   readonly #savedBytes = new Map<string, number>();
 
   constructor(folder: StoreFolder, store: SavedStore) {
@@ -44,7 +44,7 @@ export class StoreDisk {
     return this.#keeper.wasLastHolder;
   }
 
-  /** Gives the core its copies of the last run. */
+  /** Loads the copies of the previous run, and passes them to the core. */
   async load(hasJournal: boolean): Promise<void> {
     const { core } = this.#store;
     let announcedId = 0;
@@ -65,14 +65,17 @@ export class StoreDisk {
     if (announcedId !== 0) this.#stranded.watch();
   }
 
-  /** For a store that is opened without a journal after this member has loaded one for the others. */
+  /**
+   * Stops journaling. Used when the application opens the store without a journal, after this member has already loaded
+   * one for the other members.
+   */
   endJournal(): void {
     this.#keeper.end();
   }
 
   /**
-   * Removes the files that a working journal would have replaced, or makes them old if the journal has failed. Until the
-   * copies are backed up, a crash needs them.
+   * Removes the files that a working journal would have replaced, or marks them as old if the journal has failed. Call
+   * it only after the copies have backups, because until then the files are needed after a crash.
    */
   removeOutdated(): void {
     this.#folder.queue(async () => {
@@ -86,7 +89,10 @@ export class StoreDisk {
     });
   }
 
-  /** The store must have stopped. The journal stays beside the file, which is also for a rollback to release 0.3.0. */
+  /**
+   * Closes the journal, and saves the copies to a file. The store must have stopped. The journal is kept next to that
+   * file, which also allows a rollback to release 0.3.0.
+   */
   close(): void {
     this.#stranded.close();
     this.#keeper.close();
@@ -94,7 +100,7 @@ export class StoreDisk {
     const { clock } = this.#folder;
     const markStopped = (): Promise<void> => this.#keeper.markStopped();
     this.#folder.queue(() => this.#save());
-    // Without the mark, the directory opens as after a crash.
+    // If this mark cannot be written, the next start treats the directory as after a crash.
     this.#folder.queue(() =>
       withTimeout(clock, saveTimeoutMs(0), undefined, markStopped).catch(() => {}),
     );
@@ -114,14 +120,18 @@ export class StoreDisk {
     }
     const { journal } = this;
     if (journal === undefined) return;
-    // Before the next write, or release 0.3.0 would revive deleted keys from it after a crash.
+    // Remove the file before the next write. Otherwise, after a crash, release 0.3.0 would restore deleted keys from
+    // it.
     await new Promise<void>((resolve) => journal.whenSynced(resolve));
     if (journal.fault !== undefined || this.#store.stage === "stopped") return;
     await this.#remove([name]);
     void disk.sync();
   }
 
-  /** Copies that this member has kept for a holder that left are merged in, so that the journal has them too. */
+  /**
+   * Passes the loaded copies to the core. Copies that this member inherited from a departed holder are merged in, so
+   * that the journal has them too.
+   */
   #handToCore(): void {
     const { copies, usage } = this.#store.core;
     const loaded = this.#loaded;
@@ -158,7 +168,7 @@ export class StoreDisk {
     }
   }
 
-  /** A file that stays is merged again at the next start. */
+  /** Removes files, and ignores errors. A file that remains is merged again at the next start. */
   async #remove(names: readonly string[]): Promise<void> {
     for (const name of names) await this.#folder.disk.remove(name).catch(() => {});
   }

@@ -1,7 +1,8 @@
-// The file in which a stop saves a member's copies. Every later release must open it: see test/released/store-1.bin.
+// The file to which a member saves its copies when it stops. Every later release must be able to read it: see
+// test/released/store-1.bin.
 //
-// It is a sealed file whose content is the pages of the copies, each as `Message.store`. Their expiries are times of
-// day, in milliseconds since 1970. The terms stand in fields that release 0.3.0 skips, so it opens the file too.
+// It is a sealed file that contains the pages of the copies, each encoded as `Message.store`. Expiry times are in
+// milliseconds since 1970. Terms are stored in fields that release 0.3.0 skips, so that release can read the file too.
 
 import type { Clock } from "../../base/clock.js";
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
@@ -29,7 +30,8 @@ function* chunksOf(name: string, copies: Copy[], clock: Clock): Generator<Uint8A
   const clockMs = Math.floor(clock.wallClockMs());
   for (const copy of copies) {
     for (const page of pagesOf({ kind: "page", copy, summary: () => copy.summary }, own)) {
-      // The records are read anew for each page, but the receipts are the copy's own.
+      // Clone the receipts before shifting their times. The records are fresh objects, but the receipts are shared with
+      // the copy.
       const receipts = page.receipts.map((each) => ({ ...each, answer: { ...each.answer } }));
       const body = OLDEST_DIALECT.adapt({ ...page, receipts, kind: "page" }, own.ms);
       shiftPage(body, clockMs - own.ms);
@@ -49,7 +51,10 @@ function* chunksOf(name: string, copies: Copy[], clock: Clock): Generator<Uint8A
   yield writer.kept();
 }
 
-/** Merges a file into the copies, a page in each turn. Rejects with words that follow the file's name. */
+/**
+ * Merges a file into the copies, one page in each event-loop iteration. Rejects with a message that is meant to follow
+ * the file's name.
+ */
 export async function mergeStoreFile(
   file: Buffer,
   copies: LoadedCopies,
@@ -69,7 +74,7 @@ export async function mergeStoreFile(
       merge = isCurrent && copy.hasDigest(summary.digest) ? undefined : new Merge(copy, summary);
       isOutdated ||= isCurrent && merge !== undefined && copy.highestStamp > summary.highestStamp;
     }
-    // If the clock has been set back, the time offline was still not negative.
+    // If the clock was set back, treat the time offline as zero.
     shiftPage(page, clockAt(now) - Math.max(page.clockMs, Math.floor(clock.wallClockMs())));
     merge?.add(page, now);
     copy.log?.flush();
@@ -81,7 +86,7 @@ export async function mergeStoreFile(
     );
 }
 
-/** Throws if the content is malformed. */
+/** Yields the pages in a file's content. Throws if the content is malformed. */
 export function* pagesIn(
   content: Uint8Array,
   shardCount: number,

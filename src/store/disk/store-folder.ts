@@ -8,9 +8,9 @@ import { DIRECTORY_ID_NAME, isSegment, oldSavedName, stemOf } from "./file-names
 
 /** The files of one store. */
 export interface StoreFileNames {
-  /** What stops have saved: the old file first, and then that of the last stop. */
+  /** The files saved at earlier stops: first the outdated file, and then the file of the last stop. */
   readonly saved: readonly string[];
-  /** The segments of its journal, in their order. */
+  /** The segments of the store's journal, oldest first. */
   readonly segments: readonly string[];
 }
 
@@ -24,13 +24,13 @@ export interface SiblingFolder {
 export class StoreFolder {
   readonly disk: Disk;
   readonly clock: Clock;
-  /** Undefined unless this process is a worker. */
+  /** Lists the folders of the other workers. Undefined unless this process is a worker. */
   readonly siblings: (() => Promise<SiblingFolder[]>) | undefined;
   readonly #cluster: string;
   readonly #newId: () => number;
   #id: Promise<number> | undefined;
   #idSaved: Promise<void> | undefined;
-  /** The removals and saves, in their order. */
+  /** The tail of the queue of removals and saves, which run one after another. */
   #work: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -50,7 +50,7 @@ export class StoreFolder {
     return stemOf(this.#cluster, store);
   }
 
-  /** Rejects if the directory exists, and cannot be read. */
+  /** Lists a store's files. Rejects if the directory exists but cannot be read. */
   async filesOf(store: string): Promise<StoreFileNames> {
     const stem = this.stemOf(store);
     const names = (await this.disk.list().catch(unlessMissing)) ?? [];
@@ -60,13 +60,13 @@ export class StoreFolder {
     };
   }
 
-  /** Rejects if the id exists, and cannot be read. */
+  /** Returns the directory's id, or a new id if it has none. Rejects if the id file exists but cannot be read. */
   id(): Promise<number> {
     this.#id ??= this.#readId();
     return this.#id;
   }
 
-  /** A journal may be written once this has resolved. */
+  /** Writes the id file if necessary. A journal may be written only after this has resolved. */
   saveId(id: number): Promise<void> {
     this.#idSaved ??= this.disk
       .replace(DIRECTORY_ID_NAME, [Buffer.from(`${id}\n`)])
@@ -77,12 +77,12 @@ export class StoreFolder {
     return this.#idSaved;
   }
 
-  /** The next {@link saveId} writes the file again. */
+  /** Makes the next {@link saveId} write the id file again. */
   onIdRemoved(): void {
     this.#idSaved = undefined;
   }
 
-  /** Returns where the file is now. */
+  /** Renames a file so that it is not loaded again. Returns its new path, or its old path if the rename failed. */
   async keepAside(name: string): Promise<string> {
     const aside = `${name}.aside-${Math.floor(this.clock.wallClockMs())}`;
     const place = await this.disk.rename(name, aside).then(
@@ -92,12 +92,12 @@ export class StoreFolder {
     return this.disk.pathOf(place);
   }
 
-  /** Runs a task, which must not reject, after the earlier ones. */
+  /** Runs a task after all earlier tasks have completed. The task must not reject. */
   queue(task: () => Promise<unknown>): void {
     this.#work = this.#work.then(task);
   }
 
-  /** Resolves once the tasks have ended. */
+  /** Resolves when all queued tasks have completed. */
   settled(): Promise<unknown> {
     return this.#work;
   }

@@ -1,5 +1,6 @@
-// When fewer workers start than have stopped, shards wait for the journals in the unused folders. One worker reads those
-// in their place. It neither locks nor changes them, so a worker that is only late still starts with its folder.
+// Recovers the journals of workers that have not restarted. When fewer workers start than were running before, shards
+// wait for the journals in the unused folders. One worker reads those journals instead. It neither locks nor changes
+// them, so a worker that is merely late can still start with its folder.
 
 import { thrownText } from "../../base/core/thrown.js";
 import { numberOf } from "./file-names.js";
@@ -9,14 +10,14 @@ import { Manifest } from "./manifest.js";
 import type { SavedStore } from "./saved-store.js";
 import type { StoreFolder } from "./store-folder.js";
 
-/** Workers that start together have taken their folders by then. */
+/** The interval between checks. It is long enough for workers that start together to have taken their folders. */
 const LOOK_PERIOD_MS = 2_000;
 
-/** The journals of one store in the folders of this worker's siblings. */
+/** Reads one store's awaited journals from the unused folders of other workers. */
 export class StrandedJournals {
   readonly #folder: StoreFolder;
   readonly #store: SavedStore;
-  /** The ids of those that have been read during the present wait. */
+  /** The ids of the journals that have been read during the current wait. */
   readonly #read = new Set<number>();
   #cancel: (() => void) | undefined;
 
@@ -49,7 +50,7 @@ export class StrandedJournals {
     const siblings = await Promise.all(
       found.map(async (each) => ({ ...each, id: await each.folder.id() })),
     );
-    // Of the workers that have the store, the one with the lowest id reads.
+    // Among the workers that run this store, only the worker with the lowest id reads the journals.
     if (siblings.some(({ id }) => id < ownId && gate.isAnnounced(id))) return;
     for (const { folder, id, isInUse } of siblings) {
       if (!isInUse && gate.isAwaited(id) && !this.#read.has(id)) await this.#takeIn(folder, id);
@@ -71,7 +72,7 @@ export class StrandedJournals {
       store.run((now) => store.core.copies.takeIn(copy, now));
       await folder.clock.nextTurn?.();
     }
-    // Otherwise the wait ends as for an absent journal, with a report.
+    // An incomplete journal still counts as absent, so the wait times out and reports a possible loss.
     if (!replay.isComplete || this.#store.stage === "stopped") return;
     store.run(() => store.core.gate.standIn(id, replay.roster.ids));
     store.logger.info({}, `${store.subject}: has read the journal in ${folder.disk.pathOf("")}`);

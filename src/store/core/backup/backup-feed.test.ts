@@ -62,7 +62,7 @@ test.each([
   ["same", { a: 5 }, false],
   ["resync", {}, true],
 ])(
-  "only a resync page, not a same page, drops unsent records and confirms expiry times: %s",
+  "a 'resync' page drops unsent records and confirms expiry times, but a 'same' page does not: %s",
   (kind, left, isChecked) => {
     const { copy, page, stamps } = backupWith(A, B);
     copy.onClockStepped();

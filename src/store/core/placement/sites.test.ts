@@ -3,7 +3,7 @@ import { StoreDirectory } from "../cluster/store-directory.js";
 import { probationNoticeOf } from "../compat/hashed-probation.js";
 import { changedSites, isNewMember, surveyOf } from "./sites.js";
 
-/** Each member has an age in seconds, and perhaps a zone and a weight. */
+/** Surveys the given members. Each has an age in seconds, and optionally a zone and a weight. */
 function survey(members, wallMs = 0) {
   const candidates = new Map(
     Object.entries(members).map(([name, { weight = 1 }]) => [name, { weight }]),
@@ -33,15 +33,18 @@ test.each([
   ["after three minutes", [600, 1, 181], 1, ["other"]],
   ["if all have started together", [20, 12, 11], 1, []],
   ["if the oldest takes no work", [600, 60, 1], 0, ["own"]],
-])("the members on probation %s", (_, [old, other, own], weight, expected) => {
-  const members = { old: { age: old, weight }, other: { age: other }, own: { age: own } };
-  for (const clockErrorMs of [-3_600_000, 0, 3_600_000]) {
-    const onProbation = survey(members, clockErrorMs).sites.filter((site) => site.isOnProbation);
-    expect(onProbation.map(({ address }) => address)).toEqual(expected);
-  }
-});
+])(
+  "identifies the members on probation despite clock errors, %s",
+  (_, [old, other, own], weight, expected) => {
+    const members = { old: { age: old, weight }, other: { age: other }, own: { age: own } };
+    for (const clockErrorMs of [-3_600_000, 0, 3_600_000]) {
+      const onProbation = survey(members, clockErrorMs).sites.filter((site) => site.isOnProbation);
+      expect(onProbation.map(({ address }) => address)).toEqual(expected);
+    }
+  },
+);
 
-test("beside an older release, a new member declines shards if only new members are in other zones", () => {
+test("in a cluster with an older release, a new member declines shards if all members in other zones are new", () => {
   const noticeWithOldIn = (zone) => {
     const { directory, own, sites } = survey({
       old: { age: 600, zone },
@@ -53,7 +56,7 @@ test("beside an older release, a new member declines shards if only new members 
   expect(["a", "b"].map(noticeWithOldIn)).toEqual(["declines", undefined]);
 });
 
-/** The members `own` and `other`, which both start at 1,000 ms unless their traits say otherwise. */
+/** Creates a context with the members `own` and `other`. Both start at 1,000 ms unless their traits override it. */
 function contextOf(other = {}, own = {}, movesByCopy = true) {
   const members = { own, other };
   const those = (has) => new Map(Object.entries(members).filter(([, traits]) => has(traits)));
@@ -88,14 +91,14 @@ test.each([
   [{ isQuiet: true }, { mayHold: false }, ["other"]],
   [{ isSilent: true }, { isSilent: true }, ["other"]],
   [{ isExcluded: true }, { isSilent: true }, ["other"]],
-])("a working member that gets %j has %j", (traits, site, changed) => {
+])("when a working member's state changes to %j, its site has %j", (traits, site, changed) => {
   const before = surveyOf(contextOf(), undefined, 2_000);
   const after = surveyOf(contextOf(traits), before, 2_000);
   expect(after.sites.get("other")).toMatchObject(site);
   expect([...changedSites(before, after)]).toEqual(changed);
 });
 
-test("an excluded member that is blocked is left out, unless it is this one", () => {
+test("a survey omits an excluded member that is blocked, unless it is the surveying member", () => {
   const blocked = { isExcluded: true, isBlocked: true };
   const without = surveyOf(contextOf(blocked, blocked), undefined, 0);
   const back = surveyOf(contextOf(), without, 0);
@@ -106,7 +109,7 @@ test("an excluded member that is blocked is left out, unless it is this one", ()
   ]);
 });
 
-test("a member without work is starting for a minute, and new for three", () => {
+test("a member that takes no work counts as starting for one minute, and as new for three minutes", () => {
   const context = contextOf({ weight: 0 });
   const surveys = [60_999, 61_000].map((now) => surveyOf(context, undefined, now));
   expect(surveys.map(({ sites }) => sites.get("other").status)).toEqual(["starting", "idle"]);
@@ -118,7 +121,7 @@ test("a member without work is starting for a minute, and new for three", () => 
   expect([180_999, 181_000].map((now) => isNewMember(context, now))).toEqual([true, false]);
 });
 
-test("members that start within ten seconds start together", () => {
+test("members that start within ten seconds of each other count as a joint start", () => {
   const isJoint = (startMs) => surveyOf(contextOf({ startMs }), undefined, 20_000).isJointStart;
   expect([11_000, 11_001].map(isJoint)).toEqual([true, false]);
 });
@@ -126,14 +129,17 @@ test("members that start within ten seconds start together", () => {
 test.each([
   [199_999, true],
   [200_000, false],
-])("the age and room of an older release are guessed, at %i ms", (now, isOnProbation) => {
-  const context = contextOf(
-    { startMs: 20_000, room: { inMemory: 3 } },
-    { room: { inMaxBytes: 5 } },
-    false,
-  );
-  expect(surveyOf(context, undefined, now).sites.get("other")).toMatchObject({
-    isOnProbation,
-    room: { inMemory: 3, inMaxBytes: 5 },
-  });
-});
+])(
+  "the probation and capacity of a member with an older release are estimated, at %i ms",
+  (now, isOnProbation) => {
+    const context = contextOf(
+      { startMs: 20_000, room: { inMemory: 3 } },
+      { room: { inMaxBytes: 5 } },
+      false,
+    );
+    expect(surveyOf(context, undefined, now).sites.get("other")).toMatchObject({
+      isOnProbation,
+      room: { inMemory: 3, inMaxBytes: 5 },
+    });
+  },
+);

@@ -7,26 +7,29 @@ import { guessedNotice } from "../compat/hashed-probation.js";
 import type { Site } from "../model/site.js";
 import { outgoingOf } from "./outgoing.js";
 
-/** The replicas of a bad release crash soon after their start, so two new ones must not have both copies of a shard. */
+/**
+ * How long a new holder is on probation. Replicas of a bad release tend to crash soon after they start, so a shard's
+ * two copies must not both be at new holders.
+ */
 export const PROBATION_MS = 180_000;
-/** Members that start within this time of the oldest one have started together with it. */
+/** Members that start within this time of the oldest member count as having started together with it. */
 const SAME_START_MS = 10_000;
-/** A member that has taken no work by this age is not about to. */
+/** A member that still takes no work at this age counts as idle instead of starting. */
 const STARTING_MS = 60_000;
 
-/** Up to this many holders, all are neighbours, and a move costs the cluster little. */
+/** Up to this many holders, all are neighbours of each other, and a move costs the cluster little. */
 export const FEW_HOLDERS = 9;
 
 type Context = Pick<StoreContext, "mesh" | "directory" | "silence">;
 
-/** The holders at one moment. */
+/** A snapshot of a store's holders. */
 export interface Survey {
-  /** By address. This member is always among them. */
+  /** The holders by address. This member is always included. */
   readonly sites: ReadonlyMap<string, Site>;
   readonly own: Site;
-  /** Whether they have all just started together. */
+  /** Whether all holders have just started together. */
   readonly isJointStart: boolean;
-  /** When a member's age changes it. */
+  /** The next time at which a member's increasing age changes the survey. */
   readonly validUntilMs: number;
 }
 
@@ -34,13 +37,17 @@ export function siteHashOf({ group }: StoreDirectory, address: string): number {
   return keyHashOf(`${group} ${address}`);
 }
 
-/** The `earlier` survey tells a member that is starting from one that has stopped working. */
+/**
+ * Takes a snapshot of the holders. The `earlier` survey distinguishes a member that is still starting from a member
+ * that has stopped taking work.
+ */
 export function surveyOf(context: Context, earlier: Survey | undefined, now: number): Survey {
   const { directory, mesh, silence } = context;
   const own = mesh.membership.address;
   const ages = agesOf(context, now);
   const workers = [...ages].filter(([address]) => directory.weightOf(address) > 0);
-  // Ages are negative at a member whose clock is behind, but their differences are the same everywhere.
+  // Ages can be negative if this member's clock is behind, but the differences between them are the same at every
+  // member.
   const oldestMs = Math.max(...workers.map(([, ageMs]) => ageMs));
   const isLate = (ageMs: number): boolean => ageMs < oldestMs - SAME_START_MS;
   const { takers } = directory;
@@ -80,7 +87,7 @@ export function surveyOf(context: Context, earlier: Survey | undefined, now: num
   };
 }
 
-/** The addresses of the members that have come or gone, or whose ability to keep copies has changed. */
+/** The addresses of the members that have joined or gone, or whose ability to keep copies has changed. */
 export function changedSites(before: Survey, after: Survey): Set<string> {
   const traits = ["status", "mayHold", "isSilent", "isOutgoing", "refusesCopies"] as const;
   const addresses = before === after ? [] : [...before.sites.keys(), ...after.sites.keys()];
@@ -91,7 +98,9 @@ export function changedSites(before: Survey, after: Survey): Set<string> {
   );
 }
 
-/** The survey as it will be once all holders answer again. A replica is often silent for a moment while it starts. */
+/**
+ * Returns the survey as it will be when all holders answer again. A replica is often briefly silent while it starts.
+ */
 export function withoutSilence(survey: Survey): Survey {
   const sites = new Map<string, Site>();
   for (const [address, site] of survey.sites)
@@ -127,7 +136,10 @@ function markOutgoing(
     if (outgoing.has(site.address)) sites.set(site.address, { ...site, isOutgoing: true });
 }
 
-/** A member that is excluded answers or fails soon, unless it has announced its block. Only then is it left out. */
+/**
+ * Returns each holder's age. An excluded member is omitted only if it has announced that it is blocked. Any other
+ * excluded member will soon either answer or fail.
+ */
 function agesOf({ directory, mesh }: Context, now: number): Map<string, number> {
   const { membership, blocked } = mesh;
   const wallMs = membership.wallMs(now);
