@@ -174,7 +174,7 @@ export class PeerView {
   }
 
   /**
-   * Returns this peer's open links, with the address of the member at the other end of each. The legacy protocol has no
+   * Returns this peer's open links, sorted by the address of the member at the other end. The legacy protocol has no
    * links.
    */
   links(): readonly LinkDetail[] {

@@ -1,4 +1,4 @@
-// `gossip/simulator`: clusters in virtual time, for tests of this package and of applications.
+// `gossip/simulator`: runs clusters in virtual time, for tests of this package and of applications.
 
 export type { PeerRecord } from "../base/core/record.js";
 export type {

@@ -20,7 +20,7 @@ function expectRefused(info: unknown, message: string, limits: Partial<Limits> =
   );
 }
 
-test("an info is copied without unknown fields", () => {
+test("validating an info returns a copy without unknown fields", () => {
   expect(check({ name: "mine", password: "secret" })).toEqual({ name: "mine" });
   expect(check({ name: "mine", metadata: undefined })).toEqual({ name: "mine" });
 });

@@ -163,13 +163,13 @@ describe("the advertised address", () => {
 });
 
 test.each(["10.0.0.5:7946", "name:1", "a.b-c.example.:65535", "[::1]:7946", "[fe80::1%eth0]:1"])(
-  "%s can be dialled",
+  "accepts %s as an address to dial",
   (address) => {
     expect(() => checkDialAddress(address)).not.toThrow();
   },
 );
 
-test.each([undefined, null, 7946, {}])("%s cannot be dialled", (address) => {
+test.each([undefined, null, 7946, {}])("rejects %s as an address to dial", (address) => {
   expect(() => checkDialAddress(address as unknown as string)).toThrow(
     expect.objectContaining({ code: "INVALID_ADDRESS" }),
   );

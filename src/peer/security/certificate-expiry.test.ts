@@ -22,7 +22,7 @@ function followed(expiresAtMs: number) {
   return { end, onEnd };
 }
 
-test("an expiry is reported once, when it happens", () => {
+test("the certificate expiry callback fires exactly once, at the time of expiry", () => {
   const { onEnd } = followed(START_MS + 60 * 24 * HOUR_MS);
   vi.advanceTimersByTime(60 * 24 * HOUR_MS - 1);
   expect(onEnd).not.toHaveBeenCalled();
@@ -32,7 +32,7 @@ test("an expiry is reported once, when it happens", () => {
   expect(onEnd).toHaveBeenCalledTimes(1);
 });
 
-test("no expiry is reported for a replaced certificate, or after close", () => {
+test("the expiry callback does not fire for a certificate that was replaced, or after close", () => {
   const { end, onEnd } = followed(START_MS + HOUR_MS);
   end.follow(START_MS + 3 * HOUR_MS);
   vi.advanceTimersByTime(2 * HOUR_MS);
@@ -42,7 +42,7 @@ test("no expiry is reported for a replaced certificate, or after close", () => {
   expect(onEnd).not.toHaveBeenCalled();
 });
 
-test("does not call back for a certificate that had already expired", () => {
+test("the expiry callback does not fire for a certificate that had already expired", () => {
   const { onEnd } = followed(START_MS - 1);
   vi.advanceTimersByTime(HOUR_MS);
   expect(onEnd).not.toHaveBeenCalled();

@@ -7,7 +7,7 @@ const KEY = Buffer.alloc(32, 7).toString("base64");
 const BOTH = { info: { metadata: { zone: "eu", role: "web" } } };
 const SEEDS = { seeds: ["a:7946", "b:7947"] };
 
-test("without variables, only the agent's default address and name are set", () => {
+test("without GOSSIP_ variables, optionsFromEnv sets only the default listen address and the host name", () => {
   expect(optionsFromEnv({ GOSSIP_CLUSTER: " ", GOSSIP_ADMIN: "none" })).toStrictEqual({
     address: "127.0.0.1:7946",
     info: { name: hostname(), metadata: {} },
@@ -108,6 +108,6 @@ test("formatting a duration and parsing the text returns the same value", () => 
   }
 });
 
-test("a key that is pasted into another variable is hidden in the error", () => {
+test("a shared key that is pasted into the wrong variable is redacted in the error message", () => {
   expect(() => optionsFromEnv({ GOSSIP_SEEDS: KEY })).toThrow(/GOSSIP_SEEDS.*\[hidden\]/);
 });

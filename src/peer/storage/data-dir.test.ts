@@ -160,7 +160,7 @@ describe("opening a data directory", () => {
     expect(readdirSync(folder)).toEqual(["lock"]);
   });
 
-  test("gives a dead process's lock to exactly one of many callers", async () => {
+  test("succeeds for exactly one of many concurrent callers when a dead process has left its lock", async () => {
     const folder = testFolder();
     await leaveSocket(join(folder, "lock"));
     const opened = await Promise.allSettled(Array.from({ length: 8 }, () => openDir(folder)));
@@ -168,7 +168,7 @@ describe("opening a data directory", () => {
     expect(readdirSync(folder)).toEqual(["lock"]);
   });
 
-  test("takes over a socket only after 75 ms without a listener", async () => {
+  test("takes over a lock socket only after it has had no listener for 75 ms", async () => {
     const folder = testFolder();
     const lock = join(folder, "lock");
     useFakeTimers();

@@ -26,7 +26,7 @@ test("a snapshot survives a round trip", () => {
   expect(readSnapshot(TEXT, "blue")).toMatchObject({ type: "snapshot", snapshot: SNAPSHOT });
 });
 
-test("times are written as whole milliseconds", () => {
+test("a snapshot's times are rounded to whole milliseconds", () => {
   const members = [{ address: "a:1", remainingMs: 0.6 }];
   const text = writeSnapshot({ ...SNAPSHOT, savedAt: 1.4, members }, OWNER, MAX_BYTES);
   expect(readSnapshot(text, "blue")).toMatchObject({

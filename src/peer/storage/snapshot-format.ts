@@ -43,8 +43,8 @@ const MEMBER_BYTES = 320;
 /** The lower bound of the size limit, because an earlier run may have been configured to save more members. */
 const LEAST_SNAPSHOT_BYTES = 1_048_576;
 /**
- * The upper bound of the size limit, because parsing and rejecting a forged file takes about forty times its size in
- * memory.
+ * The upper bound of the size limit, because parsing a forged file uses about forty times its size in memory before the
+ * file is rejected.
  */
 const MOST_SNAPSHOT_BYTES = 4_194_304;
 

@@ -93,7 +93,7 @@ test("notification handlers run in order and never nest, even if a handler calls
   expect(heard).toEqual([1, 2, 3]);
 });
 
-test("a value that cannot be cloned, and a call after close, fail with an error code", async () => {
+test("a call to the worker fails with INVALID_OPTION if its argument cannot be cloned, and with STOPPED after close", async () => {
   const { application } = newChannel();
   await expect(application.ask("echo", () => {})).rejects.toMatchObject({ code: "INVALID_OPTION" });
   application.close();

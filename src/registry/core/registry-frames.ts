@@ -103,7 +103,7 @@ export const MAX_OWNER_BYTES = 32 * 1_024 * 1_024;
 export const MAX_REGISTRY_BYTES = 16 * MAX_OWNER_BYTES;
 /** The maximum size of one entry, or of all entries of a bundle, by {@link sizeOf}. */
 export const MAX_ENTRY_BYTES = 256 * 1_024;
-/** A page ends with the change that reaches this size. */
+/** The target size of a page. The change that reaches this size is the last one on the page. */
 export const PAGE_BYTES = 64 * 1_024;
 /** The maximum number of heads in one frame. */
 export const MAX_HEADS = 1_024;

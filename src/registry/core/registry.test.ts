@@ -24,7 +24,7 @@ describe.each([
   ["a full mesh", 5, "mesh"],
   ["a line", 6, "line"],
 ])("in %s", (_, size, shape) => {
-  it("the registry sends nothing while it is empty, or once all members agree", () => {
+  it("the registry sends nothing while it is empty, or after all members have converged", () => {
     const net = new MessagesNet(size, shape);
     net.run(5_000);
     expect(registryFrames(net)).toEqual([]);

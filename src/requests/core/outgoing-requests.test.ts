@@ -181,7 +181,7 @@ describe("a request to one member", () => {
     expect(lone.hear(answers(id, { address: "", outcome: ANSWERED }))).toEqual([]);
   });
 
-  test("is cancelled at every receiver when it times out, including the local handler", () => {
+  test("is cancelled at every recipient when it times out, including this peer's own handler", () => {
     const lone = new LoneMessagesCore();
     lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 1 });
     lone.link();

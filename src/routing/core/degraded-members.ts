@@ -10,7 +10,7 @@ import type {
 } from "../../membership/core/table/availability.js";
 import { majorityOf } from "./call-outcomes.js";
 
-/** One caller alone cannot degrade a member, because the fault may be its own. */
+/** One caller alone cannot degrade a member, because the problem may be on the caller's side. */
 const MIN_CALLERS = 2;
 /**
  * Only a sample of this many callers counts for each member, so that with a thousand callers most need not publish a

@@ -59,7 +59,7 @@ export class ShardConflicts {
       .othersOf(slot.shard)
       .filter(([, { state, isLost }]) => state !== "wanted" && isLost !== true);
     if (slot.isLost === true && winners.length === 0) {
-      // The winner has gone, so this copy is the only one.
+      // The winner's claim has disappeared, so this copy is the only one left.
       slot.reason = "move";
       slot.isLost = false;
       slots.enter(slot, "closed", now);

@@ -110,7 +110,7 @@ export class ShardDirectory {
     return first && second ? compareCopies(first, second) : 0;
   }
 
-  /** The copy that opened last, even if its holder has gone. */
+  /** Returns the most recently opened copy of a shard, even if its holder has since died or released it. */
   lastCopyOf(group: GroupId, shard: number): LastCopy | undefined {
     return this.#groups.get(group)?.lastCopies.get(shard);
   }

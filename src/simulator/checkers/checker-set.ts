@@ -1,5 +1,5 @@
-// All checkers of a simulation except those of application messaging: the ones that watch each step, and the final
-// checks.
+// Bundles all checkers of a simulation except those for application messaging. Some check every step, and others run at
+// the end of a simulation.
 
 import { knownOptions } from "../../base/call-options.js";
 import type { PeerInfo } from "../../base/core/record.js";
@@ -40,18 +40,18 @@ export interface CheckerSetOptions {
   readonly probeTimeoutMs?: number;
   /** The limits of all peers. Default: the peers' default limits. */
   readonly limits?: Partial<Limits>;
-  /** The cluster of each peer. Default: all peers form one cluster. */
+  /** Returns the number of the cluster that a peer belongs to. Default: all peers form one cluster. */
   readonly clusterOf?: (peer: SimPeer) => number;
 }
 
 /** Agreement is checked after each change, and at least this often. */
 const AGREE_STEP_MS = 100;
-/** Further violations would add nothing. */
+/** Only this many violations are recorded, because further ones add no information. */
 const MOST_VIOLATIONS = 100;
 
 /**
- * Checks all invariants except those of messages, questions, owners, shards and shared state. It collects
- * violations, and does not stop the run.
+ * Checks a simulation against all invariants except those of messages, questions, owners, shards and shared state. It
+ * collects violations in `violations`, and does not stop the run.
  */
 export class CheckerSet implements StepObserver {
   /** The first hundred violations, in order. */
@@ -65,10 +65,10 @@ export class CheckerSet implements StepObserver {
   readonly #recovery: RecoveryChecker | undefined;
   readonly #state: NativeRules | LegacyRules;
   readonly #observers: readonly StepObserver[];
-  /** Whether any table has changed since the last agreement check. */
+  /** Whether any member table has changed since the last agreement check. */
   #isChanged = true;
   #agreeAtMs = 0;
-  /** Whether a member is lying, or its lies may still be believed. */
+  /** Whether a hostile member is sending false records, or other peers may still hold such records. */
   #isDeceived = false;
 
   constructor(sim: Simulator, options: CheckerSetOptions = {}) {
@@ -91,7 +91,7 @@ export class CheckerSet implements StepObserver {
     const basis = { pingPeriodMs, probeTimeoutMs, roundTripMs: 2 * sim.network.longestOneWayMs };
     const context = { sim, calm: this.#calm, words: this.#words, pingPeriodMs, violate };
     this.#observers = [
-      // Before the checker that marks a leaving peer as in trouble.
+      // `LeaveChecker` must run before `#state`, which marks a leaving peer as troubled.
       ...(isNative ? [new LeaveChecker(sim, reach, violate)] : []),
       this.#state,
       ...(this.#recovery === undefined ? [] : [this.#recovery]),
@@ -111,20 +111,20 @@ export class CheckerSet implements StepObserver {
     ];
   }
 
-  /** Whether no fault has been active for this duration. */
+  /** Returns true if no fault is active, and none has occurred in the last `durationMs`. */
   isCalmFor(durationMs: number): boolean {
     return this.#calm.isFor(durationMs);
   }
 
   /**
-   * The number of running members that were removed while at most half of the others reached them.
-   * Removals by the legacy protocol do not count.
+   * The number of times that a running member was removed while some, but at most half, of the other peers could reach
+   * it. Such a removal is not a violation. Removals by the legacy protocol are not counted.
    */
   get doubtfulRemovals(): number {
     return this.#state.doubtfulRemovals;
   }
 
-  /** The running peers by cluster, except those that have yielded their address. */
+  /** The running peers, grouped by cluster. Peers that have yielded their address to another process are omitted. */
   get groups(): SimPeer[][] {
     const groups = new Map<number, SimPeer[]>();
     for (const peer of this.#sim.running) {
@@ -136,15 +136,15 @@ export class CheckerSet implements StepObserver {
   }
 
   /**
-   * Advances time until all peers list each other, and records a violation if that takes longer than
-   * promised. Call it when all faults have ended. It does nothing under the legacy protocol.
+   * Advances time until all peers list each other, and records a violation if that takes longer than the protocol
+   * promises. Call it when all faults have ended. It does nothing under the legacy protocol.
    */
   checkRecovery(): void {
     this.#recovery?.check(() => this.groups);
   }
 
   /**
-   * The same for crowded machines, without advancing time.
+   * Like `checkRecovery`, for peers on overloaded machines. It schedules the check instead of advancing time.
    *
    * @internal
    */
@@ -152,7 +152,10 @@ export class CheckerSet implements StepObserver {
     this.#recovery?.expectOverloadEnds(() => this.groups);
   }
 
-  /** Advances time until all peers agree, and records a violation if they do not in time. */
+  /**
+   * Advances time until all peers agree on the member list, and returns how long that took. If they do not agree within
+   * `withinMs`, plus any rejoin back-off, it records a violation and returns undefined.
+   */
   checkAgreement(withinMs: number): number | undefined {
     const tookMs = this.#state.checkAgreement(withinMs, () => this.#agree());
     if (tookMs === undefined) return undefined;
@@ -160,9 +163,12 @@ export class CheckerSet implements StepObserver {
     return tookMs;
   }
 
-  /** Checks a calm cluster that agrees: each member's info, and the idle traffic. */
+  /**
+   * Checks that every peer lists each member's latest info, and then advances time to check that the idle traffic stays
+   * low. Call it when all faults have ended and the peers agree.
+   */
   checkAtRest(): void {
-    // By now no failure report from a lying member is still pending.
+    // By this point, no failure report from a hostile member is still pending.
     this.#isDeceived = false;
     this.#words.checkAll(this.groups);
     const rest = this.watchRest();
@@ -171,14 +177,17 @@ export class CheckerSet implements StepObserver {
   }
 
   /**
-   * Starts to watch a cluster that should be idle. Advance time, with {@link Simulator.runForAsync}
-   * if an application runs meanwhile, and then call `check`.
+   * Starts measuring the traffic of a cluster that should be idle. Advance time, with {@link Simulator.runForAsync} if
+   * an application is running, and then call `check` on the result.
    */
   watchRest(): RestWatch {
     return new RestWatch(this.#sim, this.#pingPeriodMs, this.violate);
   }
 
-  /** Peers that disagreed can agree only after a change, but stuck originals show only with time. */
+  /**
+   * Whether all peers agree. The check runs after a table has changed, and also periodically, because a simulated
+   * legacy peer can become stuck without any change.
+   */
   #agree(): boolean {
     const { nowMs } = this.#sim;
     if (!this.#isChanged && nowMs < this.#agreeAtMs) return false;
@@ -232,7 +241,7 @@ export class CheckerSet implements StepObserver {
     for (const checker of this.#observers) checker.onEnd?.(peer);
   }
 
-  /** The calm comes last, so that the others still see the world before the fault. */
+  /** Updates `#calm` last, so that the checkers still see the state from before the fault. */
   onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
     for (const checker of this.#observers) checker.onFault?.(kind, processes);
     this.#calm.onFault(kind);

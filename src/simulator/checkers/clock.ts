@@ -1,30 +1,35 @@
-// Checks a peer's time of day. It must be its own or, if that is far off, one that at least one other peer shares:
-// never that of the clock furthest ahead or behind. It may jump ahead as far as its machine's clock did, which may have
-// slept.
+// Checks the wall-clock time that a peer uses. It must be the peer's own clock or, if that is far off, a time that at
+// least one other peer shares. A peer must never adopt the single clock that is furthest ahead or behind. Its time may
+// jump forward as far as its machine's clock did, because the machine may have been suspended.
 
 import type { StepObserver } from "../world/observers.js";
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 
-/** Clocks that differ by less count as equal, since a reported time is as old as its link. */
+/**
+ * Clocks that differ by less than this count as equal, because a peer's reported time is only as recent as its link.
+ */
 const SAME_MS = 60_000;
-/** How long a peer may still follow a reported clock after that clock was corrected. */
+/** How long a peer may keep following another peer's reported clock after that clock was corrected. */
 const REMEMBERED_MS = 60_000;
-/** With fewer peers than this, a peer has only its one linked peer to go by. */
+/** In a smaller cluster the check is skipped, because a peer has only one linked peer to compare its clock with. */
 const FEW_PEERS = 4;
 
-/** Watches for jumps of a peer's own time of day. */
+/** Watches for jumps in the wall-clock time that a peer uses. */
 export class ClockChecker implements StepObserver {
   readonly #sim: Simulator;
   readonly #violate: Violate;
-  /** Each process's time of day at zero of its monotonic time. */
+  /** For each peer, the offset between the wall-clock time that it uses and its monotonic time. */
   readonly #offsets = new Map<SimPeer, number>();
-  /** The same for its machine's clock, when the process last changed its time. */
+  /**
+   * For each peer, the offset between its machine's wall clock and its monotonic time, as of the last jump of the
+   * peer's time.
+   */
   readonly #machineOffsets = new Map<SimPeer, number>();
-  /** The peers that listed no native member at their last step. Originals report no time. */
+  /** The peers that listed no other native member at their last step. Legacy peers do not report their time. */
   readonly #alone = new Set<SimPeer>();
-  /** How far each peer's earlier times were ahead of the true time, and until when. */
+  /** For each peer, how far its earlier times were ahead of the true time, and until when it used them. */
   readonly #former = new Map<SimPeer, { readonly leadMs: number; readonly untilMs: number }[]>();
 
   constructor(sim: Simulator, violate: Violate) {
@@ -58,7 +63,7 @@ export class ClockChecker implements StepObserver {
     if (held === undefined) return;
     this.#remember(peer, held);
     if (offsetMs > held && Math.abs(offsetMs - held - machineStepMs) < SAME_MS) return;
-    // A peer that knows no member has only its first link to go by.
+    // A peer that knew no member has only its first link to compare its clock with.
     if (
       wasAlone ||
       this.#sim.running.length < FEW_PEERS ||
@@ -83,7 +88,9 @@ export class ClockChecker implements StepObserver {
     this.#former.set(peer, [...recent.slice(-8), { leadMs, untilMs: nowMs }]);
   }
 
-  /** True if the peer's time is, or recently was, at least as late (or as early, if `way` is negative). */
+  /**
+   * True if the peer's time is, or recently was, at least as late as `wallMs`. If `way` is negative: at least as early.
+   */
   #wasAsFar(peer: SimPeer, wallMs: number, way: number): boolean {
     const { nowMs } = this.#sim;
     const now = peer.isRunning ? peer.native?.wallMs(peer.host.monotonicMs()) : undefined;

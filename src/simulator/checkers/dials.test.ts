@@ -1,4 +1,4 @@
-// A peer that dials without backoff is caught, and one with backoff is not.
+// Tests that `DialChecker` reports a peer that dials without backoff, and accepts a peer that backs off.
 
 import { expect, test, vi } from "vitest";
 import type * as RandomModule from "../../base/core/random.js";
@@ -16,7 +16,7 @@ vi.mock("../../base/core/random.js", async (importOriginal) => {
   };
 });
 
-/** The violations in a cluster where all but two peers have crashed, including the seed. */
+/** Returns the violations in a cluster of four after two peers, including the seed, have crashed. */
 function violations(): string[] {
   const sim = new Simulator({ seed: 1, peers: 4 });
   const found: string[] = [];
@@ -27,9 +27,12 @@ function violations(): string[] {
   return found;
 }
 
-test.each([true, false])("checks the back-off between failed dials: %s", (rests) => {
-  core.rests = rests;
-  const found = violations();
-  if (rests) expect(found).toEqual([]);
-  else expect(found[0]).toMatch(/^limits: 10\.\d\.\d\.\d:7946 dialled \d+ times within/);
-});
+test.each([true, false])(
+  "the dial checker reports a violation only if peers redial without backoff (backoff enabled: %s)",
+  (rests) => {
+    core.rests = rests;
+    const found = violations();
+    if (rests) expect(found).toEqual([]);
+    else expect(found[0]).toMatch(/^limits: 10\.\d\.\d\.\d:7946 dialled \d+ times within/);
+  },
+);

@@ -1,5 +1,5 @@
-// Checks a peer's dial rate. Every failed attempt is followed by a backoff, so each other process gets only a few dials
-// a second, whatever is wrong with it.
+// Checks a peer's dial rate. Every failed dial is followed by a backoff, so a peer dials each other process only a few
+// times a second, however that process is failing.
 
 import type { FaultKind, StepObserver } from "../world/observers.js";
 import type { SimProcess } from "../world/processes.js";
@@ -9,14 +9,18 @@ import type { Violate } from "./violation.js";
 
 const SECOND_MS = 1_000;
 /**
- * The backoffs of the dial queue, of seeds and of neighbours (`DEAD_BACKOFF`, `SEED_BACKOFF`, `LINK_BACKOFF`) start at
- * 250 ms, half of it random, and double. So four dials to one address fit in a second.
+ * The dials allowed to one address in a second. The backoffs of the dial queue, of seeds and of neighbours
+ * (`DEAD_BACKOFF`, `SEED_BACKOFF`, `LINK_BACKOFF`) start at 250 ms, half of which is jitter, and double, so at most
+ * four dials fit.
  */
 const DIALS_TO_EACH = 4;
-/** Some addresses are dialled for several of these reasons at once, and for messages and probes. */
+/**
+ * An extra allowance for each second. Some addresses are dialled for several reasons at once: from the dial queue, as a
+ * seed, as a neighbour, or for messages and probes.
+ */
 const DIALS_MORE = 16;
 
-/** A peer's dial count at the start of its current second. */
+/** A peer's dial count at the start of the current measuring interval. */
 interface Count {
   readonly atMs: number;
   readonly dials: number;

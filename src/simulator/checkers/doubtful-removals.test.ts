@@ -1,4 +1,5 @@
-// Removing a member that some peers still reach is not a violation, but is counted.
+// Removing a member that a minority of peers can still reach is not a violation, but is counted as a "doubtful"
+// removal.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../world/simulator.js";
@@ -6,7 +7,7 @@ import { CheckerSet } from "./checker-set.js";
 
 const PING_PERIOD_MS = 200;
 
-/** The doubtful removals in an otherwise healthy cluster of eight after `happens`. */
+/** Runs `happens` on a healthy cluster of eight, and returns the number of doubtful removals. */
 function doubtfulRemovals(happens: (sim: Simulator) => void): number {
   const sim = new Simulator({ seed: 1, peers: 8, options: { pingPeriodMs: PING_PERIOD_MS } });
   const checkers = new CheckerSet(sim, { pingPeriodMs: PING_PERIOD_MS });
@@ -18,12 +19,12 @@ function doubtfulRemovals(happens: (sim: Simulator) => void): number {
   return checkers.doubtfulRemovals;
 }
 
-test("a removal is doubtful if exactly one peer can still reach the member", () => {
+test("removing a member that exactly one peer can still reach is counted as a doubtful removal", () => {
   const removals = doubtfulRemovals((sim) => sim.partition([sim.peer(0)], sim.peers.slice(2)));
   expect(removals).toBeGreaterThan(0);
 });
 
-test("the removal of a crashed or unreachable member is not doubtful", () => {
+test("removing a crashed or fully unreachable member is not counted as a doubtful removal", () => {
   expect(doubtfulRemovals((sim) => sim.crash(sim.peer(5)))).toBe(0);
   expect(doubtfulRemovals((sim) => sim.partition([sim.peer(7)], sim.peers.slice(0, 7)))).toBe(0);
 });

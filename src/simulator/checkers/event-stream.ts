@@ -1,5 +1,5 @@
-// Checks that a peer's events match its list: folded into a list, they equal `members()` at every step, and each event
-// can follow the earlier ones.
+// Checks that a peer's member events are consistent with its member list. Replaying the events must give the same list
+// as `members()` at every step, and each event must be valid after the earlier ones.
 
 import type { PeerInfo } from "../../base/core/record.js";
 import type { Member, MemberEvent } from "../../membership/core/table/member.js";
@@ -9,7 +9,7 @@ import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 import { sameInfo } from "./written-info.js";
 
-/** The state that one process's events imply. */
+/** The member list and suspicions reconstructed from one peer's events. */
 interface Told {
   readonly listed: Map<string, PeerInfo>;
   readonly suspected: Set<string>;
@@ -19,11 +19,11 @@ interface Told {
   isDirty: boolean;
 }
 
-/** Larger lists are compared at only one change in `SAMPLE`. */
+/** Lists with more members than this are compared at only one in every `SAMPLE` changes. */
 const SAMPLED_SIZE = 32;
 const SAMPLE = 16;
 
-/** Folds the events of each process. */
+/** Replays each peer's events, and compares the result with its member list. */
 export class EventStreamChecker implements StepObserver {
   readonly #violate: Violate;
   readonly #told = new Map<SimPeer, Told>();
@@ -54,7 +54,7 @@ export class EventStreamChecker implements StepObserver {
     told.isDirty = true;
   }
 
-  /** Also catches changes that produce no event. */
+  /** Also compare after a record change, to catch changes for which no event was emitted. */
   onRecordChange(peer: SimPeer): void {
     this.#markDirty(peer);
   }
@@ -63,7 +63,7 @@ export class EventStreamChecker implements StepObserver {
     this.#markDirty(peer);
   }
 
-  /** Between two inputs, a peer has reported all its changes. */
+  /** Compares at the end of a step, when the peer has emitted the events for all its changes. */
   onStep(peer: SimPeer): void {
     const told = this.#told.get(peer);
     if (told === undefined || !told.isDirty || !peer.isRunning) return;
@@ -90,7 +90,7 @@ export class EventStreamChecker implements StepObserver {
   }
 }
 
-/** An address on which the two lists differ. */
+/** Returns an address on which the two lists differ, or undefined if they are equal. */
 function differing(
   listed: ReadonlyMap<string, PeerInfo>,
   members: ReadonlyMap<string, Member>,
@@ -102,7 +102,7 @@ function differing(
   return Array.from(listed.keys()).find((address) => !members.has(address));
 }
 
-/** Why an event cannot follow the earlier ones; undefined if it can. */
+/** Returns why an event is invalid after the earlier ones, or undefined if it is valid. */
 function faultOf(told: Told, event: MemberEvent, self: string): string | undefined {
   const { address } = event.member;
   const isListed = told.listed.has(address);
@@ -114,7 +114,8 @@ function faultOf(told: Told, event: MemberEvent, self: string): string | undefin
     case "member-failed":
       return isListed ? undefined : "which it does not list";
     case "member-left":
-      // The member had announced its leave to others, but this peer had already reported it as failed.
+      // `member-left` may follow `member-failed`: the member announced its leave to other peers, but this peer had
+      // already reported it as failed.
       return isListed || told.failed.has(address) ? undefined : "which it does not list";
     case "member-suspected":
       if (told.suspected.has(address)) return "which it suspects already";

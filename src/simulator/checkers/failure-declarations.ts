@@ -1,5 +1,5 @@
-// Checks declarations of failure: an immediate one needs the results of most watchers, and each needs an expiry that
-// all peers share.
+// Checks failure declarations. An immediate declaration must be confirmed by most of the member's watchers. Every dead
+// member's record must expire at a time that is the same for all peers.
 
 import type { HistoryStep } from "../../membership/core/table/history.js";
 import type { MemberRecord } from "../../membership/core/table/member-record.js";
@@ -9,11 +9,14 @@ import type { SimPeer } from "../world/sim-peer.js";
 import { EXPIRY_STEP_MINUTES, mostOf } from "./promises.js";
 import type { Violate } from "./violation.js";
 
-/** One process's probe results for its suspects, and its latest declaration. */
+/** One peer's indirect probe results for the members it suspects, and its latest failure declaration. */
 interface ProbeResults {
-  /** The watchers that found a suspect silent, or its port closed. */
+  /** For each suspect, the watchers that found it silent or its port closed. */
   readonly confirmedBy: Map<string, Set<string>>;
-  /** The declaration that it has just made, with the confirmations that it had and needed. */
+  /**
+   * The declaration that the peer has just made, with the number of confirmations that it had and the number that it
+   * needed.
+   */
   declared:
     | {
         readonly address: string;
@@ -25,7 +28,6 @@ interface ProbeResults {
     | undefined;
 }
 
-/** Checks each declaration. */
 export class DeclarationChecker implements StepObserver {
   readonly #violate: Violate;
   readonly #results = new Map<SimPeer, ProbeResults>();
@@ -62,7 +64,8 @@ export class DeclarationChecker implements StepObserver {
     this.#checkExpiry(observer, after);
     const { declared } = this.#of(observer);
     if (declared?.address !== after.address || before?.status !== "live") return;
-    // The grace period of another member's report may end in the same step.
+    // Ignore a failure with another cause. The grace period of another member's failure report may end in the same
+    // step.
     if (declared.atMs !== observer.host.monotonicMs() || declared.reason !== reason) return;
     if (after.status !== "failed" || declared.confirmed >= declared.needed) return;
     const { address, confirmed, needed } = declared;
@@ -84,7 +87,10 @@ export class DeclarationChecker implements StepObserver {
     else confirmedBy.delete(address);
   }
 
-  /** A member that answers too rarely gets a link-quality check, whose results are not in the history. */
+  /**
+   * Records a declaration. A member declared failed for answering too rarely is skipped, because that follows a
+   * link-quality check whose results are not in the history.
+   */
   #onDeclared(observer: SimPeer, results: ProbeResults, address: string, reason: string): void {
     const others = (observer.native?.watchersOf(address) ?? []).filter(
       (watcher) => watcher !== observer.advertised,

@@ -1,12 +1,16 @@
-// A member's info as one string, for checkers. It is independent of the core's hashes and ordering.
+// Serialises a member's info to one string, for the checkers. It does not use the core's hashes or ordering, which are
+// under test.
 
 import type { MetadataValue } from "../../base/core/record.js";
 import type { MemberRecord, MetadataEntry } from "../../membership/core/table/member-record.js";
 
-/** Records are immutable, and each is compared many times. */
+/** A cache of the serialised infos. Records are immutable, and each is compared many times. */
 const TEXTS = new WeakMap<MemberRecord, string>();
 
-/** Equal for equal info, whatever the order of the keys. For a dead member, peers must agree only on the name. */
+/**
+ * Returns the same string for equal infos, regardless of key order. For a dead member only the name is included,
+ * because peers need not agree on its metadata.
+ */
 export function infoText(record: MemberRecord): string {
   const metadata = record.status === "live" ? record.metadata : new Map<string, MetadataEntry>();
   // A name without metadata is used as it is, unless it could be mistaken for the JSON of an info with metadata.
@@ -21,7 +25,7 @@ export function infoText(record: MemberRecord): string {
   return text;
 }
 
-/** A value as text: strings and bytes never give the same. */
+/** Serialises a metadata value, with a prefix so that a string never equals a byte array. */
 function valueText(value: MetadataValue): string {
   if (typeof value === "string") return `s${value}`;
   return `b${Array.from(value, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;

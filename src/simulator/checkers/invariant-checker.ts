@@ -1,4 +1,4 @@
-// What the invariants of both protocols share. native-rules.ts and legacy-rules.ts add the rules of each.
+// The invariant checks that both protocols share. native-rules.ts and legacy-rules.ts add the rules of each protocol.
 
 import { DEFAULT_LIMITS, type Limits } from "../../base/core/limits.js";
 import type { StepObserver } from "../world/observers.js";
@@ -8,9 +8,12 @@ import type { Simulator } from "../world/simulator.js";
 import { harmDone } from "./original-check.js";
 import type { Concerned, Invariant, Violate, Violation } from "./violation.js";
 
-/** The costlier checks run at one step in this many. */
+/** The expensive checks run only once in this many steps. */
 const SAMPLE_STEPS = 64;
-/** Records of one address that are merged in every order. */
+/**
+ * The number of recent records of each address that are merged in different orders, to check that the order does not
+ * matter.
+ */
 const MERGED_RECORDS = 4;
 
 /** The limits to check against, and the listener for violations. */
@@ -19,25 +22,25 @@ export interface InvariantOptions {
   readonly violate?: Violate;
 }
 
-/** Checks a running simulation; violations are collected, and the run goes on. */
+/** Checks a running simulation. Violations are collected, and do not stop the run. */
 export abstract class InvariantChecker<Entry extends { readonly address: string }>
   implements StepObserver
 {
   readonly violations: Violation[] = [];
   /**
-   * How often a running member was removed with no excuse except that at most half of the others reached it. The
-   * majority may have been right, but the peers that reached it know better.
+   * The number of times that a running member was removed although some peers, but at most half, could reach it. This
+   * is not a violation, because the majority could not reach it.
    */
   doubtfulRemovals = 0;
   protected readonly sim: Simulator;
   protected readonly limits: Limits;
   readonly #onViolation: Violate | undefined;
   readonly #sampleSteps: number;
-  /** The latest different records of each address. */
+  /** The most recent distinct records of each address. */
   readonly #records = new Map<string, Entry[]>();
   #steps = 0;
 
-  /** `rarer`: how many times more rarely whole lists are checked. */
+  /** `rarer` multiplies the interval between the expensive checks of whole lists. */
   constructor(sim: Simulator, options: InvariantOptions = {}, rarer = 1) {
     this.sim = sim;
     this.limits = options.limits ?? DEFAULT_LIMITS;
@@ -45,12 +48,18 @@ export abstract class InvariantChecker<Entry extends { readonly address: string 
     this.#sampleSteps = SAMPLE_STEPS * rarer;
   }
 
-  /** Our peers must never make an original adopt a foreign record as its own, or list an address that never ran. */
+  /**
+   * Our peers must never cause a simulated legacy peer (an "original") to adopt another peer's record as its own, or to
+   * list an address at which no process ever ran.
+   */
   onOriginalStep(original: SimOriginal): void {
     for (const harm of harmDone(this.sim, original)) this.violate("original-unharmed", harm);
   }
 
-  /** The invariant that holds at the end: all live peers agree. Returns how long that took. */
+  /**
+   * The final invariant: advances time until all live peers agree. Returns how long that took, or records a violation
+   * and returns undefined.
+   */
   checkAgreement(withinMs: number, agree = () => this.sim.agrees): number | undefined {
     const { sim } = this;
     const startMs = sim.nowMs;
@@ -70,20 +79,25 @@ export abstract class InvariantChecker<Entry extends { readonly address: string 
   }
 
   protected abstract merge(a: Entry, b: Entry): Entry;
-  /** Compares what two records say; it must not use the order of {@link merge}. */
+  /**
+   * Compares the contents of two records. It must not rely on the ordering that {@link merge} uses, which is under
+   * test.
+   */
   protected abstract isSame(a: Entry, b: Entry): boolean;
   protected abstract recordsOf(peer: SimPeer): readonly Entry[];
   protected abstract checkAgreedLists(): void;
   /** The extra time allowed for agreement. */
   protected longestRejoinBackoffMs?(): number;
 
-  /** Counts a step. Returns true if the costlier checks are due. */
+  /** Counts a step, and returns true if the expensive checks are due. */
   protected isSampled(): boolean {
     this.#steps += 1;
     return this.#steps % this.#sampleSteps === 0;
   }
 
-  /** Merging that record with the latest of its address is idempotent, commutative and associative. */
+  /**
+   * Checks that merging this record with the recent records of its address is idempotent, commutative and associative.
+   */
   protected checkMerge(record: Entry): void {
     const { merge, isSame } = this;
     const others = this.#records.get(record.address) ?? [];
@@ -96,7 +110,9 @@ export abstract class InvariantChecker<Entry extends { readonly address: string 
     this.#violateMergeOrder(record.address);
   }
 
-  /** Merging this peer's list with another's gives the same result in either order, and when repeated. */
+  /**
+   * Checks that merging this peer's list with another peer's gives the same result in either order, and when repeated.
+   */
   protected checkListMerge(peer: SimPeer): void {
     // A different peer for each sample, and never the peer itself.
     const { peers } = this.sim;

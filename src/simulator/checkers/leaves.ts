@@ -1,4 +1,4 @@
-// Checks that a peer whose leave was heard by those around it is reported as left, and never as failed.
+// Checks that a peer whose leave announcement could reach the other peers is reported as left, and never as failed.
 
 import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { FaultKind, StepObserver } from "../world/observers.js";
@@ -8,20 +8,26 @@ import type { Simulator } from "../world/simulator.js";
 import type { Reach } from "./reach.js";
 import type { Violate } from "./violation.js";
 
-/** The peers that heard of a leave, each with the life of the process that heard it. */
+/** The peers that could receive a leave announcement. `life` identifies the run of each peer's process at that time. */
 type HeardBy = readonly { readonly peer: SimPeer; readonly life: number }[];
 
-/** How long all must have been well before a leave, for every peer to hear it. */
+/**
+ * How long the network and the peers must have been healthy before a leave, for every peer to be expected to learn of
+ * it.
+ */
 const WELL_MS = 5_000;
-/** These may stop a peer during its hand-over, before it has said that it leaves. */
+/** Faults that may halt a peer during its hand-over, before it has announced its leave. */
 const HALTS: ReadonlySet<FaultKind> = new Set(["crash", "kill-host", "pause", "sleep", "block"]);
 
-/** Checks the events about leaving peers. */
+/** Checks the member events that are emitted about leaving peers. */
 export class LeaveChecker implements StepObserver {
   readonly #sim: Simulator;
   readonly #reach: Reach;
   readonly #violate: Violate;
-  /** By leaving peer. Empty if that peer was itself in trouble when it began to leave. */
+  /**
+   * Keyed by the leaving peer's address. The list is empty if that peer was itself affected by a fault when it began to
+   * leave.
+   */
   readonly #leaves = new Map<string, HeardBy>();
 
   constructor(sim: Simulator, reach: Reach, violate: Violate) {
@@ -39,7 +45,10 @@ export class LeaveChecker implements StepObserver {
     }
   }
 
-  /** A new process at this address has not left. It may advertise another process's address. */
+  /**
+   * Forgets the leave at this peer's addresses, because it does not apply to a new process. That process may advertise
+   * another process's address, so both are cleared.
+   */
   #forget({ address, advertised }: SimPeer): void {
     this.#leaves.delete(address);
     this.#leaves.delete(advertised);
@@ -47,12 +56,12 @@ export class LeaveChecker implements StepObserver {
 
   onMemberEvent(observer: SimPeer, { type, member }: MemberEvent): void {
     if (type !== "member-failed") return;
-    // If all that heard the leave are dead too, no peer can report it.
+    // If every peer that received the leave announcement has since died, no peer can know that it was a leave.
     const heardBy = this.#leaves.get(member.address) ?? [];
     if (!heardBy.some(({ peer, life }) => peer.isRunning && peer.host.life === life)) return;
     const subject = this.#sim.peerAt(member.address);
     if (subject === undefined || observer.isLeaving) return;
-    // A peer that has yielded its address gives up all members.
+    // A peer that has yielded its address to another process drops all members.
     if (observer.hasYielded) return;
     if (!this.#reach.wasSound(observer, WELL_MS)) return;
     if (!this.#reach.wasWhole(observer, subject, WELL_MS)) return;
@@ -68,7 +77,7 @@ export class LeaveChecker implements StepObserver {
   #begin(peer: SimPeer): void {
     const { sound, reached } = this.#reach.othersOf(peer, WELL_MS);
     const isWell = this.#reach.wasSound(peer, WELL_MS) && reached === sound;
-    // A peer that has just started may not know any remaining member to tell.
+    // Count only the members that the leaving peer knows. If it has just started, it may know none to notify.
     const known = peer.peer.members();
     const heardBy = this.#sim.running
       .filter((other) => other !== peer && !other.isLeaving && known.has(other.advertised))

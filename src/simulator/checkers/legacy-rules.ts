@@ -1,5 +1,5 @@
-// What must hold after every step of a simulation of peers that follow the legacy rule. Cheap enough to be always
-// on: each check looks only at what the step changed.
+// The invariants that must hold after every step in a simulation of peers that use the legacy protocol. They are cheap
+// enough to be always on, because each check examines only what the step changed.
 
 import { RecordSum, sameFingerprint } from "../../base/core/fingerprint.js";
 import { type PeerRecord, sameRecord } from "../../base/core/record.js";
@@ -13,30 +13,33 @@ import { SimPeer } from "../world/sim-peer.js";
 import type { StepKind } from "../world/sim-transport.js";
 import { InvariantChecker } from "./invariant-checker.js";
 
-/** The versions that an owner has given itself. */
+/** The versions that a peer has given to its own record. */
 interface OwnVersions {
   highest: number;
   current: number;
-  /** The life of the process that wrote `current`. */
+  /** Identifies the run of the process that wrote `current`. */
   life: number;
-  /** Whether a process began at a version that an earlier one had reached. */
+  /** Whether a restarted process began at a version that an earlier process had already reached. */
   fell: boolean;
 }
 
-/** How long a trouble can explain a removal: all timeouts, plus some queueing. */
+/**
+ * How long after a fault or stall a member's removal is still excused: the exchange and ping timeouts, plus some
+ * queueing.
+ */
 const TROUBLE_MS = DEFAULT_TIMING.exchangeTimeoutMs + DEFAULT_TIMING.pingTimeoutMs + 2_000;
-/** A backlog that counts as a stall. */
+/** A process with a longer CPU backlog than this counts as stalled. */
 const STALL_MS = 100;
 
 /** The rules of the legacy protocol. */
 export class LegacyRules extends InvariantChecker<PeerRecord> {
   protected readonly merge = merge;
   protected readonly isSame = sameRecord;
-  /** The highest version that each owner ever gave itself, and the process that did. */
+  /** The versions that each peer has given to its own record, by address. */
   readonly #ownVersions = new Map<string, OwnVersions>();
-  /** When each peer was last in trouble. */
+  /** When each process was last affected by a fault or a stall. */
   readonly #troubles = new Map<SimProcess, number>();
-  /** The answer that is being handled, or was last. */
+  /** The sender and receiver of the answer that the latest step handled. Undefined if that step was not an answer. */
   #answer: { readonly to: SimPeer; readonly from: SimProcess | undefined } | undefined;
 
   onStep(peer: SimPeer, kind: StepKind, other: SimProcess | undefined): void {
@@ -104,8 +107,8 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
   }
 
   /**
-   * Only its owner raises a version, and no peer sees it fall, unless a later process of the owner began below an
-   * earlier one: its clock was set back, or it restarted within a second.
+   * Only a record's owner may raise its version. No peer may see the version fall, unless the owner restarted with a
+   * lower version because its clock was set back or it restarted within a second.
    */
   #checkVersion(
     observer: SimPeer,
@@ -130,7 +133,7 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
     }
   }
 
-  /** A peer lists, or relists, only a member that has just answered it. */
+  /** A peer may add a member to its list, or add it again, only when that member has just answered it. */
   #checkJoin(observer: SimPeer, subject: SimProcess): void {
     if (this.#answer?.to === observer && this.#answer.from === subject) return;
     this.violate(
@@ -139,7 +142,7 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
     );
   }
 
-  /** A member that runs, is reachable and has not stalled is never removed. */
+  /** A member that is running, is reachable and has not stalled must never be removed. */
   #checkRemoval(observer: SimPeer, subject: SimProcess): void {
     if (!subject.isRunning) return;
     if (subject instanceof SimPeer && subject.isLeaving) return;
@@ -156,7 +159,7 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
     if (core === undefined) return;
     const { live, dead, candidates, seeds, calls } = core.sizes;
     const limits = this.limits;
-    // The calls of the rotation, plus those of the dial queue, the seeds and the leave.
+    // Allow for the periodic exchanges, plus `maxDials` calls each for the dial queue, the seeds and the leave.
     const maxCalls = limits.maxExchanges + 3 * limits.maxDials;
     const isWithin =
       live <= limits.maxMembers &&
@@ -172,7 +175,7 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
       );
   }
 
-  /** The incrementally maintained fingerprint matches the list. */
+  /** The incrementally maintained fingerprint must match the list. */
   #checkFingerprint(peer: SimPeer): void {
     const { core } = peer;
     if (core === undefined) return;
@@ -187,7 +190,7 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
     return peer.core?.liveRecords() ?? [];
   }
 
-  /** Equal fingerprints mean equal lists. */
+  /** Peers with equal fingerprints must have equal lists. */
   protected checkAgreedLists(): void {
     const lists = this.sim.running.map((peer) => {
       return this.recordsOf(peer)

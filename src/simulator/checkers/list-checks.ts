@@ -1,5 +1,5 @@
-// Checks of whole native lists: the state that is maintained beside a list matches it, and equal fingerprints mean
-// equal lists.
+// Checks of a native peer's whole member list: the values derived from the list must match it, and peers with equal
+// fingerprints must have equal lists.
 
 import { sameFingerprint } from "../../base/core/fingerprint.js";
 import type { Node } from "../../membership/core/node.js";
@@ -9,13 +9,13 @@ import { KEPT_SYMBOLS, TableDigest } from "../../membership/core/table/table-dig
 import type { SimPeer } from "../world/sim-peer.js";
 import { infoText } from "./info-text.js";
 
-/** Names each derived value of a core that does not match its list. */
+/** Yields the name of each incrementally maintained value of a core that does not match its member list. */
 export function* keptWrongly(core: Node): Generator<string> {
   const sum = new TableDigest();
   let [live, dead] = [0, 0];
   for (const { address, record, isUnreachable } of core.entries()) {
     sum.add(record);
-    // A peer counts itself as live, whatever others say.
+    // A peer counts itself as live, even if its record says otherwise.
     if (address === core.address) live += 1;
     else if (record.status !== "live") dead += 1;
     else if (!isUnreachable) live += 1;
@@ -36,7 +36,10 @@ export function* keptWrongly(core: Node): Generator<string> {
   if (sizes.live !== live || sizes.dead !== dead) yield "count of members";
 }
 
-/** The size of the other members' metadata, as the core counts it. A peer's own is never refused. */
+/**
+ * Returns the total size of the other members' metadata, as the core counts it. A peer's own metadata is excluded,
+ * because the limit never rejects it.
+ */
 export function othersMetadataBytes(core: Node): number {
   let bytes = 0;
   for (const { address, record } of core.entries()) {
@@ -45,7 +48,7 @@ export function othersMetadataBytes(core: Node): number {
   return bytes;
 }
 
-/** Records are immutable, and each is compared many times. */
+/** A cache of the serialised records. Records are immutable, and each is compared many times. */
 const TEXTS = new WeakMap<MemberRecord, string>();
 
 /** The fields of a member that peers must agree on, as one string. */
@@ -59,7 +62,7 @@ function recordText(record: MemberRecord): string {
   return text;
 }
 
-/** A peer with the same fingerprint as this one, but a different list. */
+/** Returns a peer that has the same fingerprint as `peer` but a different list, if there is one. */
 export function falseTwin(peer: SimPeer, others: Iterable<SimPeer>): SimPeer | undefined {
   const core = peer.native;
   if (core === undefined) return undefined;
@@ -74,7 +77,7 @@ export function falseTwin(peer: SimPeer, others: Iterable<SimPeer>): SimPeer | u
   return undefined;
 }
 
-/** Records decoded from the same bytes are one object, and need no comparison. */
+/** Compares two lists. Records decoded from the same bytes are the same object, so identity is tried first. */
 function sameList(
   ours: ReadonlyMap<string, MemberRecord>,
   theirs: readonly MemberRecord[],

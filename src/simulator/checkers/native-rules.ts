@@ -1,5 +1,5 @@
-// What must hold after every step of a simulation of native peers. Cheap enough to be always on: each check looks only
-// at what the step changed, and whole lists are only sampled.
+// The invariants that must hold after every step in a simulation of native peers. They are cheap enough to be always
+// on: each check examines only what the step changed, and whole lists are checked only at sampled steps.
 
 import {
   MAX_REJOIN_BACKOFF_MS,
@@ -22,29 +22,38 @@ import { falseTwin, keptWrongly, othersMetadataBytes, sameInAll } from "./list-c
 import { fallenBetween, OwnerWords, ownInfoText } from "./owner-records.js";
 import { Reach } from "./reach.js";
 
-/** The ping period of most runs, and the periods that a suspicion can take, including all that leads to it. */
+/**
+ * The ping period that most simulations use. `SUSPECTED_PERIODS` is how many periods a suspicion can take, from the
+ * first missed probe.
+ */
 const FAST_PERIOD_MS = 200;
 const SUSPECTED_PERIODS = 12;
-/** In a cluster N times this size, the costlier checks run N times more rarely. */
+/** In a cluster N times this size, the expensive checks run N times less often. */
 const SMALL_CLUSTER = 8;
-/** How long a trouble can explain a removal. */
+/** How long after a fault or stall a member's removal is still excused. */
 const TROUBLE_MS = 5_000;
-/** A member that answers too rarely has had two quality checks, one after the other. */
+/**
+ * The longer excuse period for a member that was removed for answering too rarely, which takes two consecutive
+ * link-quality checks.
+ */
 const QUALITY_CHECKS_MS = 2 * QUALITY_CHECK_PROBES * QUALITY_CHECK_STEP_MS + TROUBLE_MS;
-/** A peer that has heard nobody for this long may give up the others, locally. */
+/** A peer that has received nothing for this long may remove the other members from its own list. */
 const SILENCE_MS = 500;
 /**
- * How long a trouble can explain that a peer doubts itself and silently unlists others. Links that were cut hang in
- * TCP's backoff for a while.
+ * How long a fault excuses a peer that suspects its own connectivity and removes members from its list without
+ * declaring them failed. It is long because links that were cut stay in TCP's backoff for a while.
  */
 const OWN_DOUBT_MS = 15_000;
-/** Faults that a process does not notice, or has to get over by itself. */
+/**
+ * Faults that do not excuse a removal, because the process either does not notice them or must recover from them by
+ * itself.
+ */
 const HARMLESS: ReadonlySet<FaultKind> = new Set(["jump-clock", "drift-clock", "reset", "forget"]);
 const NETWORK_FAULTS: ReadonlySet<FaultKind> = new Set(["cut", "refuse", "lose", "heal"]);
 
 /** The settings to check against, and a listener in addition to {@link NativeRules.violations}. */
 export interface NativeInvariantOptions extends InvariantOptions {
-  /** The ping period of all peers. Default 200, which the trouble durations above assume. */
+  /** The ping period of all peers. Default 200, which the excuse periods in this file assume. */
   readonly pingPeriodMs?: number;
   readonly reach?: Reach;
 }
@@ -53,17 +62,20 @@ export interface NativeInvariantOptions extends InvariantOptions {
 export class NativeRules extends InvariantChecker<MemberRecord> {
   protected readonly merge = mergeRecords;
   protected readonly isSame = sameInAll;
-  /** How much longer a trouble counts than in runs with a short ping period. */
+  /** The time added to each excuse period if the ping period is longer than `FAST_PERIOD_MS`. */
   readonly #slowerMs: number;
   readonly #reach: Reach;
   readonly #words = new OwnerWords();
-  /** Each process's own record. */
+  /** The latest record that each peer has written about itself. */
   readonly #own = new Map<SimPeer, { readonly life: number; readonly record: MemberRecord }>();
-  /** The declarations about each address: a peer that failed repeatedly has a long rejoin back-off. */
+  /**
+   * The failure declarations about each address. They are counted because a peer that failed repeatedly has a longer
+   * rejoin back-off.
+   */
   readonly #declarations = new Map<string, Set<string>>();
   readonly #clockSetAtMs = new Map<SimProcess, number>();
   #otherFaultAtMs = Number.NEGATIVE_INFINITY;
-  /** When each peer last heard something. */
+  /** When each peer last received a message. */
   readonly #heardAtMs = new Map<SimPeer, number>();
   #wasDeceived = false;
 
@@ -101,7 +113,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     if (address === observer.advertised) return this.#onOwn(observer, after);
     const subject = this.sim.peerAt(address);
     if (subject === undefined) {
-      // A member that a liar invented is remembered as dead for a while.
+      // A member that a hostile peer invented may be remembered as dead for a while.
       if (this.#wasDeceived && !change.isListed) return;
       this.violate("returns-by-itself", `${observer.address} lists ${address}, which is no peer`);
       return;
@@ -110,12 +122,13 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     this.checkMerge(after);
     if (change.wasListed && !change.isListed) this.#checkRemoval(observer, subject, after);
     if (after.status === "failed") this.#noteDeclaration(after);
-    // An operator can remove from all lists any member that a peer does not list, for whatever reason.
+    // Treat this as a declaration: an operator can use `forget` at a peer to remove from all lists any member that this
+    // peer does not list.
     if (after.status === "forgotten" && !change.wasListed) this.#noteDeclaration(after);
     if (after.status === "forgotten") this.#checkForgetting(observer, after);
   }
 
-  /** A peer wrote its own record. */
+  /** Checks a record that a peer has written about itself. */
   #onOwn(peer: SimPeer, record: MemberRecord): void {
     const { life } = peer.host;
     const held = this.#own.get(peer);
@@ -133,10 +146,10 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     this.violate("owner-writes", `${peer.address} wrote twice at version ${record.version}`);
   }
 
-  /** Only its owner raises a member's counters or writes its info, and no peer sees a counter fall. */
+  /** Only the member itself may raise its counters or write its info, and no peer may see a counter decrease. */
   #checkWords(observer: SimPeer, before: MemberRecord | undefined, after: MemberRecord): void {
     const fault = this.#words.faultOf(after);
-    // Nobody refutes a lie about a dead member, so it stays until it expires.
+    // A false record about a dead member is never refuted, so it stays until it expires.
     const isLastingLie = this.#wasDeceived && after.status !== "live";
     if (fault !== undefined && !isLastingLie) {
       this.violate("owner-writes", `${observer.address} holds ${fault}`);
@@ -150,12 +163,15 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     this.#checkReturn(observer, before, after);
   }
 
-  /** Of two processes at one address, one may rise before it hears what the other wrote last. */
+  /**
+   * Whether two processes advertise this address. One of them may then raise its counters before it has seen the
+   * other's latest record.
+   */
   #hasTwoOwners(address: string): boolean {
     return this.sim.peers.filter(({ advertised }) => advertised === address).length > 1;
   }
 
-  /** A member that left or failed comes back only with a higher incarnation or generation. */
+  /** A member that left or failed may come back only with a higher incarnation or a new generation. */
   #checkReturn(observer: SimPeer, before: MemberRecord, after: MemberRecord): void {
     if (before.status === "live" || after.status !== "live") return;
     if (after.generation !== before.generation || after.incarnation > before.incarnation) return;
@@ -165,7 +181,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     );
   }
 
-  /** A dead member is remembered until it expires, or until there are too many. */
+  /** A dead member's record may be dropped only when it has expired, or when `maxDeadMembers` is reached. */
   #checkForgotten(observer: SimPeer, before: MemberRecord | undefined): void {
     const core = observer.native;
     if (before === undefined || core === undefined) return;
@@ -179,7 +195,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     );
   }
 
-  /** Only a member that failed or left can be forgotten. */
+  /** Only a member that failed or left may get the status `forgotten`. */
   #checkForgetting(observer: SimPeer, record: MemberRecord): void {
     if (this.#isKnown(record) || this.#words.hasLeft(record)) return;
     const what = `forgot ${record.address}, which nobody held to be dead`;
@@ -188,13 +204,13 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
 
   // Removals.
 
-  /** How far back a trouble can explain this removal. */
+  /** Returns how far in the past a fault may lie and still excuse this removal. */
   #explainedMs(observer: SimPeer, address: string, after: MemberRecord): number {
     if (after.status === "live") return OWN_DOUBT_MS + this.#slowerMs;
     return (isTried(observer, address) ? QUALITY_CHECKS_MS : TROUBLE_MS) + this.#slowerMs;
   }
 
-  /** A running member that most peers reached, and that did not stall, is not removed by any well-connected peer. */
+  /** A well-connected peer must not remove a running member that most peers could reach and that did not stall. */
   #checkRemoval(observer: SimPeer, subject: SimPeer, after: MemberRecord): void {
     if (observer.hasYielded || subject.hasYielded) return;
     if (after.status !== "live" && this.#isKnown(after)) return;
@@ -210,7 +226,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     }
     if (isOwnDoubt && this.#mayHaveSlept(observer, withinMs)) return;
     if (2 * reached <= sound) {
-      // After a lie, it is impossible to tell which removals the liar caused.
+      // Do not count after a hostile fault, because it is impossible to know which removals the hostile peer caused.
       if (!this.#wasDeceived) this.doubtfulRemovals += 1;
       return;
     }
@@ -222,14 +238,17 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     );
   }
 
-  /** A peer cannot distinguish a sleep from a clock jump that coincides with broken or silent links. */
+  /**
+   * Whether the observer may believe that its machine was suspended. It cannot distinguish that from a clock jump that
+   * coincides with broken or silent links.
+   */
   #mayHaveSlept(observer: SimPeer, withinMs: number): boolean {
     const sinceMs = this.sim.nowMs - withinMs;
     const clockSetAtMs = this.#clockSetAtMs.get(observer) ?? Number.NEGATIVE_INFINITY;
     return clockSetAtMs > sinceMs && this.#otherFaultAtMs > sinceMs;
   }
 
-  /** True if this declaration was made earlier, and is now only spreading. */
+  /** True if this failure was declared earlier, and the record is merely spreading. */
   #isKnown({ address, generation, incarnation }: MemberRecord): boolean {
     return this.#declarations.get(address)?.has(`${generation} ${incarnation}`) === true;
   }
@@ -239,7 +258,10 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     return subject.isRunning && !subject.isLeaving && subject.native?.own.generation === generation;
   }
 
-  /** True if an observer can reach most of the running peers. A stall is no excuse. */
+  /**
+   * True if the observer can reach most of the healthy peers. A stall of the observer itself is ignored, because it
+   * does not excuse a removal.
+   */
   #isConnected(observer: SimPeer, withinMs: number): boolean {
     if (this.#reach.wasForgotten(observer, withinMs)) return false;
     const { sound, reached } = this.#reach.othersOf(observer, withinMs);
@@ -319,7 +341,8 @@ function isTried(observer: SimPeer, address: string): boolean {
 }
 
 /**
- * True if the generation is too far ahead of the peer's common time for anyone to accept, so that it starts a new one.
+ * True if the record's generation is so far ahead of the cluster's common time that no peer would accept it. Its owner
+ * then starts a new generation.
  */
 function isBeyondBelief(peer: SimPeer, { generation }: MemberRecord): boolean {
   const commonMs = peer.native?.commonMs(peer.host.monotonicMs()) ?? generation;

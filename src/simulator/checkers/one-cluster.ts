@@ -5,7 +5,7 @@ import type { SimPeer } from "../world/sim-peer.js";
 import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 
-/** Assigns peers to clusters by the seeds that their processes were started with. */
+/** Creates the checker. `clusterOf` assigns each peer to a cluster, according to the seeds that it was started with. */
 export function oneClusterChecker(
   sim: Simulator,
   clusterOf: (peer: SimPeer) => number,
@@ -16,7 +16,7 @@ export function oneClusterChecker(
       const subject = sim.peerAt(member.address);
       if (type !== "member-joined" || subject === undefined || !subject.isRunning) return;
       if (clusterOf(subject) === clusterOf(observer)) return;
-      // The record may be of an earlier process at that address.
+      // The listed record may belong to an earlier process at that address.
       const held = observer.native?.records().find(({ address }) => address === member.address);
       if (held !== undefined && held.generation !== subject.native?.own.generation) return;
       const message = `${observer.address} lists ${member.address}, which belongs to another cluster`;

@@ -1,9 +1,13 @@
-// Checks that our peers have not harmed a simulated original, whichever protocol they speak.
+// Checks that our peers, whichever protocol they speak, have not corrupted the state of an "original": a simulated peer
+// of the legacy Go program.
 
 import type { SimOriginal } from "../world/original.js";
 import type { Simulator } from "../world/simulator.js";
 
-/** The harm done to an original: it adopted a foreign record as its own, or lists an address that never ran. */
+/**
+ * Yields a description of each corruption: the original adopted another peer's record as its own, or lists an address
+ * at which no process ever ran.
+ */
 export function* harmDone(sim: Simulator, original: SimOriginal): Generator<string> {
   const { address, name, ownRecord } = original;
   if (ownRecord !== undefined && ownRecord.name !== name) {

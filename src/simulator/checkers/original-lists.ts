@@ -1,5 +1,5 @@
-// Checks the originals' lists of our peers: some time after the last fault they hold each running peer by its name, and
-// no dead one. What originals do to each other is not checked.
+// Checks how the simulated legacy Go peers ("originals") list our peers. Some time after the last fault, they must list
+// each running peer under its current name, and no dead peer. How originals list each other is not checked.
 
 import type { FaultKind, StepObserver } from "../world/observers.js";
 import type { SimOriginal } from "../world/original.js";
@@ -9,17 +9,19 @@ import type { Calm } from "./calm.js";
 import type { Violate } from "./violation.js";
 import type { OwnWordsChecker } from "./written-info.js";
 
-/** An error that lasts this many periods, while nothing happens and our peers agree, will not heal. */
+/** A wrong entry is a violation if it lasts this many ping periods while no fault occurs and our peers agree. */
 const SETTLED_PERIODS = 10;
 /**
- * A peer with no native member to ask, or one that follows the legacy rule, dials once more before it reports
- * a death to legacy peers. For a vanished host that takes some seconds.
+ * Extra time for a second dial. A peer that has no native member to ask, or that uses the legacy protocol, dials a
+ * member once more before it reports its death to legacy peers. For a vanished host that takes several seconds.
  */
 const SECOND_DIAL_MS = 10_000;
-/** Calls on connections that hang silently must time out first. */
+/**
+ * How long to suspend the check after connections were silently dropped, so that the calls hanging on them can time
+ * out.
+ */
 const HANGING_MS = 5_000;
 
-/** The dependencies of {@link OriginalListsChecker}. */
 export interface OriginalListsContext {
   readonly sim: Simulator;
   readonly calm: Calm;
@@ -28,10 +30,12 @@ export interface OriginalListsContext {
   readonly violate: Violate;
 }
 
-/** Checks the lists of all originals once a period. */
+/** Checks the lists of all originals once in each ping period. */
 export class OriginalListsChecker implements StepObserver {
   readonly #context: OriginalListsContext;
-  /** The current errors, and when each was first seen. */
+  /**
+   * The wrong entries, keyed by the addresses of the original and the peer, with the time at which each was first seen.
+   */
   readonly #wrong = new Map<string, number>();
   #lookedAtMs = Number.NEGATIVE_INFINITY;
   #hangingUntilMs = Number.NEGATIVE_INFINITY;
@@ -64,7 +68,10 @@ export class OriginalListsChecker implements StepObserver {
     for (const original of sim.originals) if (this.#isKnown(original)) this.#check(original);
   }
 
-  /** An original that reached no seed, and that no peer has heard of, stays alone for ever. */
+  /**
+   * Whether the original is running and one of our peers lists it. An original that reached no seed, and that no peer
+   * knows, stays alone for ever and is not checked.
+   */
   #isKnown({ address, isRunning }: SimOriginal): boolean {
     const { running } = this.#context.sim;
     return isRunning && running.some((peer) => peer.peer.members().has(address));
@@ -78,11 +85,12 @@ export class OriginalListsChecker implements StepObserver {
       const name = listed.get(peer.advertised);
       const said = peer.isRunning ? words.of(peer)?.name : undefined;
       const key = `${original.address} ${peer.address}`;
-      // If all our peers have restarted and none has met this one, none can report it as dead.
+      // If all our peers have restarted and none remembers this dead peer, none can report it as dead.
       const isKnown =
         said !== undefined || sim.running.some((one) => one.remembers(peer.advertised));
-      // If an original has only had a ping answered, as by a peer that was already leaving, no peer can tell that the
-      // address is not an original. The original passes it on, and the others never dial it.
+      // Tolerate a nameless entry. It arises if the original got only a ping answered, for example by a peer that was
+      // already leaving. Our peers cannot know that this address is not an original, and never dial it, while the
+      // original keeps passing it on.
       const isNameless = name === "" && said === undefined;
       // A leaving peer stays listed until it has handed over its work.
       const isLeaving = peer.isRunning && peer.isLeaving;
@@ -91,7 +99,7 @@ export class OriginalListsChecker implements StepObserver {
     }
   }
 
-  /** Returns true, once, when this error has lasted for `settledMs`. */
+  /** Returns true, only one time, when this wrong entry has lasted for `settledMs`. */
   #isToldNow(key: string, settledMs: number): boolean {
     const { nowMs } = this.#context.sim;
     const sinceMs = this.#wrong.get(key) ?? nowMs;
@@ -113,7 +121,7 @@ export class OriginalListsChecker implements StepObserver {
   }
 }
 
-/** Of two processes at one address, only one is listed. */
+/** Whether another process has taken over this peer's address. Only one process for each address is listed. */
 function isReplaced(peer: SimPeer, { running }: Simulator): boolean {
   if (peer.isRunning) return peer.hasYielded;
   return running.some((other) => other.advertised === peer.advertised);

@@ -1,25 +1,27 @@
-// The records that each simulated peer has written about itself. Others may hold these, and nothing else.
+// Keeps every record that each simulated peer has written about itself. Other peers may hold only these records.
 
 import type { MemberRecord } from "../../membership/core/table/member-record.js";
 import { infoText } from "./info-text.js";
 
-/** The records of one generation. */
+/** What a peer has written about itself in one generation. */
 interface Words {
   incarnation: number;
   version: number;
-  /** The info, by the version that it was written at. */
+  /** The serialised infos written at each version. */
   readonly infos: Map<number, Set<string>>;
-  /** Each name with the version at which it was written. Others keep no more than that of a dead member. */
+  /**
+   * Each name with the version at which it was written. For a dead member, other peers keep only these two fields of
+   * its info.
+   */
   readonly names: Set<string>;
-  /** The incarnations that left. */
+  /** The incarnations in which the peer announced a leave. */
   readonly left: Set<number>;
 }
 
-/** All records that owners have written about themselves. */
 export class OwnerWords {
   readonly #byAddress = new Map<string, Map<number, Words>>();
 
-  /** Adds an owner's own record. */
+  /** Adds a record that a peer has written about itself. */
   note(record: MemberRecord): void {
     const { address, generation, incarnation, version, status } = record;
     const generations = this.#byAddress.get(address) ?? new Map<number, Words>();
@@ -39,7 +41,7 @@ export class OwnerWords {
     return this.#byAddress.get(address)?.get(generation)?.left.has(incarnation) === true;
   }
 
-  /** Describes a part of the record that its owner never wrote; undefined if it wrote all of it. */
+  /** Describes a part of the record that its owner never wrote, or returns undefined if the owner wrote all of it. */
   faultOf(record: MemberRecord): string | undefined {
     const { address, generation, incarnation, version, status } = record;
     const words = this.#byAddress.get(address)?.get(generation);
@@ -64,7 +66,7 @@ export class OwnerWords {
   }
 }
 
-/** Which counter is lower in the later of two records of one member. */
+/** Describes the counter that decreased between two records of one member, or returns undefined if none did. */
 export function fallenBetween(before: MemberRecord, after: MemberRecord): string | undefined {
   if (after.generation !== before.generation) {
     if (after.generation > before.generation) return undefined;
@@ -79,7 +81,10 @@ export function fallenBetween(before: MemberRecord, after: MemberRecord): string
   return undefined;
 }
 
-/** The info in an owner's own record, which it keeps while others hold it as dead. */
+/**
+ * Serialises the info of a peer's own record, including the metadata. The peer keeps its metadata even while its
+ * record's status is not live.
+ */
 export function ownInfoText(record: MemberRecord): string {
   return infoText(record.status === "live" ? record : { ...record, status: "live" });
 }

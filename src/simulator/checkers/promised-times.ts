@@ -1,5 +1,5 @@
-// Checks the promised times: without faults, all peers see an update, a crash, a vanished host, a pause, a leave or a
-// join in time.
+// Checks the protocol's promised latencies. In the absence of other faults, all peers must see an update, a crash, a
+// vanished host, a pause, a leave or a join within the promised time.
 
 import type { FaultKind, StepObserver } from "../world/observers.js";
 import type { SimProcess } from "../world/processes.js";
@@ -11,10 +11,10 @@ import type { Violate } from "./violation.js";
 import type { OwnWordsChecker } from "./written-info.js";
 import { sameInfo } from "./written-info.js";
 
-/** How long the cluster must have been free of faults before an act for its time to be checked. */
+/** An event's latency is checked only if the cluster was free of faults for this long before it. */
 const SETTLED_MS = 5_000;
 
-/** The faults that count as acts which other peers must see. */
+/** Maps each fault kind to the promised event ("act") that other peers must see. */
 const ACTS: Readonly<Partial<Record<FaultKind, PromisedAct>>> = {
   crash: "crash",
   "kill-host": "vanish",
@@ -23,7 +23,6 @@ const ACTS: Readonly<Partial<Record<FaultKind, PromisedAct>>> = {
   restart: "join",
 };
 
-/** The dependencies of {@link PromisedTimesChecker}. */
 export interface PromisedTimesContext {
   readonly sim: Simulator;
   readonly calm: Calm;
@@ -32,7 +31,7 @@ export interface PromisedTimesContext {
   readonly violate: Violate;
 }
 
-/** Checks the time of each act in a calm cluster. */
+/** Checks the latency of each act that occurs in a cluster without other faults. */
 export class PromisedTimesChecker implements StepObserver {
   readonly #context: PromisedTimesContext;
 
@@ -44,7 +43,7 @@ export class PromisedTimesChecker implements StepObserver {
     this.#begin("update", peer, 0);
   }
 
-  /** Called before the fault happens; `calm` counts it afterwards. */
+  /** This is called before `calm` has counted the fault, so the expected fault count is one higher. */
   onFault(kind: FaultKind, [process]: readonly SimProcess[]): void {
     const act = ACTS[kind];
     if (act === undefined || !(process instanceof SimPeer)) return;
@@ -56,7 +55,7 @@ export class PromisedTimesChecker implements StepObserver {
     if (subject.native === undefined && act !== "join") return;
     if (sim.running.some(({ hasYielded }) => hasYielded)) return;
     if (!calm.isFor(SETTLED_MS) || !sim.agrees) return;
-    // Of two at one address, only one is listed.
+    // Skip the check if two processes share the address, because only one of them is listed.
     if (sim.peers.some((peer) => peer !== subject && peer.advertised === subject.advertised))
       return;
     if (act === "join" && !this.#hasSeed(subject)) return;
@@ -78,7 +77,10 @@ export class PromisedTimesChecker implements StepObserver {
     this.#afterDrain(act, subject, withinMs, check);
   }
 
-  /** The time of a leave counts from when the peer has finished its requests. */
+  /**
+   * Schedules the check after `delayMs`. For a leave, the delay starts when the peer has finished draining its
+   * requests.
+   */
   #afterDrain(act: PromisedAct, subject: SimPeer, delayMs: number, check: () => void): void {
     const { sim } = this.#context;
     const look = (): void => {
@@ -89,7 +91,7 @@ export class PromisedTimesChecker implements StepObserver {
     else sim.after(delayMs, check);
   }
 
-  /** A peer without a running seed must wait until another dials it. */
+  /** Whether one of the peer's seeds is running. Otherwise it cannot join until another peer dials it. */
   #hasSeed(subject: SimPeer): boolean {
     const { sim } = this.#context;
     return subject.seedAddresses.some((address) => sim.peerAt(address)?.isRunning === true);

@@ -1,5 +1,5 @@
-// The promises in numbers: the table of docs/internals/membership-protocol.md under "Promises". They are not taken
-// from the core, or a core that broke a promise would be checked against its own behaviour.
+// The numbers from the table under "Promises" in docs/internals/membership-protocol.md. They are deliberately not
+// imported from the core, because a core that broke a promise would then be checked against its own behaviour.
 
 /** The peer settings and network properties that the times depend on. */
 export interface PromiseBasis {
@@ -9,38 +9,39 @@ export interface PromiseBasis {
   readonly roundTripMs: number;
 }
 
-/** An act that all peers must see within a promised time. */
+/** An event that all peers must see within a promised time. */
 export type PromisedAct = "update" | "crash" | "vanish" | "pause" | "leave" | "join";
 
-/** Tombstones expire at multiples of this, so that peers forget together. */
+/** Tombstones expire at multiples of this, so that all peers drop them at the same time. */
 export const EXPIRY_STEP_MINUTES = 10;
-/** A process notices a stall that exceeds a ping period by this much. */
+/** A process must detect a stall that exceeds a ping period by this much. */
 export const NOTICED_STALL_MS = 1_000;
 
-/** The time after its last pause within which the members of a crowded machine are on all lists. */
+/** The members on an overloaded machine must be on all lists again within this time after its last pause. */
 export const OVERLOAD_ENDS_MS = 60_000;
 
-/** The longest pause between two dials of a seed that answers. */
+/** The longest interval between two dials of a seed that answers. */
 export const SEED_REDIAL_MS = 45_000;
 
-/** The time within which all healthy peers see an act. */
+/** Returns the time within which all healthy peers must see an act. */
 export function promisedMs(act: PromisedAct, basis: PromiseBasis): number {
   const { pingPeriodMs, probeTimeoutMs, roundTripMs } = basis;
   switch (act) {
     case "update":
     case "leave":
-      // Pushed at once, over a few links one after the other.
+      // The change is pushed immediately, and crosses a few links in sequence.
       return 100 + 6 * roundTripMs;
     case "join":
-      // A seed answers, and the newcomer is pushed as an update is.
+      // A seed answers, and the new member's record is then pushed like an update.
       return 1_000 + 12 * roundTripMs;
     case "crash":
-      // Broken links and a closed port. In a cluster of two, no watcher confirms it.
+      // A crash is detected by its broken links and closed port. The ping period allows for a cluster of two, where no
+      // other watcher can confirm it.
       return 1_000 + pingPeriodMs + 12 * roundTripMs;
     case "vanish":
     case "pause":
-      // A watcher's next probe, its timeout, and the longest suspicion: that of a peer which hears nobody else, and so
-      // has longer timeouts.
+      // The sum of the wait for a watcher's next probe, the probe's timeout, and the longest suspicion. That is the
+      // suspicion of a peer that receives nothing from any other member, and so uses longer timeouts.
       return (
         2 * pingPeriodMs +
         4 * probeTimeoutMs +
@@ -51,17 +52,17 @@ export function promisedMs(act: PromisedAct, basis: PromiseBasis): number {
   }
 }
 
-/** The time after the last fault within which all peers list each other, apart from any rejoin back-off. */
+/** Returns the time after the last fault within which all peers must list each other, excluding any rejoin back-off. */
 export function recoveryMs(pingPeriodMs: number): number {
   return 10_000 + 10 * pingPeriodMs;
 }
 
-/** The rejoin back-off of a member whose own network made it fail this many times. */
+/** Returns the rejoin back-off of a member that has failed this many times because of its own network. */
 export function rejoinBackoffMs(failures: number): number {
   return failures < 2 ? 0 : Math.min(300_000, 10_000 * 2 ** (failures - 2));
 }
 
-/** The number of watchers that must find a member silent for it to be declared failed at once. */
+/** Returns how many of a member's watchers must find it silent for it to be declared failed immediately. */
 export function mostOf(watchers: number): number {
   return Math.max(1, Math.ceil(watchers / 2));
 }

@@ -1,22 +1,22 @@
-// Tracks which processes could reach each other, and which stalled, now and in the recent past. That separates a false
-// removal from a justified one.
+// Tracks which processes could reach each other, and which were stalled, now and in the recent past. The checkers use
+// this to distinguish a false removal from a justified one.
 
 import type { SimProcess } from "../world/processes.js";
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Simulator } from "../world/simulator.js";
 
-/** A backlog that counts as a stall: of work, or of bytes on a narrow line. */
+/** A process counts as stalled if its CPU backlog, or its send backlog on a slow link, is longer than this. */
 const STALL_MS = 100;
 
-/** The recent past of all paths and processes. */
+/** The recent fault history of all network paths and processes. */
 export class Reach {
   readonly #sim: Simulator;
   readonly #clusterOf: (peer: SimPeer) => number;
-  /** When each process was last in trouble. */
+  /** When each process was last stalled or affected by a fault. */
   readonly #troubles = new Map<SimProcess, number>();
-  /** When all connections of each process were last forgotten. */
+  /** When all connections of each process were last dropped silently (the fault `forget`). */
   readonly #forgotten = new Map<SimProcess, number>();
-  /** When each path was last faulty, by its hosts' indexes. */
+  /** When each path was last faulty, keyed by the indexes of its two hosts. */
   readonly #faults = new Map<string, number>();
 
   constructor(sim: Simulator, clusterOf: (peer: SimPeer) => number = () => 0) {
@@ -29,12 +29,15 @@ export class Reach {
     this.#troubles.set(process, this.#sim.nowMs);
   }
 
-  /** Records that all of a process's connections went dead without notice. */
+  /** Records that all of a process's connections were dropped silently. */
   noteForgotten(process: SimProcess): void {
     this.#forgotten.set(process, this.#sim.nowMs);
   }
 
-  /** True if that happened recently. Most peers cannot reach it until the links are reopened, which takes longer. */
+  /**
+   * True if the process's connections were dropped silently within twice `withinMs`. The window is doubled because most
+   * peers cannot reach the process until the links have been reopened.
+   */
   wasForgotten(process: SimProcess, withinMs: number): boolean {
     const atMs = this.#forgotten.get(process) ?? Number.NEGATIVE_INFINITY;
     return this.#sim.nowMs - atMs <= 2 * withinMs;
@@ -50,7 +53,7 @@ export class Reach {
     }
   }
 
-  /** True if a process ran without a stall for the whole window. */
+  /** True if the process ran without a stall or fault during the last `withinMs`. */
   wasSound(process: SimProcess, withinMs: number): boolean {
     const { host } = process;
     if (!host.isRunning || host.isPaused || host.isBlocked || host.cpuFactor !== 1) return false;
@@ -61,7 +64,7 @@ export class Reach {
     return this.#sim.nowMs - (this.#troubles.get(process) ?? Number.NEGATIVE_INFINITY) > withinMs;
   }
 
-  /** True if the path between two processes worked both ways for the whole window. */
+  /** True if the path between two processes worked in both directions during the last `withinMs`. */
   wasWhole(a: SimProcess, b: SimProcess, withinMs: number): boolean {
     if (this.#isFaulty(a, b) || this.#isFaulty(b, a)) return false;
     const { nowMs } = this.#sim;
@@ -71,7 +74,8 @@ export class Reach {
   }
 
   /**
-   * Counts the other peers of its cluster that were sound for the whole window, and those of them that it could reach.
+   * Counts the other peers in the process's cluster that were healthy during the last `withinMs` (`sound`), and how
+   * many of them it could reach throughout (`reached`).
    */
   othersOf(process: SimPeer, withinMs: number): { sound: number; reached: number } {
     let [sound, reached] = [0, 0];

@@ -1,5 +1,5 @@
-// Checks the time to recover: once all faults have ended, every running member is listed by all within a bound. Only a
-// member whose own network was bad may add a rejoin back-off.
+// Checks the recovery time: after all faults have ended, every running member must be listed by all peers within a
+// bound. The bound is extended by a rejoin back-off only for a member whose own network was faulty.
 
 import type { TableChange } from "../../membership/core/table/membership-table.js";
 import type { FaultKind, StepObserver } from "../world/observers.js";
@@ -10,13 +10,22 @@ import { OVERLOAD_ENDS_MS, recoveryMs, rejoinBackoffMs, SEED_REDIAL_MS } from ".
 import type { Reach } from "./reach.js";
 import type { Violate } from "./violation.js";
 
-/** A failure counts towards the back-off if this many live members (or all of fewer) missed the member's probes. */
+/**
+ * A member's failure counts towards its rejoin back-off if this many live members did not answer its probes, or all of
+ * them if there are fewer.
+ */
 const FEW_SILENT = 3;
-/** How long a fault can explain a missed probe: the member's memory of misses, and the life of a hanging link. */
+/**
+ * How long a fault can explain a missed probe. This covers how long a member remembers misses, and how long a dead link
+ * can hang.
+ */
 const MISS_MEMORY_MS = 30_000;
-/** Faults that make probes late although no path is cut. */
+/** Faults that delay probes although no network path is cut. */
 const HINDRANCES: ReadonlySet<FaultKind> = new Set(["block", "slow", "narrow", "forget", "sleep"]);
-/** Faults that can earn a member on a crowded machine a rejoin back-off. A lack of CPU must not. */
+/**
+ * Faults that may justify a rejoin back-off for a member on an overloaded machine. A mere lack of CPU must not cause
+ * one.
+ */
 const LINE_FAULTS: ReadonlySet<FaultKind> = new Set([
   "cut",
   "refuse",
@@ -28,7 +37,6 @@ const LINE_FAULTS: ReadonlySet<FaultKind> = new Set([
   "hostile",
 ]);
 
-/** The dependencies of {@link RecoveryChecker}. */
 export interface RecoveryContext {
   readonly sim: Simulator;
   readonly reach: Reach;
@@ -42,15 +50,15 @@ interface Absence {
   readonly subject: SimPeer;
 }
 
-/** Watches the failures of each member, and then checks how soon all lists are whole. */
+/** Tracks the failures of each member, and then checks how soon all member lists are complete again. */
 export class RecoveryChecker implements StepObserver {
   readonly #context: RecoveryContext;
-  /** The incarnations in which each process may have failed through its own network. */
+  /** For each peer, the incarnations in which it may have failed because of its own network. */
   readonly #failures = new Map<SimPeer, Set<number>>();
-  /** The members that each peer saw fail on the other side of a split, since the latest fault began. */
+  /** For each peer, the members that it saw fail on the other side of a split since the latest fault began. */
   readonly #splitOff = new Map<SimPeer, Set<SimPeer>>();
   readonly #hindered = new Set<SimProcess>();
-  /** A liar invents members, which miss everyone's probes. */
+  /** Whether a hostile peer has acted. It may invent members, and all probes to those members fail. */
   #wasDeceived = false;
   #hadLineFault = false;
   #isChanged = false;
@@ -95,7 +103,8 @@ export class RecoveryChecker implements StepObserver {
     const startMs = sim.nowMs;
     const absences = (): Absence[] => groups().flatMap(absencesAmong);
     if (this.#runUntilWhole(absences, startMs)) return;
-    // Peers that do not remember each other meet only through a seed.
+    // Allow extra time if no peer remembers a missing member, because such peers can find each other only through a
+    // seed.
     if (!absences().some(isRemembered) && this.#runUntilWhole(absences, startMs + SEED_REDIAL_MS)) {
       return;
     }
@@ -106,7 +115,10 @@ export class RecoveryChecker implements StepObserver {
     violate("recovery", `${observer} does not list ${subject} ${when}`, { observer, subject });
   }
 
-  /** Call it when all faults have ended on crowded machines. It checks the lists when their time is up. */
+  /**
+   * Schedules a check that all lists are complete after `OVERLOAD_ENDS_MS`. Call it when all faults on overloaded
+   * machines have ended.
+   */
   expectOverloadEnds(groups: () => readonly (readonly SimPeer[])[]): void {
     const { sim, violate } = this.#context;
     if (this.#hadLineFault || !sim.network.isSound) return;
@@ -121,7 +133,10 @@ export class RecoveryChecker implements StepObserver {
     });
   }
 
-  /** The bound grows if a member learns of another failure meanwhile. */
+  /**
+   * Advances time until no member is missing from any list, and returns false if the bound passes first. The bound is
+   * recomputed in the loop, because it grows if a member learns of another failure of its own.
+   */
   #runUntilWhole(absences: () => readonly Absence[], sinceMs: number): boolean {
     const { sim } = this.#context;
     const isWhole = (): boolean => {
@@ -144,7 +159,10 @@ export class RecoveryChecker implements StepObserver {
     return sim.network.isSound ? boundMs : 2 * boundMs;
   }
 
-  /** True if enough members may have missed this peer's probes. Its own stalls and a split do not count. */
+  /**
+   * True if this peer's probes may have gone unanswered at enough members to justify a rejoin back-off. The peer's own
+   * pauses and a split do not count.
+   */
   #hadBadNetwork(peer: SimPeer): boolean {
     if (this.#wasDeceived || this.#hindered.has(peer)) return true;
     const { sim, reach, pingPeriodMs } = this.#context;
@@ -169,7 +187,7 @@ function absencesAmong(group: readonly SimPeer[]): Absence[] {
   });
 }
 
-/** A peer keeps dialling the members that it holds as failed. */
+/** Whether the observer remembers the missing member as failed, and so keeps dialling it. */
 function isRemembered({ observer, subject }: Absence): boolean {
   return observer.peer.detail(subject.advertised)?.status === "failed";
 }

@@ -1,23 +1,29 @@
-// Checks that some time after the last fault, a cluster has as few messages, dials and suspicions as one that never had
-// any. Permanent differences, flapping and endless redials all show in that cost.
+// Checks that, some time after the last fault, a cluster has as few messages, dials and suspicions as a cluster that
+// never had a fault. Permanent disagreement, flapping and endless redials all show up as extra traffic.
 
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 
-/** A cluster is watched for this many ping periods, and for at least this time. */
+/** An idle cluster is observed for this many ping periods, and for at least `WATCHED_MS`. */
 const WATCHED_PERIODS = 20;
 const WATCHED_MS = 10_000;
-/** The messages that a peer at rest sends per period: its exchanges, and its answers to those of others. */
+/**
+ * The messages that an idle peer may send in each ping period: its own exchanges, and its answers to other peers'
+ * exchanges.
+ */
 const MESSAGES_PER_PERIOD = 6;
 /** An extra allowance for an exchange with a non-neighbour, and a few dials. */
 const MESSAGES_MORE = 40;
-/** A peer's dials: to failed members, to seeds that are not members, and to non-neighbours. */
+/** The dials allowed to an idle peer: to failed members, to seeds that are not members, and to non-neighbours. */
 const DIALS_PER_SECOND = 0.5;
 const DIALS_MORE = 8;
-/** A peer with more dead members than this also dials that many of the latest, every two seconds. */
+/** A peer that has more dead members than this may also redial this many of the most recent ones every two seconds. */
 const RECENTLY_LOST = 4;
-/** A seed that has gone is redialled at least once a second, so that it is found when it restarts. */
+/**
+ * The extra dials allowed for each seed that is down. Such a seed is redialled at least once a second, so that it is
+ * found when it restarts.
+ */
 const GONE_SEED_DIALS_PER_SECOND = 2;
 
 /** One peer's activity counters. */
@@ -28,14 +34,20 @@ interface Done {
   readonly records: number;
 }
 
-/** A cluster that is watched while nothing happens in it. */
+/**
+ * Measures the activity of a cluster that should be idle. Create it with `CheckerSet.watchRest`, advance time by at
+ * least `leastMs`, and call `check`.
+ */
 export class RestWatch {
   readonly #sim: Simulator;
   readonly #pingPeriodMs: number;
   readonly #violate: Violate;
   readonly #startMs: number;
   readonly #before: ReadonlyMap<SimPeer, Done>;
-  /** The peers that have yielded their address. If one resumes, the cluster is no longer at rest. */
+  /**
+   * The peers that have yielded their address. If one of them resumes, the cluster is not idle, and the check is
+   * skipped.
+   */
   readonly #still: readonly SimPeer[];
 
   constructor(sim: Simulator, pingPeriodMs: number, violate: Violate) {
@@ -50,12 +62,12 @@ export class RestWatch {
     this.#before = new Map(peers.map((peer) => [peer, doneBy(peer)]));
   }
 
-  /** The minimum time to watch. */
+  /** The minimum virtual time to let pass before calling `check`. */
   get leastMs(): number {
     return Math.max(WATCHED_MS, WATCHED_PERIODS * this.#pingPeriodMs);
   }
 
-  /** Reports any activity beyond that of a cluster at rest since the watch began. */
+  /** Records a violation for each peer whose activity since the watch began exceeds that of an idle cluster. */
   check(): void {
     if (this.#still.some((peer) => peer.isRunning && !peer.hasYielded)) return;
     for (const [peer, was] of this.#before) if (peer.isRunning) this.#checkPeer(peer, was);
@@ -82,17 +94,17 @@ export class RestWatch {
 
   #most(watchedMs: number) {
     const { originals, network, processes } = this.#sim;
-    // Each original is asked, and asks, by calls of its own dialect.
+    // Allow for the legacy protocol's calls to and from each simulated legacy peer.
     const calls = originals.length * watchedMs * 0.02;
     const periods = watchedMs / this.#pingPeriodMs;
-    // With packet loss, suspicions come and go. A dead link is found only when it is next used, which may be a minute
-    // later.
+    // Suspicions are allowed with packet loss, and after connections were dropped silently. A dead link is detected
+    // only when it is next used, which may be a minute later.
     const hasDeadLinks = processes.some(({ host }) => host.forgottenAtMs > 0);
     return {
       messages: MESSAGES_PER_PERIOD * periods + MESSAGES_MORE + calls * this.#before.size,
       dials: (DIALS_PER_SECOND * watchedMs) / 1_000 + DIALS_MORE + calls,
-      // An original may only now find that its connection to a vanished machine is dead. It deletes whichever peer is
-      // there by then, and that peer refutes it: once for each such pair.
+      // A legacy peer may detect only now that its connection to a vanished machine is dead. It then deletes the peer
+      // that runs at that address, and that peer refutes the deletion. Allow one such change for each pair.
       records: originals.length * this.#before.size,
       suspicions: network.isSound && !hasDeadLinks ? 0 : Number.POSITIVE_INFINITY,
     };

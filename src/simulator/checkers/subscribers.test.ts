@@ -1,4 +1,4 @@
-// A subscriber's account: which events may follow which.
+// Tests which sequences of topic events `SubscriberAccount` accepts.
 
 import { expect, test } from "vitest";
 import type { TopicEvent } from "../../topics/subscription.js";
@@ -40,7 +40,7 @@ test.each([
   ["a gap that tells how many are missing", [message(1), gap(3), message(5)]],
   ["two gaps", [message(1), gap(1), gap(2), message(5)]],
   ["another boot", [message(4), gap(0, "publisher-restarted"), message(1, "b")]],
-])("accepts: %s", (_, events) => {
+])("SubscriberAccount accepts a valid sequence of topic events: %s", (_, events) => {
   const account = new SubscriberAccount();
   expect(events.map((event) => account.onEvent(event)).filter(Boolean)).toEqual([]);
 });
@@ -51,7 +51,7 @@ test.each([
   ["an earlier one", [message(3), message(2)], /after number 3/],
   ["one missing without a gap", [message(1), message(3)], /that 0 are missing .* and 1 are/],
   ["a gap that tells too few", [message(1), gap(1), message(4)], /that 1 are missing .* and 2 are/],
-])("rejects: %s", (_, events, expected) => {
+])("SubscriberAccount rejects an invalid sequence of topic events: %s", (_, events, expected) => {
   const account = new SubscriberAccount();
   expect(events.map((event) => account.onEvent(event)).at(-1)).toMatch(expected);
 });

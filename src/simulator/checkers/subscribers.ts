@@ -1,19 +1,26 @@
-// Checks what a subscriber gets from each publisher: every message once and in order, or a gap with the number missed.
+// Checks what a subscriber receives from each publisher: every message exactly once and in order, or a gap with the
+// number of missed messages.
 
 import type { TopicEvent } from "../../topics/subscription.js";
 
-/** One subscriber's account of what it was given. */
+/**
+ * Checks the events that one topic subscriber receives. Pass each event to `onEvent`, which reports duplicates,
+ * reordering, and losses without a gap.
+ */
 export class SubscriberAccount {
-  /** The last sequence number of each boot of a publisher. */
+  /** The last sequence number received from each process instance of a publisher. */
   readonly #last: Map<string, number>;
-  /** The messages that gaps reported missing since each publisher's last message. */
+  /** For each publisher, the number of messages that gaps have reported as missing since its last message. */
   readonly #missed: Map<string, number>;
-  /** The publishers for which a gap of unknown count came since their latest boot began. */
+  /** The publishers for which a gap of unknown size has arrived since their last known restart. */
   readonly #uncounted: Set<string>;
-  /** Each publisher's latest boot from which a message came. */
+  /** For each publisher, the latest process instance from which a message has arrived. */
   readonly #boots: Map<string, number>;
 
-  /** With `before`, the account continues from that one, for a subscriber that resumes. */
+  /**
+   * Creates an account. For a subscriber that resumes from a cursor, pass its earlier account as `before` to continue
+   * from that state.
+   */
   constructor(before?: SubscriberAccount) {
     this.#last = new Map(before === undefined ? [] : before.#last);
     this.#missed = new Map(before === undefined ? [] : before.#missed);
@@ -21,13 +28,16 @@ export class SubscriberAccount {
     this.#boots = new Map(before === undefined ? [] : before.#boots);
   }
 
-  /** Whether it got this message, a later one, or a gap that may cover it. */
+  /**
+   * Returns whether the subscriber has received the message with this id, a later message from the same publisher, or a
+   * gap that may cover it.
+   */
   knows(id: string): boolean {
     const { log, from, sequence } = placeOf(id);
     return (this.#last.get(log) ?? 0) + (this.#missed.get(from) ?? 0) >= sequence;
   }
 
-  /** Records an event. Returns what is wrong with it, if anything. */
+  /** Records an event. Returns a description of the violation if the event is invalid, and undefined otherwise. */
   onEvent(event: TopicEvent<unknown>): string | undefined {
     if (event.type !== "gap") return this.#onMessage(event.id);
     if (event.countUnknown) this.#uncounted.add(event.from);
@@ -46,17 +56,19 @@ export class SubscriberAccount {
     const told = this.#missed.get(from) ?? 0;
     this.#last.set(log, Math.max(sequence, last ?? 0));
     this.#missed.delete(from);
-    // Messages published before it subscribed are not a gap.
+    // The first message may have any number, because messages published before the subscription are not reported as a
+    // gap.
     if (last === undefined) return undefined;
     if (sequence <= last) return `was given ${id} after number ${last}`;
     const missing = sequence - last - 1;
-    // A gap does not name its boot, and may belong to an earlier one.
+    // Gaps may report more than is missing here, because a gap does not identify its process instance and may belong to
+    // an earlier one.
     if (missing <= told) return undefined;
     return `was told that ${told} are missing before ${id}, and ${missing} are`;
   }
 }
 
-/** Splits a message id into its publisher, boot and sequence number. */
+/** Splits a message id into its publisher, process instance ID and sequence number. */
 function placeOf(id: string) {
   const [from = "", boot = "", sequence] = id.split("/");
   return {

@@ -1,4 +1,5 @@
-// False reports of a peer about itself: a sound peer is made to give each, and the checker must catch it.
+// Tests `TruthChecker`: a healthy peer is mocked to report something false about itself, and the checker must detect
+// it.
 
 import { expect, test, vi } from "vitest";
 import type { QueueName } from "../../peer/engine/stats.js";
@@ -6,7 +7,7 @@ import type { PeerHealth } from "../../peer/network/peer-health.js";
 import { Simulator } from "../world/simulator.js";
 import { TruthChecker } from "./truth.js";
 
-/** A small converged cluster, and the checker's violations for one of its peers. */
+/** Creates a small converged cluster, and a function that returns the checker's violations for one of its peers. */
 function cluster() {
   const sim = new Simulator({ seed: 1, peers: 3, start: "converged" });
   const violations: string[] = [];
@@ -22,7 +23,7 @@ function cluster() {
   return { sim, one, check };
 }
 
-test("a correct health report passes, joined or not", () => {
+test("the truth checker accepts a correct health report, whether or not the peer has joined", () => {
   const { sim, one, check } = cluster();
   expect(one.peer.health().isJoined).toBe(true);
   expect(check()).toEqual([]);
@@ -33,14 +34,14 @@ test("a correct health report passes, joined or not", () => {
   expect(check()).toEqual([]);
 });
 
-test("a joined peer must not report a reason for not having joined", () => {
+test("the truth checker reports a joined peer whose health gives a reason for not having joined", () => {
   const { one, check } = cluster();
   const health: PeerHealth = { isJoined: true, score: 0, reason: "its seeds are silent" };
   vi.spyOn(one.peer, "health").mockReturnValue(health);
   expect(check()).toEqual([expect.stringMatching(/^truth: .* its seeds are silent$/)]);
 });
 
-test("a peer that has not joined must report a reason", () => {
+test("the truth checker reports a peer that has not joined but gives no reason", () => {
   const { sim, one, check } = cluster();
   sim.crash(sim.peer(0));
   sim.crash(sim.peer(2));
@@ -50,7 +51,7 @@ test("a peer that has not joined must report a reason", () => {
 });
 
 test.each<QueueName>(["unsentBytes", "links"])(
-  "the queue %s must stay within its limit",
+  "the truth checker reports a peer whose queue %s exceeds its limit",
   (name) => {
     const { one, check } = cluster();
     const stats = one.peer.stats();

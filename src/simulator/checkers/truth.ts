@@ -1,4 +1,5 @@
-// Checks that `health`, `stats` and `explain` are true, against the peer's list and the simulation's own knowledge.
+// Checks that the results of `health`, `stats` and `explain` are correct, by comparing them with the peer's member list
+// and with the simulator's own knowledge.
 
 import type { Member, MemberEvent } from "../../membership/core/table/member.js";
 import type { ExplainedStep } from "../../peer/engine/explained-step.js";
@@ -11,16 +12,15 @@ import type { Simulator } from "../world/simulator.js";
 import { NOTICED_STALL_MS } from "./promises.js";
 import type { Violate } from "./violation.js";
 
-/** One step in this many is checked, and proportionally fewer in large clusters. */
+/** The checks run once in this many steps, and proportionally less often in large clusters. */
 const SAMPLE_STEPS = 97;
 const SMALL_CLUSTER = 8;
 /** With more dead members than this, `explain` may have no history for some. */
 const EXPLAINED_MEMBERS = 200;
 
-/** The application's own topics may exceed the limit. */
+/** Queues that may exceed their limit. The application's own topics are allowed beyond the topic limit. */
 const MAY_BE_MORE: ReadonlySet<string> = new Set<QueueName>(["topics"]);
 
-/** The dependencies of {@link TruthChecker}. */
 export interface TruthContext {
   readonly sim: Simulator;
   readonly pingPeriodMs: number;
@@ -34,7 +34,7 @@ export class TruthChecker implements StepObserver {
   readonly #paused = new Map<SimPeer, { readonly atMs: number; readonly stalls: number }>();
   /** Peers that see all others as failed. */
   readonly #lone = new Set<SimPeer>();
-  /** Peers that saw all others leave, and so are the whole cluster. */
+  /** Peers that saw all other members leave, and so count as joined although they are alone. */
   readonly #last = new Set<SimPeer>();
   readonly #sampleSteps: number;
   #steps = 0;
@@ -55,7 +55,7 @@ export class TruthChecker implements StepObserver {
       if (peer === undefined || !peer.isRunning || peer.isLeaving) continue;
       if (kind === "pause" && !peer.host.isPaused) this.#onPaused(peer);
       if (kind === "resume") this.#onResumed(peer);
-      // Its clock may not count the sleep, and so it may not notice any of it.
+      // Expect no stall after a suspension. The peer's clock may not advance during it, so the peer may not notice it.
       if (kind === "sleep") this.#paused.delete(peer);
     }
   }
@@ -75,7 +75,7 @@ export class TruthChecker implements StepObserver {
     this.#paused.delete(peer);
   }
 
-  /** Compares a peer's reports about itself with its list. */
+  /** Checks a peer's health, statistics and explanations against its member list. */
   check(peer: SimPeer): void {
     if (!peer.isRunning || peer.isLeaving) return;
     this.#checkHealth(peer);
@@ -92,13 +92,15 @@ export class TruthChecker implements StepObserver {
       this.#tell(peer, `${peer.address} says that it ${what}`);
     }
     const isListed = !peer.hasYielded && (peer.native?.own.status ?? "live") === "live";
-    // We cannot know here whether an operator forgot them, or they expired.
+    // Skip the check if the lone peer has no failed members left, because we cannot know whether an operator removed
+    // them or their records expired.
     if (this.#lone.has(peer) && !peer.peer.details().some(({ status }) => status === "failed"))
       return;
     const isLone = this.#lone.has(peer) || (peer.hasSeeds && !this.#last.has(peer));
     const isAlone = peer.listSize === 1 && isLone;
     if (isJoined === (isListed && !isAlone)) return;
-    // The first member: each seed answered and led to nobody else, or it is a name that lists this peer.
+    // A lone peer is joined if it is the first member: each seed either answered and knew no other member, or is a name
+    // that lists this peer.
     const isAnswered = peer.peer
       .seeds()
       .every(
@@ -133,7 +135,7 @@ export class TruthChecker implements StepObserver {
     }
   }
 
-  /** Each dead member has a history, whose end matches its status. */
+  /** Each dead member must have a history whose last status change matches its current status. */
   #checkExplained(peer: SimPeer): void {
     const dead = peer.peer.details().filter(({ status }) => status !== "live");
     if (dead.length > EXPLAINED_MEMBERS) return;
@@ -176,17 +178,17 @@ export class TruthChecker implements StepObserver {
   }
 }
 
-/** The steps that can end a member's listing. */
+/** The history steps that can remove a member from the list. */
 const ENDS: ReadonlySet<string> = new Set(["changed", "declared-failed", "out-of-reach"]);
 
-/** True if the steps end in the member's shown status. */
+/** True if the last status change in the history matches the member's reported status. */
 function tellsOf({ status }: Member, steps: readonly ExplainedStep[]): boolean {
   const last = steps.findLast(({ type }) => ENDS.has(type));
   if (last?.type === "changed") return last.status === status;
   return last !== undefined && status === "failed";
 }
 
-/** A publisher keeps its messages until they are confirmed, whatever `maxRetainedBytes` says. */
+/** Returns the size of a publisher's unconfirmed messages, which it keeps even beyond `maxRetainedBytes`. */
 function unconfirmedBytesOf(peer: SimPeer): number {
   return peer.topicLogs
     .flatMap(({ log }) => [...log.from(log.pinnedFrom ?? log.head + 1)])

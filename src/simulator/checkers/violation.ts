@@ -1,6 +1,6 @@
 // The invariants that the checkers watch, and the violations that they report.
 
-/** What must hold of the state of peers after every step. */
+/** Invariants of the peers' internal state, which must hold after every step. */
 const STATE_INVARIANTS = [
   "owner-writes",
   "returns-by-itself",
@@ -12,7 +12,7 @@ const STATE_INVARIANTS = [
   "original-unharmed",
 ] as const;
 
-/** What is promised to applications and operators. */
+/** Guarantees to applications and operators. */
 const PROMISES = [
   "own-words",
   "event-stream",
@@ -27,16 +27,22 @@ const PROMISES = [
   "one-cluster",
 ] as const;
 
-/** What is promised of messages and keys: only applications that publish and ask can tell. */
+/**
+ * Guarantees about messages and keys, which can be checked only by simulated applications that publish and send
+ * requests.
+ */
 const MESSAGE_PROMISES = ["messages", "questions", "owners", "state", "shards", "store"] as const;
 
-/** The invariants, by the names that docs/internals/simulation.md explains them under. */
+/** The names of all invariants that the simulator checks. docs/internals/simulation.md explains each. */
 export const INVARIANTS = [...STATE_INVARIANTS, ...PROMISES, ...MESSAGE_PROMISES] as const;
 
-/** One of {@link INVARIANTS}. */
+/** The name of one of the {@link INVARIANTS}. */
 export type Invariant = (typeof INVARIANTS)[number];
 
-/** The invariants that a lying member may break, until all agree again after it has ended. */
+/**
+ * The invariants that a hostile member may break. Their violations are ignored until it has stopped and all peers agree
+ * again.
+ */
 export const DECEIVED: ReadonlySet<Invariant> = new Set([
   "owner-writes",
   "returns-by-itself",
@@ -47,17 +53,17 @@ export const DECEIVED: ReadonlySet<Invariant> = new Set([
   "clock",
   "one-cluster",
   "shards",
-  // The history is bounded, and soon fills with the members that the liar invented.
+  // The history behind `explain` is bounded, and soon fills with the members that the hostile peer invented.
   "truth",
 ]);
 
-/** An invariant that did not hold. */
+/** A record of an invariant that was violated during a simulation. */
 export interface Violation {
   /** The invariant that was violated. */
   readonly invariant: Invariant;
   /** The virtual time of the violation, in milliseconds. */
   readonly atMs: number;
-  /** A readable description. */
+  /** A human-readable description of the violation. */
   readonly message: string;
   /** The address of the peer that broke the invariant, if any. */
   readonly observer?: string | undefined;
@@ -71,5 +77,5 @@ export interface Concerned {
   readonly subject?: string | undefined;
 }
 
-/** Notes that an invariant did not hold. */
+/** Records a violation of an invariant. */
 export type Violate = (invariant: Invariant, message: string, concerned?: Concerned) => void;

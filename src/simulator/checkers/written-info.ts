@@ -1,5 +1,5 @@
-// Checks that the info which an application writes is its peer's own at once, and eventually in every other list. It
-// compares with what the application wrote, never with a core's copy.
+// Checks that the info which an application writes appears immediately at its own peer, and eventually in every other
+// peer's list. It compares against what the application wrote, never against a core's copy.
 
 import type { PeerInfo } from "../../base/core/record.js";
 import type { StepObserver } from "../world/observers.js";
@@ -7,7 +7,7 @@ import type { SimPeer } from "../world/sim-peer.js";
 import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 
-/** The latest info that each application wrote. */
+/** Remembers the latest info that each application wrote, and compares the peers' lists with it. */
 export class OwnWordsChecker implements StepObserver {
   readonly #violate: Violate;
   readonly #words = new Map<SimPeer, PeerInfo>();
@@ -29,7 +29,10 @@ export class OwnWordsChecker implements StepObserver {
     this.#fresh.add(peer);
   }
 
-  /** The legacy protocol has no place for metadata. */
+  /**
+   * Records a write. For a peer that uses the legacy protocol, only the name is expected, because that protocol carries
+   * no metadata.
+   */
   onInfoWritten(peer: SimPeer, info: PeerInfo): void {
     this.#words.set(peer, peer.core === undefined ? info : { name: info.name });
     this.#fresh.add(peer);
@@ -41,7 +44,7 @@ export class OwnWordsChecker implements StepObserver {
     this.#fresh.clear();
   }
 
-  /** Once all agree, every peer lists the latest info of every other. */
+  /** Checks that every peer lists the latest info of every other peer. Call it when all peers agree. */
   checkAll(groups: readonly (readonly SimPeer[])[]): void {
     for (const group of groups) {
       for (const observer of group) {
@@ -73,7 +76,7 @@ export class OwnWordsChecker implements StepObserver {
   }
 }
 
-/** True for the same name and the same keys with the same values. */
+/** True if both infos have the same name and the same metadata. */
 export function sameInfo(a: PeerInfo | undefined, b: PeerInfo | undefined): boolean {
   if (a === undefined || b === undefined || a.name !== b.name) return false;
   const [ours, theirs] = [Object.entries(a.metadata ?? {}), b.metadata ?? {}];

@@ -5,7 +5,10 @@ import { SimOriginal } from "./original.js";
 import type { Processes, SimProcess } from "./processes.js";
 import type { SimPeer } from "./sim-peer.js";
 
-/** True if these running peers have equal lists, which hold each other and the originals that can be found. */
+/**
+ * True if these running peers have equal member lists, which contain all of them and all simulated legacy peers that
+ * can be discovered.
+ */
 export function listEachOther(running: readonly SimPeer[], processes: Processes): boolean {
   const peers = running.filter(({ hasYielded }) => !hasYielded);
   const first = peers[0]?.fingerprint;
@@ -24,14 +27,20 @@ export function listEachOther(running: readonly SimPeer[], processes: Processes)
   return listSize === addresses + originals.filter((each) => leadsToOurs(each, processes)).length;
 }
 
-/** An original that dials nobody any more, and whom nobody remembers, is lost for good. */
+/**
+ * Whether a simulated legacy peer can be discovered. It cannot if it has stopped dialling and none of our peers
+ * remembers it.
+ */
 function canBeFound(original: SimOriginal, { running }: Processes): boolean {
   if (!original.isRunning) return false;
   if (!original.isAlone && !original.isStuck) return true;
   return running.some((peer) => peer.remembers(original.address));
 }
 
-/** Originals that started while none of ours ran may have found each other alone: they never look for others again. */
+/**
+ * Whether a simulated legacy peer is connected to one of our peers through a chain of member lists. Legacy peers that
+ * started while none of ours was running may have found only each other, and they never look for further members.
+ */
 function leadsToOurs(original: SimOriginal, processes: Processes): boolean {
   const { running } = processes;
   const met = new Set<SimProcess>([original]);
@@ -60,7 +69,7 @@ export function firstDifference({ running, all }: Processes): string | undefined
   return undefined;
 }
 
-/** What a peer says of an address. */
+/** Describes the name and version that a peer lists for an address. */
 function saidOf(address: string, peer: SimPeer): string {
   for (const { address: listed, info, version } of peer.peer.members().values()) {
     if (listed === address) return `${JSON.stringify(info.name)} at version ${version}`;
