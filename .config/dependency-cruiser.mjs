@@ -8,7 +8,7 @@ import { readdirSync } from "node:fs";
  */
 const ORDER = {
   src: `gen base transport membership legacy mesh registry requests topics maps presence routing shards store *
-    peer adapters simulator verification metrics internal . agent`,
+    pubsub peer adapters simulator verification metrics internal . agent`,
   "src/base": "core protobuf . values",
   "src/transport": ". tls dns connections grpc services host",
   "src/membership": "core codec driver .",
@@ -26,6 +26,27 @@ const ORDER = {
   "src/agent/cli": "output common agent certs commands demo simulate .",
   "src/agent/dashboard": "public styles model parts views .",
 };
+
+/** The modules that adapters may import, besides `base/` and the other adapters. */
+const FOR_ADAPTERS = [
+  // The internal interface to a peer.
+  "peer/adapter-host",
+  // Modules that declare the public API.
+  "peer/(peer|shared-peer|options/options|members/list-watchers|discovery/kubernetes-pods)",
+  "membership/(member-filter|member-map|core/table/member|core/table/availability)",
+  "maps/shared-map",
+  "shards/lease",
+  "store/(store|store-options|store-types)",
+  "topics/(subscription|topic)",
+  // Helpers and constants that do not access a peer's internals.
+  "peer/pending-start",
+  "routing/core/(degraded-members|owner-candidates|routing-timing|working-members)",
+  "store/core/model/store-frames",
+  "topics/pieces",
+  "transport/kubernetes-client",
+  // The pub/sub protocol's interface to its client.
+  "pubsub/channel-(gap|hub|index|messages)",
+];
 
 const tests = "[.]test[.]tsx?$";
 const sources = "^src/(?:agent/|(?!agent/))";
@@ -78,6 +99,25 @@ export default {
       severity: "error",
       from: { path: "^src/(?!agent/)", pathNot: "^src/index[.]test[.]ts$" },
       to: { path: "^src/index[.]ts$" },
+    },
+    {
+      name: "adapters-use-the-public-api",
+      comment:
+        "An adapter uses the public API and AdapterHost (src/peer/adapter-host.ts). " +
+        "FOR_ADAPTERS lists the modules that it may import.",
+      severity: "error",
+      from: { path: "^src/adapters/", pathNot: tests },
+      to: {
+        path: "^src/(?!adapters/|base/)",
+        pathNot: FOR_ADAPTERS.map((module) => `^src/${module}[.]ts$`),
+      },
+    },
+    {
+      name: "pubsub-loads-with-its-client",
+      comment: "Only `gossip/pubsub` loads the pub/sub protocol. Other code may import its types.",
+      severity: "error",
+      from: { path: "^src/(?!pubsub/|adapters/pubsub)", pathNot: tests },
+      to: { path: "^src/pubsub/", dependencyTypesNot: ["type-only"] },
     },
     {
       name: "cores-are-pure",

@@ -8,20 +8,11 @@ import { thrownText } from "../base/core/thrown.js";
 import { SILENT_LOGGER, warnOnce } from "../base/logger.js";
 import { setImmediate } from "../base/platform-timers.js";
 import { isRefusal, warnOfRefusal } from "../base/refusals.js";
+import { AdapterHost } from "../peer/adapter-host.js";
 import type { Peer } from "../peer/peer.js";
-import { checkOption } from "./common/option-checks.js";
-import {
-  checkPeer,
-  isPromise,
-  onceResolved,
-  type PeerOrPromise,
-  started,
-  type WithValue,
-} from "./common/starting-peer.js";
-import type { PubSubGap } from "./pubsub/channel-gap.js";
-import { type ChannelHub, hubOf, type Subscriber } from "./pubsub/channel-hub.js";
-import type { Kind } from "./pubsub/channel-index.js";
-import { ChannelListeners, hasListener, type PubSubListener } from "./pubsub/channel-listeners.js";
+import type { PubSubGap } from "../pubsub/channel-gap.js";
+import type { ChannelHub, Subscriber } from "../pubsub/channel-hub.js";
+import type { Kind } from "../pubsub/channel-index.js";
 import {
   buffersOf,
   type ChannelMessage,
@@ -31,9 +22,20 @@ import {
   patternOf,
   textOf,
   textsOf,
-} from "./pubsub/channel-messages.js";
+} from "../pubsub/channel-messages.js";
+import { checkOption } from "./common/option-checks.js";
+import {
+  checkPeer,
+  isPromise,
+  onceResolved,
+  type PeerOrPromise,
+  started,
+  type WithValue,
+} from "./common/starting-peer.js";
+import { ChannelListeners, hasListener, type PubSubListener } from "./pubsub/channel-listeners.js";
 import { keepListenerContexts } from "./pubsub/listener-contexts.js";
 import { otherCommands, refuseCommand, SYNCHRONOUS_COMMANDS } from "./pubsub/other-commands.js";
+import { hubOf } from "./pubsub/shared-hub.js";
 
 export type { PubSubGap, PubSubListener };
 
@@ -347,7 +349,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
       throw new GossipError("STOPPED", "Connection is closed. Use duplicate() for a new client.");
     }
     return this.#withPeer((peer) => {
-      if (peer.runtime.isStopping) throw stopped();
+      if (new AdapterHost(peer).isStopping) throw stopped();
       return call(hubOf(peer));
     });
   }

@@ -38,7 +38,7 @@ export class PeerView {
   }
 
   /**
-   * Gives the adapters access to the peer's internals.
+   * The peer's internals. Adapters use them only through `AdapterHost`.
    *
    * @internal
    */

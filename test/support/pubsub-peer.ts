@@ -2,9 +2,10 @@
 
 import { PassThrough } from "node:stream";
 import { vi } from "vitest";
-import { Assembly } from "../../src/adapters/common/pieces.js";
-import { decodeMessages, textsOf } from "../../src/adapters/pubsub/channel-messages.js";
+import { AdapterHost } from "../../src/peer/adapter-host.js";
+import { decodeMessages, textsOf } from "../../src/pubsub/channel-messages.js";
 import { SUBSCRIPTION_TABLES } from "../../src/registry/core/recent-subscriptions.js";
+import { Assembly } from "../../src/topics/pieces.js";
 import { ManualClock } from "./manual-clock.js";
 
 export class ScriptedPeer {
@@ -43,10 +44,11 @@ export class ScriptedPeer {
   };
   runtime = {
     join: { isLearning: false },
-    usable: { registry: this.registry, requests: { handlers: { add: () => {} } } },
-    features: {
+    usable: {
       registry: this.registry,
+      requests: { handlers: { add: () => {} } },
       topics: {
+        open: () => ({ subscribe: () => this.inbox }),
         publisher: this.publisher,
         core: { queue: { knowsSubscribers: () => this.knowsSubscribers } },
       },
@@ -64,9 +66,13 @@ export class ScriptedPeer {
     },
   };
   store = () => {};
-  topic = () => ({ subscribe: () => this.inbox });
   events = () => this.ownEvents;
   callOut = (what, call) => call().catch(({ message }) => this.errors.push(`${what}: ${message}`));
+
+  /** The context that the classes of `src/pubsub` take in place of the peer. */
+  get context() {
+    return new AdapterHost(this).pubSubContext();
+  }
 
   /**
    * Simulates a registry entry in which the member `owner` announces its number of subscribed clients. Without `count`,

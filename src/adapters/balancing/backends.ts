@@ -68,7 +68,7 @@ export function cachedBackends(peer: Peer, options: BackendOptions): () => reado
   let among: unknown;
   let backends: readonly Backend[] = [];
   return () => {
-    const members = peer.runtime.members.live();
+    const members = peer.members();
     // A `where` function may depend on state outside the member list, so its result is never cached.
     if (members !== among || typeof where === "function" || peer.isEnding)
       backends = backendsOf(peer, options);

@@ -4,6 +4,7 @@ import { kept } from "../../base/callbacks.js";
 import { GossipError } from "../../base/core/errors.js";
 import { setLatest } from "../../base/core/latest-entries.js";
 import { warnOnce } from "../../base/logger.js";
+import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 
 /**
@@ -39,18 +40,18 @@ export class OwnerChecks {
 
   /** Called when this member skips a run because another member owns the job. Schedules a check of that owner. */
   onSkipped(job: string, owner: string): void {
-    const { runtime, environment } = this.#peer;
-    if (this.#hasWarned || runtime.isStopping || runtime.shutdown.aborted) return;
+    const host = new AdapterHost(this.#peer);
+    if (this.#hasWarned || host.isClosing) return;
     const startedAtMs = this.#startOf(owner);
     if (this.#confirmed.get(owner) === startedAtMs) return;
     const isPending = this.#pending.has(owner);
     this.#pending.set(owner, job);
     if (isPending) return;
-    const cancel = environment.setTimer(() => {
-      runtime.beforeEnd.delete(cancel);
+    const cancel = this.#peer.environment.setTimer(() => {
+      host.beforeClosing.delete(cancel);
       void kept(this.#check(owner, startedAtMs).finally(() => this.#pending.delete(owner)));
     }, this.#graceLeftMs(startedAtMs));
-    runtime.beforeEnd.add(cancel);
+    host.beforeClosing.add(cancel);
   }
 
   async #check(owner: string, startedAtMs: number): Promise<void> {

@@ -4,6 +4,7 @@
 import { kept } from "../../base/callbacks.js";
 import { warnOnce } from "../../base/logger.js";
 import { optionText } from "../../base/wrong-input.js";
+import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import type { Store } from "../../store/store.js";
 import { checkOption } from "../common/option-checks.js";
@@ -51,6 +52,7 @@ interface Group {
 /** The in-process state of a limiter that has a tolerance. */
 interface LocalState {
   readonly peer: Peer;
+  readonly host: AdapterHost;
   readonly counts: LocalCounts;
   readonly blocks: RecentBlocks;
 }
@@ -81,6 +83,7 @@ export class Counters {
     const onStarted = (running: Peer): void => {
       this.#local = {
         peer: running,
+        host: new AdapterHost(running),
         counts: localCountsOf(running, this.store.name),
         blocks: new RecentBlocks(running.environment, (key) => this.read(key)),
       };
@@ -134,12 +137,11 @@ export class Counters {
   /** Adds a hit, and counts it locally if the tolerance allows. Without a `limit`, the hit always goes to the store. */
   hit(key: string, windowMs: number, limit = 0, isBlocking = false): Promise<Hits> {
     if (this.#local === undefined || !(windowMs > 0)) return this.add(key, windowMs);
-    const { peer, counts } = this.#local;
-    const { join, shutdown, isStopping, members } = peer.runtime;
+    const { peer, host, counts } = this.#local;
     // Count exactly before the join, when the number of members is unknown, and during shutdown, when local hits would
     // be lost.
-    const isSteady = join.hasJoined() && !shutdown.aborted && !isStopping;
-    const allowance = isSteady ? allowanceOf(limit, this.#tolerance, members.live().size) : 0;
+    const isSteady = host.hasJoined && !host.isClosing;
+    const allowance = isSteady ? allowanceOf(limit, this.#tolerance, peer.members().size) : 0;
     const rule = { limit, windowMs: lifetimeOf(windowMs), allowance, isBlocking };
     return counts.hit(this.store, fittingKey(key), rule) ?? this.add(key, windowMs);
   }

@@ -1,7 +1,7 @@
 // Keeps the listeners that are passed to a client in the node-redis form `subscribe(channels, listener, isBuffer)`.
 
 import { keepContext } from "../../base/empty-context.js";
-import { buffersOf, type ChannelMessage, keyOf, textsOf } from "./channel-messages.js";
+import { buffersOf, type ChannelMessage, keyOf, textsOf } from "../../pubsub/channel-messages.js";
 
 /** A node-redis style listener, which receives each message of a subscription with its channel. */
 export type PubSubListener<Value> = (message: Value, channel: Value) => unknown;

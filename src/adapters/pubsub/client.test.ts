@@ -2,9 +2,9 @@
 
 import { expect, test, vi } from "vitest";
 import { ScriptedPeer } from "../../../test/support/pubsub-peer.js";
-import { piecesOf } from "../common/pieces.js";
+import { encodeMessage } from "../../pubsub/channel-messages.js";
+import { piecesOf } from "../../topics/pieces.js";
 import { pubSubClient } from "../pubsub.js";
-import { encodeMessage } from "./channel-messages.js";
 import { otherCommands } from "./other-commands.js";
 
 const LIFE = ["connect", "ready", "error", "close", "end"];

@@ -2,6 +2,7 @@
 // request read, so it never overrides a later logout or lifetime change at any member. After any other save, the touch
 // is retried.
 
+import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import type { Store } from "../../store/store.js";
 import type { StoreEntry } from "../../store/store-types.js";
@@ -73,14 +74,14 @@ export class SessionTouches {
    */
   defer(read: SessionRead, ttlMs: number, onSent?: () => void): boolean {
     if (this.#peer === undefined || !canWait(read, ttlMs)) return false;
-    const { runtime, environment } = this.#peer;
-    if (runtime.shutdown.aborted || runtime.isStopping) return false;
+    const host = new AdapterHost(this.#peer);
+    if (host.isClosing) return false;
     if (this.#touchAfterMs > 0 && addedMsOf(read, ttlMs) < this.#touchAfterMs) return true;
     if (this.#batch.size >= MAX_BATCH) this.#send();
     if (this.#batch.size === 0) {
       this.#cancelTimer();
-      this.#cancelTimer = environment.setTimer(this.#send, DELAY_MS);
-      runtime.beforeEnd.add(this.#send);
+      this.#cancelTimer = this.#peer.environment.setTimer(this.#send, DELAY_MS);
+      host.beforeClosing.add(this.#send);
     }
     const { key, entry } = read;
     const { version, expiresAt, value } = entry;
@@ -126,14 +127,15 @@ export class SessionTouches {
    */
   readonly #send = (): void => {
     this.#cancelTimer();
-    this.#peer?.runtime.beforeEnd.delete(this.#send);
+    if (this.#peer !== undefined) new AdapterHost(this.#peer).beforeClosing.delete(this.#send);
     const touches = Array.from(this.#batch, ([key, touch]) => this.#touch(key, touch));
     this.#batch.clear();
     Promise.all(touches).catch(this.#onFailed);
   };
 
   readonly #onFailed = (error: unknown): void => {
-    if (!this.#peer?.runtime.isStopping) this.#report("a session was not extended", error);
+    if (this.#peer !== undefined && new AdapterHost(this.#peer).isStopping) return;
+    this.#report("a session was not extended", error);
   };
 }
 

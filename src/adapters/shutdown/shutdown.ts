@@ -4,6 +4,7 @@ import { knownOptions } from "../../base/call-options.js";
 import { Callbacks } from "../../base/callbacks.js";
 import { SILENT_LOGGER, warnOnce } from "../../base/logger.js";
 import { monotonicMs, nextTurn, pause } from "../../base/platform-timers.js";
+import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import { areOthersObservers } from "../../routing/core/owner-candidates.js";
 import { SHUTDOWN_REASON } from "../../routing/core/working-members.js";
@@ -105,7 +106,8 @@ export class Shutdown {
   /** Runs the shutdown. If the application listed no servers, `requests` is used to wait for its running requests. */
   async run(requests?: RunningRequests): Promise<void> {
     const isHurried =
-      this.peer?.runtime.setup.options.isDev &&
+      this.peer !== undefined &&
+      new AdapterHost(this.peer).isDev &&
       areOthersObservers(this.peer.members(), this.peer.address);
     const { noticeMs = isHurried ? 0 : 1_000, timeoutMs, onShutdown } = this.#options;
     if (this.peer === undefined) void this.#starting?.then(() => this.#announce());
@@ -135,8 +137,7 @@ export class Shutdown {
 
   #announce(): void {
     if (this.peer === undefined) return;
-    this.peer.runtime.isShuttingDown = true;
-    this.peer.runtime.announceShutdown();
+    new AdapterHost(this.peer).beginShutdown();
     try {
       void this.peer.cordon(SHUTDOWN_REASON, { untilRestart: true });
     } catch {
@@ -149,20 +150,20 @@ export class Shutdown {
     const { timeoutMs = Infinity } = this.#options;
     // Limit this wait even if `timeoutMs` is infinite, because some programs end their requests only in `onShutdown`.
     const usualMs = timeoutMs === Infinity ? DEADLINES_MS.requests : timeoutMs;
-    const isUrgent = this.peer?.runtime.features.stores.dependOnLeave === true;
+    const isUrgent = this.peer !== undefined && new AdapterHost(this.peer).storesDependOnLeave;
     const waitMs = isUrgent ? Math.min(usualMs, URGENT_REQUESTS_MS) : usualMs;
     await Promise.race([requests.finished(over.signal), pause(waitMs, over.signal)]);
     over.abort();
   }
 
   async #handOver(peer: Peer): Promise<void> {
-    const { shards } = peer.runtime.features;
+    const host = new AdapterHost(peer);
     if (!(await this.#inTime(peer.handlersSettled(), DEADLINES_MS.requests)))
-      shards.abandonHandlers();
+      host.abandonShardHandlers();
     const handedOver = peer.handOver();
     // Shards accept requests until they move, so new handlers may have started since the previous wait.
     if (!(await this.#inTime(handedOver, DEADLINES_MS.requests, HANDLERS_SHARE)))
-      shards.abandonHandlers();
+      host.abandonShardHandlers();
     await this.#inTime(handedOver, DEADLINES_MS.handOver, 1 - HANDLERS_SHARE);
   }
 

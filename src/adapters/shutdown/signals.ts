@@ -4,6 +4,7 @@ import asyncHooks from "node:async_hooks";
 import { constants } from "node:os";
 import { GossipError } from "../../base/core/errors.js";
 import { monotonicMs, nextTick } from "../../base/platform-timers.js";
+import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import { checkOption } from "../common/option-checks.js";
 import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
@@ -94,7 +95,7 @@ export function shutDownOnSignal(peer: PeerOrPromise, options: ShutdownOptions =
  * repeated call comes from a reloaded module.
  */
 function replaceEarlierCall(peer: Peer, options: ShutdownOptions, remove: () => void): void {
-  if (!peer.runtime.features.requests.handlers.mayReplace) return;
+  if (!new AdapterHost(peer).expectsReloads) return;
   const removers: Map<string, () => void> = Reflect.get(peer, REMOVERS) ?? new Map();
   Reflect.set(peer, REMOVERS, removers);
   const kind = JSON.stringify([options.signals, options.servers?.length]);

@@ -4,14 +4,13 @@
 
 import { createHash, randomBytes } from "node:crypto";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
-import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { inEmptyContext, keepContext } from "../../base/empty-context.js";
 import { queueMicrotask } from "../../base/platform-timers.js";
+import { AdapterHost, type RegistryTable } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
-import type { PeerRegistry } from "../../registry/peer-registry.js";
+import { Assembly, piecesOf } from "../../topics/pieces.js";
 import type { Subscription } from "../../topics/subscription.js";
 import type { Topic } from "../../topics/topic.js";
-import { Assembly, piecesOf } from "../common/pieces.js";
 import { decodeMessage, encodeMessage } from "./socket-json.js";
 
 const TABLE = "socket.io";
@@ -27,8 +26,8 @@ const HAS_NAMESPACE = "socket.io has namespace";
 const UID_PREFIX = "gossip ";
 
 /**
- * The property of the peer's runtime that holds its current server. A reload may replace that server with one from
- * another copy of this module.
+ * The key under which a peer's current server is stored. A reload may replace that server with one from another
+ * copy of this module.
  */
 const LATEST = Symbol.for("gossip.socket.io");
 
@@ -58,10 +57,12 @@ export class SocketServers {
   /** Resolves when this server and the other servers know of each other. Undefined after that. */
   starting: Promise<void> | undefined;
   readonly #peer: Peer;
+  readonly #host: AdapterHost;
   /** All namespaces share one topic, because clients may open any number of namespaces. */
   readonly #topic: Topic;
   readonly #olderTopic: Topic;
-  readonly #registry: PeerRegistry;
+  /** Records which members have each namespace. */
+  readonly #namespaces: RegistryTable;
   readonly #receivers = new Map<string, Receiver>();
   readonly #uid = UID_PREFIX + randomBytes(6).toString("base64");
   readonly #assembly = new Assembly();
@@ -80,9 +81,10 @@ export class SocketServers {
 
   constructor(peer: Peer) {
     this.#peer = peer;
+    this.#host = new AdapterHost(peer);
     this.#topic = peer.topic(TOPIC, { retain: false });
     this.#olderTopic = peer.topic(OLDER_TOPIC);
-    this.#registry = peer.runtime.features.registry;
+    this.#namespaces = this.#host.registryTable(TABLE);
     this.#begin();
   }
 
@@ -108,7 +110,7 @@ export class SocketServers {
   async having(name: string): Promise<Set<string>> {
     const peer = this.#peer;
     if (peer.isEnding) return new Set();
-    const having = new Set(this.#registry.core.ownersOf(TABLE, keyOf(name)).keys());
+    const having = new Set(this.#namespaces.ownersOf(keyOf(name)));
     having.delete(peer.address);
     const older = this.#olderMembers();
     if (older.size === 0) return having;
@@ -180,12 +182,9 @@ export class SocketServers {
   }
 
   #olderMembers(): ReadonlySet<string> {
-    const { engine, members } = this.#peer.runtime;
-    const among = members.live();
+    const among = this.#peer.members();
     if (this.#older?.among !== among) {
-      const isOlder = (address: string): boolean =>
-        (engine.capabilitiesOf(address) & (CAPABILITIES.topics | CAPABILITIES.registry)) ===
-        CAPABILITIES.topics;
+      const isOlder = (address: string): boolean => this.#host.predatesRegistry(address);
       this.#older = { among, addresses: new Set([...among.keys()].filter(isOlder)) };
     }
     return this.#older.addresses;
@@ -193,26 +192,25 @@ export class SocketServers {
 
   #announce(key: string, isPresent: boolean): void {
     // A replaced server must not withdraw the namespaces of its successor.
-    if (this.#peer.isEnding || Reflect.get(this.#peer.runtime, LATEST) !== this) return;
-    if (isPresent) this.#registry.set(TABLE, key, NOTHING);
-    else this.#registry.delete(TABLE, key);
+    if (this.#peer.isEnding || this.#host.getShared(LATEST) !== this) return;
+    if (isPresent) this.#namespaces.set(key, NOTHING);
+    else this.#namespaces.delete(key);
   }
 
   #begin(): void {
     const peer = this.#peer;
-    const registry = this.#registry.core;
     const removals = [
       peer.handle(HAS_NAMESPACE, {}, (name) => {
         return Uint8Array.of(this.#receivers.has(keyOf(Buffer.from(name).toString())) ? 1 : 0);
       }),
       peer.handle(RESPONSE, {}, (piece, { from }) => this.#onResponses(from, piece)),
-      registry.observe(TABLE, (key, owner, value) => {
+      this.#namespaces.observe((key, owner, value) => {
         if (value === undefined) this.#receivers.get(key)?.onGone(owner);
         else if (owner !== peer.address) this.#greet();
       }),
     ];
-    Reflect.set(peer.runtime, LATEST, this);
-    if (registry.keyCount(TABLE) > 0) this.#greet();
+    this.#host.setShared(LATEST, this);
+    if (!this.#namespaces.isEmpty()) this.#greet();
     this.#open = new AbortController();
     const { signal } = this.#open;
     signal.addEventListener("abort", () => {

@@ -6,6 +6,7 @@ import { thrownText } from "../../base/core/thrown.js";
 import { keepContext } from "../../base/empty-context.js";
 import { warnOnce } from "../../base/logger.js";
 import type { KeyFilter } from "../../base/values/state-values.js";
+import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import { Store } from "../../store/store.js";
 import type { StoreOptions } from "../../store/store-types.js";
@@ -97,12 +98,12 @@ export function reporter(peer: PeerOrPromise, { onError }: StoreAdapterOptions):
   const quietUntilMs = new Map<string, number>();
   return (what, cause, foreignCode = "INVALID_VALUE") => {
     const code = cause instanceof GossipError ? cause.code : foreignCode;
-    const report = ({ environment, runtime }: Peer): void => {
-      const nowMs = environment.now();
+    const report = (running: Peer): void => {
+      const nowMs = running.environment.now();
       if (onError === undefined && nowMs < (quietUntilMs.get(what + code) ?? nowMs)) return;
       quietUntilMs.set(what + code, nowMs + REPORT_PERIOD_MS);
       const error = new GossipError(code, `${what}: ${thrownText(cause)}`, { cause });
-      runtime.features.shards.report(error, listener);
+      new AdapterHost(running).reportError(error, listener);
     };
     void kept(started(peer).then(report));
   };

@@ -8,7 +8,7 @@ import { createAdapter } from "gossip/socket.io";
 import { Server, type Socket } from "socket.io";
 import { type Socket as ClientSocket, io as connect } from "socket.io-client";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import { piecesOf } from "../../../src/adapters/common/pieces.js";
+import { piecesOf } from "../../../src/topics/pieces.js";
 import { eventually } from "../../support/eventually.js";
 import { startCluster, startPeer } from "../../support/peers.js";
 import { heardBy, startServer } from "./socket-servers.js";

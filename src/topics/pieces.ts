@@ -1,6 +1,6 @@
 // Splits messages that exceed the payload limit into pieces, and reassembles them.
 
-import { GossipError } from "../../base/core/errors.js";
+import { GossipError } from "../base/core/errors.js";
 
 /** The header of a piece holds the message ID, the index of the piece, and the number of pieces. */
 const HEAD_BYTES = 8;

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
-import { ManualClock } from "../../../test/support/manual-clock.js";
-import { GENERATION_EPOCH_MS } from "../../base/core/own-record.js";
+import { ManualClock } from "../../test/support/manual-clock.js";
+import { GENERATION_EPOCH_MS } from "../base/core/own-record.js";
 import { SkippedMembers } from "./skipped-members.js";
 
 const MEMBER = { address: "a" };
@@ -14,21 +14,19 @@ function rig() {
   const add = vi.fn();
   const request = () => new Promise((resolve, reject) => requests.push({ resolve, reject }));
   const liveMembers = () => new Map([["a", startedAt(member.startedAtMs)]]);
-  const peer = {
+  const context = {
     environment: clock,
     limits: { maxMembers: 10 },
-    runtime: {
-      usable: { requests: { handlers: { add } } },
-      features: { requests: { prepare: () => {}, request } },
-      mesh: { context: { links: { to: () => member.link }, membership: { liveMembers } } },
-    },
+    isEnding: () => false,
+    requests: { handlers: { add }, prepare: () => {}, request },
+    mesh: { context: { links: { to: () => member.link }, membership: { liveMembers } } },
   };
   const directory = {
     hasClient: () => member.hasClient,
     confirmed: async () => [],
     missedAtMs: (address) => (address === "a" ? 30 : -Infinity),
   };
-  const skipped = new SkippedMembers(peer, directory, (_, clients) => missed.push(...clients));
+  const skipped = new SkippedMembers(context, directory, (_, clients) => missed.push(...clients));
   /**
    * Replies to all pending requests as if this peer had last missed a message at `missedAtMs`. Returns the clients that
    * were notified.

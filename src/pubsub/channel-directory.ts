@@ -2,16 +2,16 @@
 // of clients. A failed member's entries are remembered for a while, so that its inbox topic queues or counts the
 // messages that it misses.
 
-import { textOfBytes } from "../../base/core/byte-text.js";
-import { setLatest } from "../../base/core/latest-entries.js";
-import type { Peer } from "../../peer/peer.js";
-import { SUBSCRIPTION_TABLES } from "../../registry/core/recent-subscriptions.js";
-import type { PeerRegistry } from "../../registry/peer-registry.js";
-import { HEAD_KEPT_MS } from "../../topics/core/topic-timing.js";
-import { INBOX_PREFIX } from "../../topics/topic-stats.js";
+import { textOfBytes } from "../base/core/byte-text.js";
+import { setLatest } from "../base/core/latest-entries.js";
+import { SUBSCRIPTION_TABLES } from "../registry/core/recent-subscriptions.js";
+import type { PeerRegistry } from "../registry/peer-registry.js";
+import { HEAD_KEPT_MS } from "../topics/core/topic-timing.js";
+import { INBOX_PREFIX } from "../topics/topic-stats.js";
 import { confirmedByAnswering } from "./answering-members.js";
 import { type Audience, ChannelIndex, KINDS, type Kind } from "./channel-index.js";
 import { keyOf, MAX_PATTERN_BYTES } from "./channel-messages.js";
+import type { PubSubContext } from "./pubsub-context.js";
 import { RecentChannels } from "./recent-channels.js";
 
 interface Absence {
@@ -26,7 +26,7 @@ export function inboxOf(address: string): string {
 
 export class ChannelDirectory {
   readonly published = new RecentChannels();
-  readonly #peer: Peer;
+  readonly #context: PubSubContext;
   readonly #registry: PeerRegistry;
   readonly #index = new ChannelIndex<string>();
   readonly #absences = new Map<string, Absence>();
@@ -34,9 +34,9 @@ export class ChannelDirectory {
   /** The pending confirmation, shared by all calls to `confirmed` in the same tick. */
   #confirming: Promise<readonly string[]> | undefined;
 
-  constructor(peer: Peer) {
-    this.#peer = peer;
-    this.#registry = peer.runtime.usable.registry;
+  constructor(context: PubSubContext) {
+    this.#context = context;
+    this.#registry = context.registry;
     const { core } = this.#registry;
     for (const kind of KINDS) {
       const table = SUBSCRIPTION_TABLES[kind];
@@ -86,14 +86,14 @@ export class ChannelDirectory {
   confirmed(): Promise<readonly string[]> {
     this.#confirming ??= Promise.resolve().then(() => {
       this.#confirming = undefined;
-      return confirmedByAnswering(this.#peer);
+      return confirmedByAnswering(this.#context);
     });
     return this.#confirming;
   }
 
   #onEntry(kind: Kind, key: string, owner: string, value: string | undefined): void {
-    const { environment, runtime, limits } = this.#peer;
-    const { membership } = runtime.mesh.context;
+    const { environment, mesh, limits } = this.#context;
+    const { membership } = mesh.context;
     if (owner === membership.address || key.length > MAX_PATTERN_BYTES) return;
     this.#endAbsences();
     const inbox = inboxOf(owner);
@@ -115,7 +115,8 @@ export class ChannelDirectory {
 
   #endAbsences(): void {
     for (const [owner, { entries, untilMs }] of this.#absences) {
-      if (!this.#registry.core.hasCopyOf(owner) && this.#peer.environment.now() < untilMs) continue;
+      if (!this.#registry.core.hasCopyOf(owner) && this.#context.environment.now() < untilMs)
+        continue;
       for (const [kind, key] of entries) this.#index.prune(kind, key, inboxOf(owner));
       this.#absences.delete(owner);
     }

@@ -1,15 +1,15 @@
 // The state shared by all pub/sub clients of one peer. It tracks their subscriptions, and delivers messages to them.
 
-import { endOfTurn } from "../../base/clock.js";
-import { SILENT_LOGGER, warnOnce } from "../../base/logger.js";
-import type { Peer } from "../../peer/peer.js";
-import type { Subscription } from "../../topics/subscription.js";
-import { Assembly } from "../common/pieces.js";
+import { endOfTurn } from "../base/clock.js";
+import { SILENT_LOGGER, warnOnce } from "../base/logger.js";
+import { Assembly } from "../topics/pieces.js";
+import type { Subscription } from "../topics/subscription.js";
 import { ChannelDirectory, inboxOf } from "./channel-directory.js";
 import type { PubSubGap } from "./channel-gap.js";
 import { ChannelIndex, KINDS, type Kind } from "./channel-index.js";
 import { type ChannelMessage, copyOf, decodeMessages } from "./channel-messages.js";
 import { ChannelSender } from "./channel-sender.js";
+import type { PubSubContext } from "./pubsub-context.js";
 import { SkippedMembers } from "./skipped-members.js";
 
 /** The hub's view of a pub/sub client. The callbacks must not throw. */
@@ -21,21 +21,8 @@ export interface Subscriber {
   onStopped(): void;
 }
 
-/**
- * The hub is stored under a global symbol. A bundler may load this file twice, and two hubs would overwrite each
- * other's registry entries.
- */
-const HUB: unique symbol = Symbol.for("gossip.pubsub");
-
-/** @throws GossipError STOPPED; INVALID_OPTION for a legacy peer. */
-export function hubOf(peer: Peer): ChannelHub {
-  const holder: Peer["runtime"] & { [HUB]?: ChannelHub } = peer.runtime;
-  holder[HUB] ??= new ChannelHub(peer);
-  return holder[HUB];
-}
-
 export class ChannelHub {
-  readonly #peer: Peer;
+  readonly #context: PubSubContext;
   readonly #directory: ChannelDirectory;
   readonly #sender: ChannelSender;
   readonly #skipped: SkippedMembers<Subscriber>;
@@ -43,15 +30,16 @@ export class ChannelHub {
   readonly #subscribers = new Set<Subscriber>();
   #turn: Promise<void> | undefined;
 
-  constructor(peer: Peer) {
-    this.#peer = peer;
-    this.#directory = new ChannelDirectory(peer);
-    this.#sender = new ChannelSender(peer, this.#directory);
-    this.#skipped = new SkippedMembers(peer, this.#directory, (from, subscribers) =>
+  constructor(context: PubSubContext) {
+    this.#context = context;
+    this.#directory = new ChannelDirectory(context);
+    this.#sender = new ChannelSender(context, this.#directory);
+    this.#skipped = new SkippedMembers(context, this.#directory, (from, subscribers) =>
       this.#report({ from, isCertain: false, reason: "not-retained" }, subscribers),
     );
-    void this.#read(peer.topic(inboxOf(peer.runtime.mesh.context.membership.address)).subscribe());
-    void peer.callOut("watching the peer of a pub/sub client", () => this.#watch());
+    const inbox = context.topics.open<undefined, Uint8Array>(inboxOf(context.address), {});
+    void this.#read(inbox.subscribe());
+    void context.callOut("watching the peer of a pub/sub client", () => this.#watch());
   }
 
   add(subscriber: Subscriber): void {
@@ -115,14 +103,14 @@ export class ChannelHub {
       this.#directory.announce(kind, key, this.#index.countOf(kind, key));
     }
     const count = countOf(subscriber);
-    if (!this.#peer.runtime.join.isLearning) await this.#directory.confirmed();
+    if (!this.#context.join.isLearning) await this.#directory.confirmed();
     await this.#nextTurn();
     for (const key of ended) this.#index.prune(kind, key, subscriber);
     return count;
   }
 
   #nextTurn(): Promise<void> {
-    this.#turn ??= endOfTurn(this.#peer.environment, () => {
+    this.#turn ??= endOfTurn(this.#context.environment, () => {
       this.#turn = undefined;
     });
     return this.#turn;
@@ -159,8 +147,8 @@ export class ChannelHub {
   }
 
   async #watch(): Promise<void> {
-    const from = this.#peer.address;
-    for await (const event of this.#peer.events()) {
+    const from = this.#context.address;
+    for await (const event of this.#context.events()) {
       if (event.type === "member-failed") this.#skipped.onFailed(event.member);
       if (event.type === "member-joined") this.#skipped.onJoined(event.member);
       if (event.type === "self-refuted")
@@ -175,7 +163,7 @@ export class ChannelHub {
     // Do not log a possible loss after a publisher's restart, because that happens in every deploy.
     if (concerned.length === 0 || (!isCertain && reason === "publisher-restarted")) return;
     const loss = isCertain ? "have missed messages" : "may have missed messages";
-    const { logger } = this.#peer;
+    const { logger } = this.#context;
     const message = `pub/sub clients ${loss} (${reason}: ${from})`;
     if (isCertain && logger === SILENT_LOGGER) warnOnce(logger, message, "pub/sub gap");
     logger.warn(gap, message, "pub/sub gap");

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { expect, test } from "vitest";
-import { ScriptedPeer } from "../../../test/support/pubsub-peer.js";
-import { FULL_MESH_MEMBERS } from "../../membership/core/table/rings.js";
+import { ScriptedPeer } from "../../test/support/pubsub-peer.js";
+import { FULL_MESH_MEMBERS } from "../membership/core/table/rings.js";
 import { confirmedByAnswering } from "./answering-members.js";
 
 const SILENT = { address: "a", silentForMs: 150 };
@@ -28,14 +28,14 @@ test.each([
     runtime.mesh.context.blocked.add("blocked");
     registry.core.awaited = ["blocked", "a"];
     registry.confirmed = ({ signal }) => once(signal, "abort");
-    const endMs = confirmedByAnswering(peer).then(() => environment.now());
+    const endMs = confirmedByAnswering(peer.context).then(() => environment.now());
     expect(await peer.outcomeOf(endMs, 6_000)).toBe(ms);
   },
 );
 
 test("leaves no timer running after all members have acknowledged", async () => {
   const peer = new ScriptedPeer();
-  await confirmedByAnswering(peer);
+  await confirmedByAnswering(peer.context);
   expect(peer.registry.confirmed.mock.lastCall[1].isJoined()).toBe(true);
   expect(peer.environment.hasTimers).toBe(false);
 });

@@ -1,9 +1,9 @@
 // Waits until all responsive members have acknowledged this peer's registry entries. A silent member is awaited only
 // briefly.
 
-import { waitInSteps } from "../../base/stepped-wait.js";
-import { FULL_MESH_MEMBERS } from "../../membership/core/table/rings.js";
-import type { Peer } from "../../peer/peer.js";
+import { waitInSteps } from "../base/stepped-wait.js";
+import { FULL_MESH_MEMBERS } from "../membership/core/table/rings.js";
+import type { PubSubContext } from "./pubsub-context.js";
 
 const STEP_MS = 50;
 const MIN_WAIT_MS = 200;
@@ -17,15 +17,15 @@ const ROUND_TRIPS = 6;
  * Waits for the join, and then for the acknowledgements. Resolves with the members that were skipped because they did
  * not acknowledge in time. It also resolves if the peer stops.
  */
-export async function confirmedByAnswering(peer: Peer): Promise<readonly string[]> {
-  const { environment, runtime } = peer;
+export async function confirmedByAnswering(context: PubSubContext): Promise<readonly string[]> {
+  const { environment, join, registry } = context;
   const timeout = new AbortController();
-  const isJoined = (): boolean => !runtime.join.isLearning;
+  const isJoined = (): boolean => !join.isLearning;
   let waitedMs = 0;
   const cancel = waitInSteps(environment, STEP_MS, () => {
     if (isJoined()) waitedMs += STEP_MS;
     const goesOn =
-      waitedMs < MIN_WAIT_MS || (waitedMs < MAX_WAIT_MS && expectsAnswer(peer, waitedMs));
+      waitedMs < MIN_WAIT_MS || (waitedMs < MAX_WAIT_MS && expectsAnswer(context, waitedMs));
     if (!goesOn) timeout.abort();
     return goesOn;
   });
@@ -34,21 +34,21 @@ export async function confirmedByAnswering(peer: Peer): Promise<readonly string[
   const onSkipped = (addresses: readonly string[]): void => {
     skipped = addresses;
   };
-  await runtime.features.registry.confirmed({ signal }, { isJoined, onSkipped }).catch(() => {});
+  await registry.confirmed({ signal }, { isJoined, onSkipped }).catch(() => {});
   cancel();
   return skipped;
 }
 
-function expectsAnswer(peer: Peer, waitedMs: number): boolean {
-  const { features, mesh } = peer.runtime;
-  const links = peer.links();
+function expectsAnswer(context: PubSubContext, waitedMs: number): boolean {
+  const { registry, mesh } = context;
+  const links = context.links();
   const far = links.filter(
     ({ roundTripMs = 0, isLatestProbeTimely }) =>
       isLatestProbeTimely === true && waitedMs < ROUND_TRIPS * roundTripMs,
   );
   // Without a full mesh, the route to a nearby member may pass through a distant one.
   const isRelayed = mesh.context.membership.liveMembers().size >= FULL_MESH_MEMBERS;
-  return features.registry.core.awaited.some((address) => {
+  return registry.core.awaited.some((address) => {
     if (mesh.context.blocked.has(address)) return false;
     const link = links.find((each) => each.address === address);
     if (link !== undefined && link.silentForMs < SILENT_MS) return true;

@@ -3,7 +3,7 @@
 
 import { createHash } from "node:crypto";
 import { isUint8Array } from "node:util/types";
-import { GossipError } from "../../base/core/errors.js";
+import { GossipError } from "../base/core/errors.js";
 
 /** Limits the time needed to match a pattern. */
 export const MAX_PATTERN_BYTES = 4_096;

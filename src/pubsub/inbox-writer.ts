@@ -1,9 +1,9 @@
 // Writes messages to the inboxes of other members. Consecutive messages of one tick that have the same receivers are
 // batched into one topic message, called a parcel. This keeps the cost of each additional receiver low.
 
-import type { Peer } from "../../peer/peer.js";
-import type { Publisher } from "../../topics/publisher.js";
-import { piecesOf } from "../common/pieces.js";
+import { piecesOf } from "../topics/pieces.js";
+import type { Publisher } from "../topics/publisher.js";
+import type { PubSubContext } from "./pubsub-context.js";
 
 /** A parcel is sent as soon as it reaches either of these limits. */
 const FULL_BYTES = 16_384;
@@ -22,15 +22,15 @@ interface Parcel {
 export class InboxWriter {
   /** The approximate memory used by parcels that are blocked by topic backpressure. */
   waitingBytes = 0;
-  readonly #peer: Peer;
+  readonly #context: PubSubContext;
   readonly #publisher: Publisher;
   #open: Parcel | undefined;
   #isDue = false;
   #lastId = 0;
 
-  constructor(peer: Peer) {
-    this.#peer = peer;
-    this.#publisher = peer.runtime.features.topics.publisher;
+  constructor(context: PubSubContext) {
+    this.#context = context;
+    this.#publisher = context.topics.publisher;
   }
 
   /**
@@ -45,7 +45,7 @@ export class InboxWriter {
     parcel.byteLength += message.length;
     const isFull = parcel.byteLength >= FULL_BYTES || parcel.messages.length >= FULL_COUNT;
     // A leaving peer may reject the message, so send immediately and pass the outcome to the caller.
-    const isLast = isFull || this.#peer.isEnding;
+    const isLast = isFull || this.#context.isEnding();
     const mustWait = isLast || this.waitingBytes > 0;
     const sent = mustWait
       ? new Promise<void>((resolve) => parcel.waiters.push(resolve))
@@ -64,13 +64,13 @@ export class InboxWriter {
     const sent = this.#send(parcel);
     for (const resolve of waiters) resolve(sent);
     if (waiters.length < messages.length)
-      void this.#peer.callOut("sending pub/sub messages", () => sent);
+      void this.#context.callOut("sending pub/sub messages", () => sent);
   }
 
   #closeSoon(): void {
     if (this.#isDue) return;
     this.#isDue = true;
-    const { environment } = this.#peer;
+    const { environment } = this.#context;
     const close = (): void => {
       this.#isDue = false;
       this.close();
@@ -81,7 +81,7 @@ export class InboxWriter {
 
   async #send({ inboxes, messages, byteLength }: Parcel): Promise<void> {
     const bytes = Buffer.concat(messages, byteLength);
-    const pieces = piecesOf(bytes, ++this.#lastId, this.#peer.limits.maxPayloadBytes);
+    const pieces = piecesOf(bytes, ++this.#lastId, this.#context.limits.maxPayloadBytes);
     const sent = this.#publisher.sendToEach(inboxes, pieces);
     if (sent === undefined) return;
     const size = byteLength + MESSAGE_OVERHEAD_BYTES * messages.length;

@@ -5,11 +5,11 @@
 // request, so the reply is final. The reply's transit time only makes the message appear more recent, so no loss is
 // overlooked.
 
-import { setLatest } from "../../base/core/latest-entries.js";
-import { GENERATION_EPOCH_MS } from "../../base/core/own-record.js";
-import type { Member } from "../../membership/core/table/member.js";
-import type { Peer } from "../../peer/peer.js";
+import { setLatest } from "../base/core/latest-entries.js";
+import { GENERATION_EPOCH_MS } from "../base/core/own-record.js";
+import type { Member } from "../membership/core/table/member.js";
 import type { ChannelDirectory } from "./channel-directory.js";
+import type { PubSubContext } from "./pubsub-context.js";
 
 const MISSED_AGE = "gossip/pubsub/missed";
 const TIMEOUT_MS = 60_000;
@@ -19,7 +19,7 @@ const START_MS = 2_000;
 type OnMissed<Client> = (from: string, clients: readonly Client[]) => void;
 
 export class SkippedMembers<Client> {
-  readonly #peer: Peer;
+  readonly #context: PubSubContext;
   readonly #directory: ChannelDirectory;
   readonly #onMissed: OnMissed<Client>;
   /**
@@ -31,24 +31,24 @@ export class SkippedMembers<Client> {
   readonly #failedAtMs = new Map<string, number>();
   readonly #subscribedAtMs = new Map<Client, number>();
 
-  constructor(peer: Peer, directory: ChannelDirectory, onMissed: OnMissed<Client>) {
-    this.#peer = peer;
+  constructor(context: PubSubContext, directory: ChannelDirectory, onMissed: OnMissed<Client>) {
+    this.#context = context;
     this.#directory = directory;
     this.#onMissed = onMissed;
-    this.#createdAtMs = peer.environment.now();
+    this.#createdAtMs = context.environment.now();
     // Register the handler directly, because `peer.handle` would make this peer an owner of keys.
-    peer.runtime.usable.requests.handlers.add(MISSED_AGE, {}, (_, { from }) =>
-      String(peer.environment.now() - directory.missedAtMs(from)),
+    context.requests.handlers.add(MISSED_AGE, {}, (_, { from }) =>
+      String(context.environment.now() - directory.missedAtMs(from)),
     );
   }
 
   onSubscribed(client: Client, skipped: readonly string[]): void {
-    const { environment, runtime } = this.#peer;
+    const { environment, mesh } = this.#context;
     const now = environment.now();
     this.#subscribedAtMs.set(client, now);
     for (const address of skipped) {
       // Do not open a new link just to query a member that has no pub/sub client.
-      if (this.#directory.hasClient(address) || runtime.mesh.context.links.to(address))
+      if (this.#directory.hasClient(address) || mesh.context.links.to(address))
         this.#check(address, client, now);
     }
   }
@@ -58,7 +58,7 @@ export class SkippedMembers<Client> {
   }
 
   onFailed({ address }: Member): void {
-    const { environment, limits } = this.#peer;
+    const { environment, limits } = this.#context;
     setLatest(this.#failedAtMs, address, environment.now(), limits.maxMembers);
   }
 
@@ -67,8 +67,8 @@ export class SkippedMembers<Client> {
    * publishing on the other side of a split.
    */
   onJoined({ address }: Member): void {
-    const { environment, runtime } = this.#peer;
-    const generation = runtime.mesh.context.membership.liveMembers().get(address)?.generation;
+    const { environment, mesh } = this.#context;
+    const generation = mesh.context.membership.liveMembers().get(address)?.generation;
     if (generation === undefined) return;
     const startedAtMs = GENERATION_EPOCH_MS + generation;
     const absentSinceMs = this.#failedAtMs.get(address) ?? this.#createdAtMs;
@@ -96,21 +96,21 @@ export class SkippedMembers<Client> {
       const asking = [...waiting];
       waiting.clear();
       const ageMs = await this.#missedAgeMs(address, hadClient);
-      const missedAtMs = this.#peer.environment.now() - ageMs;
+      const missedAtMs = this.#context.environment.now() - ageMs;
       const clients = asking.flatMap(([client, sinceMs]) =>
         sinceMs <= missedAtMs ? [client] : [],
       );
-      if (!this.#peer.isEnding) this.#onMissed(address, clients);
+      if (!this.#context.isEnding()) this.#onMissed(address, clients);
     }
     this.#waiting.delete(address);
   }
 
   async #missedAgeMs(address: string, hadClient: boolean): Promise<number> {
-    const { features, shutdown } = this.#peer.runtime;
+    const { requests, shutdown } = this.#context;
     try {
       const options = { timeoutMs: TIMEOUT_MS, signal: shutdown };
-      const request = features.requests.prepare(MISSED_AGE, null, options);
-      return Number(await features.requests.request(address, request));
+      const request = requests.prepare(MISSED_AGE, null, options);
+      return Number(await requests.request(address, request));
     } catch {
       // The member is gone, runs release 0.5.0, or has no client. Assume a loss if it has or had a client.
       return hadClient || this.#directory.hasClient(address) ? 0 : Number.POSITIVE_INFINITY;

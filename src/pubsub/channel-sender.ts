@@ -1,11 +1,11 @@
 // Sends messages to the members that subscribe to them. Each member reads a single topic without retention, its inbox.
 // So a publisher's messages stay in order across channels, and a slow member delays only its own messages.
 
-import { GossipError, stopped } from "../../base/core/errors.js";
-import type { Peer } from "../../peer/peer.js";
+import { GossipError, stopped } from "../base/core/errors.js";
 import { type ChannelDirectory, inboxOf } from "./channel-directory.js";
 import type { ChannelMessage } from "./channel-messages.js";
 import { InboxWriter, MESSAGE_OVERHEAD_BYTES } from "./inbox-writer.js";
+import type { PubSubContext } from "./pubsub-context.js";
 
 /** The limit for queued messages. It is large because many programs do not await `publish`. */
 const MAX_WAITING_BYTES = 512 * 1_048_576;
@@ -21,7 +21,7 @@ const MAX_UNREAD_MS = 100;
 const MAX_HELD_FOR_INPUT = 256;
 
 export class ChannelSender {
-  readonly #peer: Peer;
+  readonly #context: PubSubContext;
   readonly #directory: ChannelDirectory;
   readonly #writer: InboxWriter;
   /** Sends that are held until this peer knows the subscribers, or has read its pending input. */
@@ -31,11 +31,11 @@ export class ChannelSender {
   #readAtMs = Number.NEGATIVE_INFINITY;
   #awaitsInput = false;
 
-  constructor(peer: Peer, directory: ChannelDirectory) {
-    this.#peer = peer;
+  constructor(context: PubSubContext, directory: ChannelDirectory) {
+    this.#context = context;
     this.#directory = directory;
-    this.#writer = new InboxWriter(peer);
-    peer.runtime.features.topics.publisher.beforeRelease.add(() => this.#handOver());
+    this.#writer = new InboxWriter(context);
+    context.topics.publisher.beforeRelease.add(() => this.#handOver());
   }
 
   /**
@@ -49,7 +49,7 @@ export class ChannelSender {
       throw new GossipError("TOO_MANY_MESSAGES", message);
     }
     const size = MESSAGE_OVERHEAD_BYTES + bytes.length;
-    const now = this.#peer.environment.now();
+    const now = this.#context.environment.now();
     if (this.#awaitsInput && this.#held.length >= MAX_HELD_FOR_INPUT) this.#release();
     if (this.#held.length === 0) {
       if (!this.#knowsSubscribers()) this.#whenKnown(() => this.#release());
@@ -60,7 +60,7 @@ export class ChannelSender {
     return new Promise((resolve, reject) => {
       this.#held.push((inboxes) => {
         this.#heldBytes -= size;
-        if (this.#peer.runtime.isStopping) reject(stopped());
+        if (this.#context.isStopping()) reject(stopped());
         else resolve(this.#route(channel, bytes, now, inboxes));
       });
     });
@@ -77,7 +77,7 @@ export class ChannelSender {
    */
   #handOver(): void {
     if (this.#awaitsInput) this.#release();
-    const members = this.#peer.runtime.mesh.context.membership.liveMembers();
+    const members = this.#context.mesh.context.membership.liveMembers();
     if (this.#held.length > 0 && members.size > 0) {
       const inboxes = Array.from(members.keys(), inboxOf);
       for (const send of this.#held.splice(0)) send(inboxes);
@@ -109,8 +109,8 @@ export class ChannelSender {
 
   #knowsSubscribers(): boolean {
     if (this.#hasReadMembers) return true;
-    const { mesh, features } = this.#peer.runtime;
-    const { core } = features.topics;
+    const { mesh, topics } = this.#context;
+    const { core } = topics;
     const isKnown = mesh.run((now) => core.queue.knowsSubscribers(now), core);
     this.#hasReadMembers = isKnown && mesh.context.membership.liveMembers().size > 0;
     return isKnown;
@@ -122,26 +122,25 @@ export class ChannelSender {
    */
   #mayHaveInput(now: number): boolean {
     if (now - this.#readAtMs < MAX_UNREAD_MS) return false;
-    return this.#peer.environment.afterInput !== undefined && !this.#peer.isEnding;
+    return this.#context.environment.afterInput !== undefined && !this.#context.isEnding();
   }
 
   #releaseAfterInput(): void {
     this.#awaitsInput = true;
-    this.#peer.environment.afterInput?.(() => {
+    this.#context.environment.afterInput?.(() => {
       if (this.#awaitsInput) this.#release();
     });
   }
 
   #release(): void {
     this.#awaitsInput = false;
-    this.#readAtMs = this.#peer.environment.now();
+    this.#readAtMs = this.#context.environment.now();
     for (const send of this.#held.splice(0)) send();
   }
 
   #whenKnown(call: () => void): void {
-    const { environment, runtime } = this.#peer;
-    environment.setTimer(() => {
-      if (runtime.isStopping || this.#knowsSubscribers()) call();
+    this.#context.environment.setTimer(() => {
+      if (this.#context.isStopping() || this.#knowsSubscribers()) call();
       else this.#whenKnown(call);
     }, JOIN_LOOK_MS);
   }

@@ -1,8 +1,8 @@
 // Tests the sender together with its real directory and inbox writer.
 
 import { expect, test } from "vitest";
-import { ScriptedPeer } from "../../../test/support/pubsub-peer.js";
-import { HEAD_KEPT_MS } from "../../topics/core/topic-timing.js";
+import { ScriptedPeer } from "../../test/support/pubsub-peer.js";
+import { HEAD_KEPT_MS } from "../topics/core/topic-timing.js";
 import { ChannelDirectory } from "./channel-directory.js";
 import { encodeMessage } from "./channel-messages.js";
 import { ChannelSender } from "./channel-sender.js";
@@ -11,8 +11,8 @@ import { InboxWriter, MESSAGE_OVERHEAD_BYTES } from "./inbox-writer.js";
 /** Creates a sender. Member `a` subscribes to channel "a", and member `b` to channel "b". */
 function rig(state = {}) {
   const peer = Object.assign(new ScriptedPeer(), state);
-  const directory = new ChannelDirectory(peer);
-  const sender = new ChannelSender(peer, directory);
+  const directory = new ChannelDirectory(peer.context);
+  const sender = new ChannelSender(peer.context, directory);
   for (const at of "ab") peer.hear(at, "channels", at, 1);
   const send = (channel, value = channel) => sender.send(encodeMessage(channel, value));
   const flush = () => [...peer.publisher.beforeRelease].map((call) => call());
@@ -49,7 +49,7 @@ test("a write waits while there is a backlog, and a failed send rejects the wait
   peer.backlog = new Promise((_, reject) =>
     peer.environment.setTimer(() => reject(new Error("full")), 5),
   );
-  const writer = new InboxWriter(peer);
+  const writer = new InboxWriter(peer.context);
   const write = () => writer.write(["a"], encodeMessage("a", "x").bytes);
   expect(await peer.outcomeOf([write(), write()])).toEqual([undefined, undefined]);
   expect(writer.waitingBytes).toBe(2 * (10 + MESSAGE_OVERHEAD_BYTES));
@@ -118,7 +118,7 @@ test("a new directory loads existing registry entries, and ignores patterns that
   const peer = new ScriptedPeer();
   peer.registry.core.keys = () => [4_096, 4_097].map((length) => "[a".padEnd(length, "a"));
   peer.registry.core.ownersOf = () => [["b", "3"]];
-  expect(new ChannelDirectory(peer).match("a").map(({ counts }) => [...counts])).toEqual([
+  expect(new ChannelDirectory(peer.context).match("a").map(({ counts }) => [...counts])).toEqual([
     [["gossip/pubsub/b", 3]],
   ]);
 });

@@ -1,0 +1,21 @@
+// Starts the pub/sub protocol for a peer's first client, and shares it with all later clients.
+
+import { AdapterHost } from "../../peer/adapter-host.js";
+import type { Peer } from "../../peer/peer.js";
+import { ChannelHub } from "../../pubsub/channel-hub.js";
+
+/**
+ * The hub is stored under a global symbol. A bundler may load this file twice, and two hubs would overwrite each
+ * other's registry entries.
+ */
+const HUB = Symbol.for("gossip.pubsub");
+
+/** @throws GossipError STOPPED; INVALID_OPTION for a legacy peer. */
+export function hubOf(peer: Peer): ChannelHub {
+  const host = new AdapterHost(peer);
+  const existing = host.getShared<ChannelHub>(HUB);
+  if (existing !== undefined) return existing;
+  const hub = new ChannelHub(host.pubSubContext());
+  host.setShared(HUB, hub);
+  return hub;
+}

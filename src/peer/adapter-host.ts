@@ -1,0 +1,141 @@
+// The internal interface between a peer and the adapters in `src/adapters`, which must not use `peer.runtime`.
+
+import { CAPABILITIES } from "../base/core/capabilities.js";
+import type { GossipError } from "../base/core/errors.js";
+import type { PubSubContext } from "../pubsub/pubsub-context.js";
+import type { Peer } from "./peer.js";
+import type { PeerRuntime } from "./peer-runtime.js";
+
+/** One table of the registry. Each member writes its own entries, and reads the entries of all members. */
+export interface RegistryTable {
+  set(key: string, value: Uint8Array): void;
+  delete(key: string): void;
+  /** Returns the addresses of the members that have an entry for `key`, which may include this peer. */
+  ownersOf(key: string): Iterable<string>;
+  isEmpty(): boolean;
+  /** Calls `onChange` for each changed entry, with no value for a deleted entry. Returns a function that ends the calls. */
+  observe(
+    onChange: (key: string, owner: string, value: Uint8Array | undefined) => void,
+  ): () => void;
+}
+
+/**
+ * What adapters need from a peer beyond the methods of `Peer`.
+ *
+ * An adapter constructs its own host, because its peer may come from another copy or an earlier release of this
+ * package. A host therefore has no state of its own, and any number of hosts may share a peer.
+ */
+export class AdapterHost {
+  readonly #peer: Peer;
+  readonly #runtime: PeerRuntime;
+
+  constructor(peer: Peer) {
+    this.#peer = peer;
+    this.#runtime = peer.runtime;
+  }
+
+  /** Whether the peer was started with the option `dev`. */
+  get isDev(): boolean {
+    return this.#runtime.setup.options.isDev;
+  }
+
+  /** Whether the application's modules may be hot-reloaded, so that a repeated registration replaces the earlier one. */
+  get expectsReloads(): boolean {
+    return this.#runtime.features.requests.handlers.mayReplace;
+  }
+
+  /** Whether the peer has joined its cluster, and so knows the number of members. */
+  get hasJoined(): boolean {
+    return this.#runtime.join.hasJoined();
+  }
+
+  /** Whether a graceful shutdown, a leave or a stop has begun. From then on, adapters must not defer work. */
+  get isClosing(): boolean {
+    return this.#runtime.shutdown.aborted || this.#runtime.isStopping;
+  }
+
+  /** Whether the peer is stopping, or has stopped. */
+  get isStopping(): boolean {
+    return this.#runtime.isStopping;
+  }
+
+  /** Callbacks that run just before `isClosing` becomes true, and again at a stop. Adapters flush deferred work in them. */
+  get beforeClosing(): Pick<Set<() => void>, "add" | "delete"> {
+    return this.#runtime.beforeEnd;
+  }
+
+  /** Whether a store would lose data if this process were killed before its leave. */
+  get storesDependOnLeave(): boolean {
+    return this.#runtime.features.stores.dependOnLeave;
+  }
+
+  /** Marks the start of the application's graceful shutdown, and notifies the clients of the gRPC health check. */
+  beginShutdown(): void {
+    this.#runtime.isShuttingDown = true;
+    this.#runtime.announceShutdown();
+  }
+
+  /** Lets the hand-over of shards proceed without waiting for their running request handlers. */
+  abandonShardHandlers(): void {
+    this.#runtime.features.shards.abandonHandlers();
+  }
+
+  /** Reports a background failure in the same way as stores and shards do: it is counted, logged and passed to `onError`. */
+  reportError(error: GossipError, onError: ((error: GossipError) => void) | undefined): void {
+    this.#runtime.features.shards.report(error, onError);
+  }
+
+  /** Whether a member runs a release that has topics but no registry. */
+  predatesRegistry(address: string): boolean {
+    const { topics, registry } = CAPABILITIES;
+    return (this.#runtime.engine.capabilitiesOf(address) & (topics | registry)) === topics;
+  }
+
+  registryTable(name: string): RegistryTable {
+    const { registry } = this.#runtime.features;
+    return {
+      set: (key, value) => registry.set(name, key, value),
+      delete: (key) => registry.delete(name, key),
+      ownersOf: (key) => registry.core.ownersOf(name, key).keys(),
+      isEmpty: () => registry.core.keyCount(name) === 0,
+      observe: (onChange) => registry.core.observe(name, onChange),
+    };
+  }
+
+  /** Reads a value that all loaded copies of an adapter share for this peer. Create `key` with `Symbol.for`. */
+  getShared<Value>(key: symbol): Value | undefined {
+    return Reflect.get(this.#runtime, key);
+  }
+
+  setShared(key: symbol, value: unknown): void {
+    Reflect.set(this.#runtime, key, value);
+  }
+
+  /**
+   * Returns the context with which the first pub/sub client starts the protocol in `src/pubsub`.
+   *
+   * @throws GossipError INVALID_OPTION for a legacy peer.
+   */
+  pubSubContext(): PubSubContext {
+    const peer = this.#peer;
+    const runtime = this.#runtime;
+    const { registry, requests, topics } = runtime.usable;
+    return {
+      registry,
+      requests,
+      topics,
+      mesh: runtime.mesh,
+      join: runtime.join,
+      shutdown: runtime.shutdown,
+      address: peer.address,
+      environment: peer.environment,
+      limits: peer.limits,
+      logger: peer.logger,
+      isEnding: () => peer.isEnding,
+      isStopping: () => runtime.isStopping,
+      links: () => peer.links(),
+      events: () => peer.events(),
+      callOut: (what, call) => peer.callOut(what, call),
+    };
+  }
+}

@@ -1,0 +1,27 @@
+// The interface between the pub/sub protocol and its peer.
+
+import type { LinkDetail } from "../membership/core/links/link-details.js";
+import type { MemberEvent } from "../membership/core/table/member.js";
+import type { FeatureContext } from "../mesh/feature.js";
+import type { PeerRegistry } from "../registry/peer-registry.js";
+import type { Requests } from "../requests/requests.js";
+import type { PeerTopics } from "../topics/peer-topics.js";
+
+/** What the pub/sub protocol needs from its peer. */
+export interface PubSubContext
+  extends Pick<FeatureContext, "mesh" | "join" | "address" | "environment" | "limits" | "logger"> {
+  readonly registry: PeerRegistry;
+  readonly requests: Requests;
+  readonly topics: PeerTopics;
+  /** Aborted when a leave or a graceful shutdown begins. */
+  readonly shutdown: AbortSignal;
+  /** Whether the peer has finished the hand-over of its leave, or is stopping. */
+  isEnding(): boolean;
+  /** Whether the peer is stopping, or has stopped. */
+  isStopping(): boolean;
+  links(): readonly LinkDetail[];
+  /** Yields member events from the time of the call until the peer stops. */
+  events(): AsyncIterable<MemberEvent | { readonly type: "events-dropped" }>;
+  /** Runs `call`. If it throws or rejects, the error is logged under the label `what`. */
+  callOut(what: string, call: () => Promise<unknown>): Promise<unknown>;
+}
