@@ -1,7 +1,7 @@
-// Membership beside memberlist and serf, with the same work for all.
+// Membership beside memberlist, with the same work for all.
 //
-//   --runs 3           the first run measures everything, later runs what the goals are about
-//   --peers 10,50      other sizes; every contender then runs at each size, in every run
+//   --runs 3           how often each contender runs at each size
+//   --peers 100        the cluster sizes, separated by commas
 //   --contender NAME   only this contender; can be repeated
 //   --stops 1          how often some members are paused; 0 saves 20 s a cluster
 //
@@ -11,20 +11,27 @@
 import { parseArgs } from "node:util";
 import { type Progress, startProgress } from "../src/agent/cli/output/progress.js";
 import { buildHosts, CONTENDERS, type Contender, versions } from "./peers/contenders.js";
-import { plan, type Session, type Wanted } from "./peers/plan.js";
-import { bareNodeMb } from "./peers/process-figures.js";
-import { goalTable, type Report, sizeTables, type TextTable } from "./peers/tables.js";
+import { type Results, sizeTables } from "./peers/tables.js";
 import { type Findings, measureContender } from "./peers/work.js";
 import { canMakeNamespaces } from "./support/namespace.js";
 import { printTable } from "./support/report.js";
 
 const DEFAULT_RUNS = 3;
 const DEFAULT_STOPS = 1;
-/** After so long no cluster is begun any more, so that a full run has an end. */
-const LAST_START_MS = 35 * 60_000;
+const DEFAULT_PEERS = 100;
 
-interface Flags extends Wanted {
+interface Flags {
+  readonly runs: number;
+  readonly sizes: readonly number[];
+  readonly stops: number;
   readonly contenders: readonly Contender[];
+}
+
+/** One contender at one cluster size. */
+interface Session {
+  readonly contender: Contender;
+  readonly peers: number;
+  readonly stops: number;
 }
 
 async function main(): Promise<void> {
@@ -36,28 +43,36 @@ async function main(): Promise<void> {
   const hasNamespaces = canMakeNamespaces();
   if (!hasNamespaces)
     console.log("Without bytes and vanished hosts: only root can make namespaces.");
-  const results = await runAll(plan(contenders, flags), hasNamespaces);
-  const report: Report = { results, bareMb: bareNodeMb(), contenders };
-  for (const table of [...sizeTables(report), goalTable(report)]) {
-    print(table);
+  const results = await runAll(plan({ ...flags, contenders }), hasNamespaces);
+  for (const { title, head, rows } of sizeTables(results, contenders)) {
+    console.log(`\n${title}\n`);
+    printTable(head, rows);
   }
+}
+
+/** The contenders alternate, so that other load on the machine affects all of them alike. */
+function plan({ runs, sizes, stops, contenders }: Flags): Session[] {
+  const run = sizes.flatMap((peers) =>
+    contenders.map((contender) => ({ contender, peers, stops })),
+  );
+  return Array.from({ length: runs }, () => run).flat();
 }
 
 function parseFlags(): Flags | undefined {
   const { values } = parseArgs({
     options: {
       runs: { type: "string", default: String(DEFAULT_RUNS) },
-      peers: { type: "string" },
+      peers: { type: "string", default: String(DEFAULT_PEERS) },
       stops: { type: "string", default: String(DEFAULT_STOPS) },
       contender: { type: "string", multiple: true },
     },
   });
-  const peers = values.peers?.split(",").map(Number);
+  const sizes = values.peers.split(",").map(Number);
   const runs = Number(values.runs);
   const stops = Number(values.stops);
   const names = values.contender;
   const unknown = names?.find((name) => !CONTENDERS.some((contender) => contender.name === name));
-  const areCounts = [runs, stops + 1, ...(peers ?? [])].every(
+  const areCounts = [runs, stops + 1, ...sizes].every(
     (count) => Number.isInteger(count) && count > 0,
   );
   if (unknown !== undefined || !areCounts) {
@@ -70,7 +85,7 @@ function parseFlags(): Flags | undefined {
   }
   const contenders =
     names === undefined ? CONTENDERS : CONTENDERS.filter(({ name }) => names.includes(name));
-  return { runs, peers, stops, contenders };
+  return { runs, sizes, stops, contenders };
 }
 
 function isThere(contender: Contender): boolean {
@@ -79,19 +94,11 @@ function isThere(contender: Contender): boolean {
   return missing === undefined;
 }
 
-async function runAll(
-  sessions: readonly Session[],
-  hasNamespaces: boolean,
-): Promise<Map<number, Map<string, Findings[]>>> {
-  const results = new Map<number, Map<string, Findings[]>>();
+async function runAll(sessions: readonly Session[], hasNamespaces: boolean): Promise<Results> {
+  const results: Results = new Map();
   const progress = startProgress("clusters");
-  const startedAtMs = performance.now();
   for (const [done, session] of sessions.entries()) {
     progress.update(done, sessions.length);
-    if (performance.now() - startedAtMs > LAST_START_MS) {
-      progress.print(`${session.contender.title}, ${session.peers} peers: left out, it is late`);
-      continue;
-    }
     const findings = await measureContender(session.contender, session, hasNamespaces);
     tell(progress, session, findings);
     const bySize = results.get(session.peers) ?? new Map<string, Findings[]>();
@@ -100,7 +107,7 @@ async function runAll(
     bySize.set(name, [...(bySize.get(name) ?? []), findings]);
   }
   progress.stop();
-  return new Map(Array.from(results).sort(([a], [b]) => a - b));
+  return results;
 }
 
 function tell(progress: Progress, { contender, peers }: Session, findings: Findings): void {
@@ -108,11 +115,6 @@ function tell(progress: Progress, { contender, peers }: Session, findings: Findi
     typeof value === "number" ? Number(value.toPrecision(3)) : value,
   );
   progress.print(`${contender.title}, ${peers} peers: ${figures}`);
-}
-
-function print({ title, head, rows }: TextTable): void {
-  console.log(`\n${title}\n`);
-  printTable(head, rows);
 }
 
 await main();

@@ -4,8 +4,6 @@ import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
-import { GOSSIP_AGENTS, SERF_AGENTS } from "./agent-kinds.js";
-import { AgentHost } from "./agents.js";
 import { type Host, LineHost, type Place } from "./host.js";
 
 const BUILD = fileURLToPath(new URL("../../.cache/bench/peers/", import.meta.url));
@@ -22,10 +20,6 @@ export interface Contender {
   /** As `--contender` takes it. */
   readonly name: string;
   readonly title: string;
-  /** Each member is a process: there are fewer of them. */
-  readonly isAgent?: true;
-  /** Its figures are ours, or those that ours are set against. */
-  readonly side: "ours" | "other";
   /** What has to be installed, with the command; undefined when all is there. */
   missing(): string | undefined;
   host(place: Place): Host;
@@ -37,7 +31,6 @@ function ours(name: string, title: string, options: Readonly<Record<string, unkn
   return {
     name,
     title,
-    side: "ours",
     missing: () => undefined,
     host: (place) => new LineHost(place, command),
   };
@@ -55,7 +48,6 @@ function memberlist(name: string, title: string, argv: readonly string[]): Conte
   return {
     name,
     title,
-    side: "other",
     missing: () =>
       hasCommand("go") && existsSync(MEMBERLIST_SOURCE)
         ? undefined
@@ -74,22 +66,6 @@ export const CONTENDERS: readonly Contender[] = [
   }),
   memberlist("memberlist-200", `memberlist, ${SHORT_INTERVAL_MS} ms`, [String(SHORT_INTERVAL_MS)]),
   ours("legacy", "gossip, legacy protocol", { failureDetection: "immediate" }),
-  {
-    name: "gossip-agents",
-    title: "gossip agents",
-    isAgent: true,
-    side: "ours",
-    missing: () => undefined,
-    host: (place) => new AgentHost(place, GOSSIP_AGENTS),
-  },
-  {
-    name: "serf-agents",
-    title: "serf agents",
-    isAgent: true,
-    side: "other",
-    missing: () => (hasCommand("serf") ? undefined : "apt-get install serf"),
-    host: (place) => new AgentHost(place, SERF_AGENTS),
-  },
 ];
 
 /** Builds the hosts of those that are run. */
@@ -100,7 +76,7 @@ export function buildHosts(contenders: readonly Contender[]): void {
     const compilerOptions = { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2023 };
     writeFileSync(`${BUILD}${name}.js`, ts.transpileModule(source, { compilerOptions }).outputText);
   }
-  if (!contenders.some(({ name }) => name.startsWith("memberlist"))) return;
+  if (!hasMemberlist(contenders)) return;
   execFileSync("go", ["build", "-o", MEMBERLIST, "./memberlist"], {
     cwd: SOURCE,
     // Of Debian's packages, none from the network.
@@ -111,16 +87,13 @@ export function buildHosts(contenders: readonly Contender[]): void {
 
 /** The versions of what is compared, for the report. */
 export function versions(contenders: readonly Contender[]): string[] {
-  const names = new Set(contenders.map(({ name }) => name.split("-")[0]));
-  return [
-    ...(names.has("memberlist")
-      ? [`memberlist ${debianVersion("golang-github-hashicorp-memberlist-dev")}`]
-      : []),
-    ...(names.has("memberlist")
-      ? [execFileSync("go", ["version"], { encoding: "utf8" }).split(" ").slice(2, 3).join()]
-      : []),
-    ...(names.has("serf") ? [`serf ${debianVersion("serf")}`] : []),
-  ];
+  if (!hasMemberlist(contenders)) return [];
+  const [, , goVersion = ""] = execFileSync("go", ["version"], { encoding: "utf8" }).split(" ");
+  return [`memberlist ${debianVersion("golang-github-hashicorp-memberlist-dev")}`, goVersion];
+}
+
+function hasMemberlist(contenders: readonly Contender[]): boolean {
+  return contenders.some(({ name }) => name.startsWith("memberlist"));
 }
 
 function debianVersion(name: string): string {

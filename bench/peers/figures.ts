@@ -72,7 +72,7 @@ export function summaryText(summary: Summary | undefined): string {
 }
 
 /** With so many digits as mean something. */
-export function significant(value: number): string {
+function significant(value: number): string {
   if (value >= 1_000) return Math.round(value).toLocaleString("en-GB");
   return String(Number(value.toPrecision(value >= 100 ? 3 : 2)));
 }

@@ -1,4 +1,4 @@
-// A host as the comparison sees it: a process, or some, with members of one contender.
+// A host as the comparison sees it: a process with members of one contender.
 
 import { type Child, start } from "../../test/support/child.js";
 import type { Namespace } from "../support/namespace.js";
@@ -17,19 +17,17 @@ export interface Host {
   kill(): void;
 }
 
-/** Starts a command in that place. It shares this process's stderr. */
-export function startIn(place: Place, [program = "", ...args]: readonly string[]): Child {
-  return start(program, args, { namespace: place?.name, stdio: ["pipe", "pipe", "inherit"] });
-}
-
 /** A host that speaks the protocol of `messages.ts` itself. */
 export class LineHost implements Host {
   readonly #child: Child;
   #requests = 0;
   #isKilled = false;
 
-  constructor(place: Place, command: readonly string[]) {
-    this.#child = startIn(place, command);
+  constructor(place: Place, [program = "", ...args]: readonly string[]) {
+    this.#child = start(program, args, {
+      namespace: place?.name,
+      stdio: ["pipe", "pipe", "inherit"],
+    });
   }
 
   get pids(): readonly number[] {

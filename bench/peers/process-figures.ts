@@ -1,6 +1,5 @@
 // What processes spend, as the system counts it: asked from outside, so that asking costs them nothing.
 
-import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 
 const KIBIBYTES_PER_MEBIBYTE = 1_024;
@@ -13,15 +12,6 @@ export function cpuMsOf(pids: readonly number[]): number {
 /** Memory of these processes that is resident, in MiB. */
 export function residentMbOf(pids: readonly number[]): number {
   return sum(pids.map((pid) => residentKb(pid))) / KIBIBYTES_PER_MEBIBYTE;
-}
-
-/** The same of a Node that listens on one port for HTTP/2, and does nothing. */
-export function bareNodeMb(): number {
-  const program = `const server = http2.createServer().listen(0, "127.0.0.1", () => {
-    process.stdout.write(String(process.memoryUsage.rss() / 2 ** 20));
-    server.close();
-  })`;
-  return Number(execFileSync(process.execPath, ["--eval", program]));
 }
 
 /** By the scheduler's nanoseconds for each thread: ticks of 10 ms are too coarse for a process at rest. */

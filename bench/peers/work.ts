@@ -42,14 +42,12 @@ export interface Findings {
 }
 
 /** How much of the work is done. */
-export interface Extent {
+interface Extent {
   readonly peers: number;
   /** How often 5 % of the peers are stopped for 5 s of 20. */
   readonly stops: number;
   /** How many updates, crashes and vanished hosts are timed. */
   readonly samples?: typeof SAMPLES;
-  /** Only this after the join; by default all. */
-  readonly only?: "nothing" | "rest" | "crash" | undefined;
 }
 
 const NOTHING: Findings = {
@@ -81,22 +79,11 @@ export async function measureContender(
   }
 }
 
-async function work(
-  cluster: Cluster,
-  { stops, only, samples = SAMPLES }: Extent,
-): Promise<Findings> {
+async function work(cluster: Cluster, { stops, samples = SAMPLES }: Extent): Promise<Findings> {
   const joinS = await cluster.join();
   if (joinS === undefined) return NOTHING;
-  const joined = { ...NOTHING, joinS, updateS: [], crashS: [], leaveS: [] };
-  if (only === "nothing") return joined;
-  if (only === "crash") {
-    const [other] = (await cluster.addOthers(1)) ?? [];
-    await setTimeout(NEXT_CRASH_MS);
-    return { ...joined, crashS: [other && (await cluster.crash(other))] };
-  }
   await setTimeout(SETTLE_MS);
   const rest = await cluster.rest();
-  if (only === "rest") return { ...joined, ...rest };
   const updateS: (number | undefined)[] = [];
   for (let round = 0; round < samples.updates && !isLate(updateS); round += 1) {
     updateS.push(await cluster.update(7 * round + 1));
@@ -186,9 +173,8 @@ class Cluster {
   async update(round: number): Promise<number | undefined> {
     const member = round % this.#peers;
     const seen = this.#main.ask({ type: "await-updated", member });
-    return this.#timed(async (restart) => {
-      // The answer to an agent's command is that it was made; all others tell of it at once.
-      await this.#main.ask({ type: "update", member }).then(restartIf(this.#contender, restart));
+    return this.#timed(async () => {
+      await this.#main.ask({ type: "update", member });
       await seen;
     });
   }
@@ -315,21 +301,12 @@ class Cluster {
   }
 
   /** How long it takes, in seconds; undefined when it does not end in time. */
-  async #timed(run: (restart: () => void) => Promise<void>): Promise<number | undefined> {
-    let startedAtMs = performance.now();
-    const restart = (): void => {
-      startedAtMs = performance.now();
-    };
+  async #timed(run: () => Promise<void>): Promise<number | undefined> {
+    const startedAtMs = performance.now();
     const timeout = new AbortController();
     const late = setTimeout(TIMEOUT_MS, "late", { signal: timeout.signal }).catch(() => "late");
-    const outcome = await Promise.race([run(restart).then(() => "done"), late]);
+    const outcome = await Promise.race([run().then(() => "done"), late]);
     timeout.abort();
     return outcome === "done" ? (performance.now() - startedAtMs) / 1_000 : undefined;
   }
-}
-
-function restartIf({ isAgent }: Contender, restart: () => void): () => void {
-  return () => {
-    if (isAgent === true) restart();
-  };
 }
