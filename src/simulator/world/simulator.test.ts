@@ -288,6 +288,25 @@ describe("faults of the network", () => {
     expect(views(sim)).toEqual(new Array(5).fill("peer-0 peer-1 peer-2 peer-3 peer-4"));
   });
 
+  test.each([
+    ["partition", []],
+    ["cut", []],
+    ["refuse", []],
+    ["lose", [0.5]],
+    ["dropLargePackets", [10]],
+  ])("%s has the same effect with single-use iterators as with arrays", (fault, rest) => {
+    const traceWith = (groupOf) => {
+      const sim = new Simulator({ seed: 1, peers: 2 });
+      if (groupOf) sim[fault](groupOf(sim.peer(1)), groupOf(sim.peer(0)), ...rest);
+      sim.restart(sim.peer(1));
+      sim.runFor(10_000);
+      return sim.traceHash;
+    };
+    const withArrays = traceWith((peer) => [peer]);
+    expect(withArrays).not.toBe(traceWith(undefined));
+    expect(traceWith((peer) => [peer].values())).toBe(withArrays);
+  });
+
   test("a one-way cut drops the calls and answers in that direction only", () => {
     const sim = cluster(2, SEEDS_RULE);
     sim.cut([sim.peer(0)], [sim.peer(1)]);

@@ -17,7 +17,7 @@ import { MEASURED_COSTS } from "./costs.js";
 import { resolveCosts } from "./deprecated.js";
 import { addressOf, type Host } from "./host.js";
 import { Network } from "./network.js";
-import { Observers, type StepObserver } from "./observers.js";
+import { type FaultKind, Observers, type StepObserver } from "./observers.js";
 import type { SimOriginal } from "./original.js";
 import { Processes, type SimProcess } from "./processes.js";
 import { forkRandom } from "./random.js";
@@ -311,26 +311,24 @@ export class Simulator {
 
   /** Cuts two groups off from each other: packets between them vanish. */
   partition(groupA: Iterable<SimProcess>, groupB: Iterable<SimProcess>): void {
-    this.cut(groupA, groupB);
-    this.cut(groupB, groupA);
+    const [sideA, sideB] = [[...groupA], [...groupB]];
+    this.cut(sideA, sideB);
+    this.cut(sideB, sideA);
   }
 
   /** Drops packets from one group to the other, in that direction only. */
   cut(from: Iterable<SimProcess>, to: Iterable<SimProcess>): void {
-    this.#observers.onFault("cut", [...from, ...to]);
-    this.network.cut(hostsOf(from), hostsOf(to));
+    this.network.cut(...this.#announceFault("cut", from, to));
   }
 
   /** Makes a firewall refuse dials from the `from` peers to the `to` peers. Open connections keep working. */
   refuse(from: Iterable<SimProcess>, to: Iterable<SimProcess>): void {
-    this.#observers.onFault("refuse", [...from, ...to]);
-    this.network.refuse(hostsOf(from), hostsOf(to));
+    this.network.refuse(...this.#announceFault("refuse", from, to));
   }
 
   /** Drops the fraction `lossRate` (0 to 1) of the packets from the `from` peers to the `to` peers. */
   lose(from: Iterable<SimProcess>, to: Iterable<SimProcess>, lossRate: number): void {
-    this.#observers.onFault("lose", [...from, ...to]);
-    this.network.lose(hostsOf(from), hostsOf(to), lossRate);
+    this.network.lose(...this.#announceFault("lose", from, to), lossRate);
   }
 
   /**
@@ -338,14 +336,27 @@ export class Simulator {
    * full packet has 1,448 bytes.
    */
   dropLargePackets(from: Iterable<SimProcess>, to: Iterable<SimProcess>, maxBytes: number): void {
-    this.#observers.onFault("lose", [...from, ...to]);
-    this.network.limitSize(hostsOf(from), hostsOf(to), maxBytes);
+    this.network.limitSize(...this.#announceFault("lose", from, to), maxBytes);
   }
 
   /** Removes all partitions, cuts, refusals and packet losses, including those from `dropLargePackets`. */
   heal(): void {
     this.#observers.onFault("heal", this.processes);
     this.network.heal();
+  }
+
+  /**
+   * Reports a network fault to the observers, and returns the hosts of both groups. It reads each group only once,
+   * because a generator cannot be read again.
+   */
+  #announceFault(
+    kind: FaultKind,
+    from: Iterable<SimProcess>,
+    to: Iterable<SimProcess>,
+  ): [Host[], Host[]] {
+    const [senders, receivers] = [[...from], [...to]];
+    this.#observers.onFault(kind, [...senders, ...receivers]);
+    return [hostsOf(senders), hostsOf(receivers)];
   }
 
   // Assertions.
