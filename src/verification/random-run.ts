@@ -80,8 +80,6 @@ export interface RandomRunResult {
   readonly thrown: ThrownInRun | undefined;
   /** The log of the store run, if the store run failed. */
   readonly storeStory?: readonly string[];
-  /** Always empty: every violation is in `violations`. */
-  readonly known: readonly string[];
   /** The number of removals of running members that some peers could reach, but most could not. */
   readonly doubtfulRemovals: number;
   readonly traceHash: string;
@@ -145,7 +143,6 @@ export async function tryRandom(options: RandomRunOptions): Promise<RandomRunRes
     fired,
     violations: [...checkers.violations],
     ...(store?.violation && { violations: [store.violation], storeStory: store.story }),
-    known: [],
     thrown,
     doubtfulRemovals: checkers.doubtfulRemovals,
     traceHash: store ? combinedHash([sim.traceHash, store.traceHash]) : sim.traceHash,
