@@ -98,6 +98,11 @@ describe("an unknown field is passed on unchanged", () => {
     ["a group", "2b 0801 2c"],
     ["a field with a very high field number", "f2ffffff0f 01 00"],
     ["an empty length-delimited field", "2a00"],
+    // Protobuf treats a known field number with another wire type as an unknown field.
+    ["the address field with the wire type of a number", "0801"],
+    ["the version field with the wire type of a string", "1201 09"],
+    ["the deleted field with the wire type of a fixed 32-bit number", "1d 01000000"],
+    ["the name field with the wire type of a number", "2001"],
   ])("%s", (_, unknown) => {
     const { record, rejections } = decode(hex(WHOLE + unknown));
     expect(rejections).toEqual([]);

@@ -105,7 +105,9 @@ test("a Fastify request that only extends its session does not wait for the data
   const { sim, database, here, run } = await withLogin();
   database.rows.clear();
   database.planOf = () => ({ beforeMs: 1_000 });
+  const startMs = sim.nowMs;
   await run(here.compareAndSet("id", "id", sessionWith({ user: "ada" })));
+  expect(sim.nowMs - startMs).toBeLessThan(100);
   expect(database.calls).toEqual(["set", "touch"]);
   await sim.runForAsync(2_000);
   expect(database.rows.size).toBe(0);

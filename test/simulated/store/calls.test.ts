@@ -68,16 +68,22 @@ describe.each([1, 3])("a store in a cluster of %i", (peers) => {
   });
 
   test("does not let concurrent rate limit decrements take the count below zero", async () => {
-    const sim = new Simulator({ seed: 1, peers: 1 });
-    const limiter = expressRateLimitStore(sim.peer(0).peer);
+    const sim = new Simulator({ seed: 1, peers });
+    const limiters = sim.peers.map(({ peer }) => expressRateLimitStore(peer));
+    const [limiter] = limiters;
     await settle(sim, limiter.increment("ada"));
-    await settle(sim, Promise.all([1, 2, 3].map(() => limiter.decrement("ada"))));
+    await settle(
+      sim,
+      Promise.all(range(3).map((index) => limiters[index % peers].decrement("ada"))),
+    );
     expect(await settle(sim, limiter.increment("ada"))).toMatchObject({ totalHits: 1 });
   });
 
   test("lets a session's `compareAndSet` succeed despite concurrent saves, but not after a logout or a regeneration", async () => {
-    const sim = new Simulator({ seed: 1, peers: 1 });
-    const sessions = sessionStore(sim.peer(0).peer);
+    const sim = new Simulator({ seed: 1, peers });
+    const replicas = sim.peers.map(({ peer }) => sessionStore(peer));
+    await settle(sim, Promise.all(replicas.map((replica) => replica.ready())));
+    const [sessions] = replicas;
     const save = (generation) =>
       sessions.compareAndSet("id", generation, {}).then(
         () => "saved",

@@ -35,9 +35,15 @@ describe("command check", () => {
 
   test("reports only the end of a very long output", async () => {
     needsPosix("/bin/sh");
-    const command = "i=0; while [ $i -lt 20000 ]; do echo 0123456789; i=$((i+1)); done; exit 1";
+    const command = "i=0; while [ $i -lt 20000 ]; do echo line $i; i=$((i+1)); done; exit 1";
     const result = await commandCheck(command)(NEVER);
-    expect(result).toEqual({ type: "failing", reason: "exit code 1: 0123456789" });
+    expect(result).toEqual({ type: "failing", reason: "exit code 1: line 19999" });
+  });
+
+  test("reports only the last 1,024 characters of a very long line", async () => {
+    needsPosix("/bin/sh");
+    const result = await commandCheck("printf 'start%05000dend' 0; exit 1")(NEVER);
+    expect(result).toEqual({ type: "failing", reason: `exit code 1: ${"0".repeat(1_021)}end` });
   });
 
   test("kills the command and its child processes when aborted", async () => {
