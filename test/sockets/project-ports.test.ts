@@ -47,9 +47,9 @@ test("a running process is a seed until it crashes", async () => {
   const { ports } = await startIn("w1");
   const [source] = await ports.occupy(7_001);
   expect(ports.addresses).toEqual([LISTEN, "127.0.0.1:0"]);
-  await expect(source()).resolves.toEqual([LISTEN]);
+  await expect(source(new AbortController().signal)).resolves.toEqual([LISTEN]);
   await first.crash();
-  await expect(source()).resolves.toEqual([]);
+  await expect(source(new AbortController().signal)).resolves.toEqual([]);
 });
 
 test("a process that reuses the folder of a crashed process does not make the stale address in it a seed", async () => {

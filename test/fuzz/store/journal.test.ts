@@ -44,7 +44,7 @@ test(
         const clock = { now: () => 0, wallClockMs: () => 2e12 };
         const folder = { clock, disk: { read: () => [file], pathOf: String } };
         const replay = new JournalReplay(folder, new LoadedCopies(usage, 64));
-        await replay.run(["journal"], 1);
+        await replay.run(["journal"], 1, true);
         expect(replay.fault ?? "").not.toMatch(/Cannot |is not a function|undefined/);
         expect(usage.recordBytes).toBeLessThan(100 * file.length);
       },

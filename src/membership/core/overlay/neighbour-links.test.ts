@@ -79,7 +79,7 @@ describe("the limit of one new neighbour link per second", () => {
 
   test("counts a link that was established, even if its member is suspected afterwards", () => {
     const address = theOpened();
-    overlay.facts.linked({ hello: { address } });
+    overlay.facts.linked({ hello: { address } }, START_MS);
     table.setSuspected(address, true);
     maintain(START_MS + 1);
     expect(opened).toEqual([]);

@@ -14,6 +14,8 @@ import {
 } from "./leaving.js";
 
 const [ONE, TWO, THREE] = ["10.0.0.1:7946", "10.0.0.2:7946", "10.0.0.3:7946"];
+/** A time before the timeout of every leave in these tests. */
+const NOW_MS = 1_000;
 
 function newLeave(listed: readonly string[] = []) {
   const ends: LeavingEnd[] = [];
@@ -31,11 +33,11 @@ describe("a leave", () => {
     const { leaving, ends } = newLeave();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onAnswered(ONE, 8);
-    leaving.endIfTold();
+    leaving.endIfTold(NOW_MS);
     expect(leaving.hasEnded).toBe(false);
     leaving.onAnswered(TWO, 9);
     expect(leaving.hasEnded).toBe(false);
-    leaving.endIfTold();
+    leaving.endIfTold(NOW_MS);
     expect(ends).toEqual([{ told: 2, untold: 0 }]);
   });
 
@@ -43,7 +45,7 @@ describe("a leave", () => {
     const { leaving, ends } = newLeave();
     leaving.begin([ONE], 7, 5_000);
     leaving.onAnswered(ONE, 7);
-    leaving.endIfTold();
+    leaving.endIfTold(NOW_MS);
     expect(ends).toEqual([]);
     leaving.onTimeout(5_000);
     expect(ends).toEqual([{ told: 0, untold: 1 }]);
@@ -54,10 +56,10 @@ describe("a leave", () => {
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onDead(ONE);
     leaving.onAnswered(TWO, 9);
-    leaving.endIfTold();
+    leaving.endIfTold(NOW_MS);
     expect(ends).toEqual([{ told: 1, untold: 0 }]);
     leaving.onDead(TWO);
-    leaving.endIfTold();
+    leaving.endIfTold(NOW_MS);
     expect(ends).toHaveLength(1);
   });
 
@@ -66,20 +68,20 @@ describe("a leave", () => {
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onLost(ONE);
     leaving.onAnswered(TWO, 9);
-    leaving.endIfTold();
+    leaving.endIfTold(NOW_MS);
     expect(toldLate).toEqual([[ONE]]);
     expect(ends).toEqual([]);
     leaving.onLost(ONE);
-    leaving.endIfTold();
+    leaving.endIfTold(NOW_MS);
     expect(ends).toEqual([{ told: 1, untold: 1 }]);
   });
 
   test("completes immediately if there is no member to notify, and reports completion only once", () => {
     const { leaving, ends } = newLeave();
-    leaving.endIfTold();
+    leaving.endIfTold(NOW_MS);
     expect(ends).toEqual([]);
     leaving.begin([], 7, 5_000);
-    leaving.endIfTold();
+    leaving.endIfTold(NOW_MS);
     leaving.onTimeout(5_000);
     expect(ends).toEqual([{ told: 0, untold: 0 }]);
   });
@@ -91,11 +93,11 @@ describe("if all notified members leave too", () => {
     leaving.begin([ONE], 7, 5_000);
     leaving.onAnswered(ONE, 8);
     leaving.onDead(ONE);
-    leaving.endIfTold();
+    leaving.endIfTold(NOW_MS);
     expect(toldLate).toEqual([[TWO, THREE]]);
     leaving.onLost(TWO);
     leaving.onAnswered(THREE, 9);
-    leaving.endIfTold();
+    leaving.endIfTold(NOW_MS);
     expect(ends).toEqual([{ told: 2, untold: 1 }]);
   });
 
@@ -103,10 +105,10 @@ describe("if all notified members leave too", () => {
     const many = Array.from({ length: MAX_TOLD_LATE + 5 }, (_, index) => `10.0.1.${index}:7946`);
     const { leaving, ends, toldLate } = newLeave(many);
     leaving.begin([], 7, 5_000);
-    leaving.endIfTold();
+    leaving.endIfTold(NOW_MS);
     expect(toldLate.flat()).toEqual(many.slice(0, MAX_TOLD_LATE));
     for (const address of many) leaving.onLost(address);
-    leaving.endIfTold();
+    leaving.endIfTold(NOW_MS);
     expect(toldLate).toHaveLength(1);
     expect(ends).toEqual([{ told: 0, untold: MAX_TOLD_LATE }]);
   });

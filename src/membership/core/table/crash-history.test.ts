@@ -13,7 +13,7 @@ function loopsAfter(steps, endMinute = steps.at(-1)[0]) {
   for (const [minute, address, status] of steps) {
     const [now, before] = [minute * MINUTE_MS, records.get(address)];
     const after =
-      status === "start" ? firstRecord(address, { name: address }, now) : { ...before, status };
+      status === "start" ? firstRecord(address, { name: address }, now, 1) : { ...before, status };
     records.set(address, after);
     history.onChange({ address, before, after }, now, now);
   }

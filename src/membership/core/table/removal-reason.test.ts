@@ -5,7 +5,7 @@ import { firstRecord } from "./own-member.js";
 import { hashOf } from "./record-hash.js";
 import { removalReason } from "./removal-reason.js";
 
-const LIVE = firstRecord("a:1", { name: "a" }, 1);
+const LIVE = firstRecord("a:1", { name: "a" }, 1, 1);
 const BARE = deadRecord(LIVE, "failed", 9);
 const EXPLAINED = deadRecord(LIVE, "failed", 9, { cause: "silent", by: "b:1" });
 

@@ -20,7 +20,7 @@ test.each([
 ])(
   "with low heap %s, calls from a flooding link are refused after %i MiB, while other links are still accepted",
   (isHeapShort, count) => {
-    const callBudget = new CallBudget({ isHeapShort, onGrown: () => {} });
+    const callBudget = new CallBudget({ isHeapShort, onGrown: () => {} }, (call) => call());
     const job = { channel: {}, call: { operation: { key: "k", value: "x".repeat(2 ** 20) } } };
     for (let left = count; left > 0; left -= 1) callBudget.add(job);
     expect([callBudget.hasRoomFor(job.channel), callBudget.hasRoomFor({})]).toEqual([false, true]);
