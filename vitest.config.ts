@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
+import { ENTRY_POINTS } from "./scripts/entry-points.js";
 
 /** Slow files that only compute, in virtual time. Beside them, a test in real time would starve. */
 const SIMULATIONS = "{src,test/simulated}/**/*.slow.test.ts";
@@ -36,22 +37,19 @@ function timeouts(timeoutMs: number): object {
   return { testTimeout: timeoutMs, hookTimeout: timeoutMs };
 }
 
-function sourceOf(path: string): string {
-  return `${fileURLToPath(new URL("src/", import.meta.url))}${path}`;
+function absolute(path: string): string {
+  return `${fileURLToPath(new URL(".", import.meta.url))}${path}`;
 }
 
 export default defineConfig({
   resolve: {
     alias: [
       // Tests and examples import the packages by their names, as users do, and get the source.
-      { find: /^gossip$/, replacement: sourceOf("index.ts") },
-      { find: /^gossip\/(simulator|metrics)$/, replacement: sourceOf("$1/index.ts") },
-      {
-        find: /^gossip\/(cron|events|express-session|grpc|http|keyv|kubernetes|next|postgres|pubsub|rate-limit|socket\.io|undici)$/,
-        replacement: sourceOf("adapters/$1.ts"),
-      },
-      { find: /^gossip\/internal\/(.+)\.js$/, replacement: sourceOf("internal/$1.ts") },
-      { find: /^gossip\/admin$/, replacement: sourceOf("agent/admin/index.ts") },
+      ...Object.entries(ENTRY_POINTS).map(([name, source]) => ({
+        find: new RegExp(`^${name.replaceAll(".", "\\.")}$`),
+        replacement: absolute(source),
+      })),
+      { find: /^gossip\/internal\/(.+)\.js$/, replacement: absolute("src/internal/$1.ts") },
     ],
   },
   test: {

@@ -1,5 +1,5 @@
-// `npm run generate`: writes the code of the contracts, the package's version and the documents' tables,
-// offline. With `--check` it changes no tracked file, and fails if one is out of date.
+// `npm run generate`: writes the code of the contracts, the package's version, the lists of entry points and the
+// documents' tables, offline. With `--check` it changes no tracked file, and fails if one is out of date.
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -7,6 +7,8 @@ import { createFileRegistry, fromBinary } from "@bufbuild/protobuf";
 import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
 import { reflectedFile } from "../src/agent/admin/reflected-file.js";
 import { buf } from "./buf.js";
+import { entryPointFiles } from "./entry-point-files.js";
+import type { GeneratedFile } from "./generated-file.js";
 import { setup as writeTestCodecs } from "./test-codecs.js";
 
 const TEMPLATE = ".config/buf.gen.yaml";
@@ -80,7 +82,7 @@ async function check(): Promise<void> {
   try {
     await generateInto(scratch);
     const stale = (await Promise.all(FOLDERS.map((folder) => staleFiles(folder, scratch)))).flat();
-    stale.push(...(await documents()).staleDocuments());
+    stale.push(...(await outdatedFiles()).map(({ path }) => path));
     if (stale.length === 0) {
       console.log("The generated code and tables are up to date.");
       return;
@@ -94,12 +96,14 @@ async function check(): Promise<void> {
 
 async function write(): Promise<void> {
   await generateInto(".");
-  (await documents()).writeDocuments();
+  for (const { path, fresh } of await outdatedFiles()) await writeFile(path, fresh);
 }
 
-/** Loaded late: it imports the generated code. */
-function documents() {
-  return import("./documents/documents.js");
+/** The handwritten files whose generated parts are out of date. */
+async function outdatedFiles(): Promise<GeneratedFile[]> {
+  // This module is loaded late, because it imports the generated code.
+  const { DOCUMENTS } = await import("./documents/documents.js");
+  return [...entryPointFiles(), ...DOCUMENTS].filter(({ text, fresh }) => text !== fresh);
 }
 
 // Editors and the import checks need them too.

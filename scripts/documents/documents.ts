@@ -1,11 +1,12 @@
 // The documents that have generated tables. `npm run generate` writes them, or checks them.
 
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
+import type { GeneratedFile } from "../generated-file.js";
 import { apiSections, legacySections } from "./api-tables.js";
 import { cliSections } from "./cli-tables.js";
 import { withSections } from "./sections.js";
 
-const DOCUMENTS = Object.entries({
+export const DOCUMENTS: readonly GeneratedFile[] = Object.entries({
   "docs/reference/api.md": apiSections(),
   "docs/reference/command.md": cliSections(),
   "docs/internals/legacy-protocol.md": legacySections(),
@@ -13,11 +14,3 @@ const DOCUMENTS = Object.entries({
   const text = readFileSync(path, "utf8");
   return { path, text, fresh: withSections(path, text, sections) };
 });
-
-export function writeDocuments(): void {
-  for (const { path, fresh } of DOCUMENTS) writeFileSync(path, fresh);
-}
-
-export function staleDocuments(): string[] {
-  return DOCUMENTS.filter(({ text, fresh }) => text !== fresh).map(({ path }) => path);
-}

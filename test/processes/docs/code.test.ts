@@ -21,10 +21,10 @@ const BLOCKS = new Map(
  * implicit import of `Peer`.
  */
 function problemsOf(blocks: ReadonlyMap<string, string>): Map<string, string[]> {
-  const { config } = ts.readConfigFile(`${ROOT}tsconfig.json`, ts.sys.readFile) as {
+  const { config } = ts.readConfigFile(`${ROOT}src/tsconfig.json`, ts.sys.readFile) as {
     readonly config: unknown;
   };
-  const { options } = ts.parseJsonConfigFileContent(config, ts.sys, ROOT);
+  const { options } = ts.parseJsonConfigFileContent(config, ts.sys, `${ROOT}src`);
   const host = ts.createCompilerHost(options);
   const nameOf = (title: string): string =>
     `${ROOT}test/processes/docs/${title.replace(/\W+/g, "-")}.ts`;
@@ -57,8 +57,13 @@ function problemsOf(blocks: ReadonlyMap<string, string>): Map<string, string[]> 
 
 test("every TypeScript block in the documents compiles", { timeout: 120_000 }, () => {
   expect(BLOCKS.size).toBeGreaterThan(5);
-  const problems = problemsOf(BLOCKS);
-  expect([...problems].filter(([, said]) => said.length > 0)).toEqual([]);
+  // The wrong block shows that the configuration, which also checks the source, is strict and reports errors.
+  const problems = problemsOf(
+    new Map([...BLOCKS, ["wrong block", "const port: number = undefined;"]]),
+  );
+  expect([...problems].filter(([, said]) => said.length > 0)).toEqual([
+    ["wrong block", ["Type 'undefined' is not assignable to type 'number'."]],
+  ]);
 });
 
 /** Returns the arguments of each `gossip` command in a document's shell blocks. */

@@ -1,11 +1,10 @@
-{
-  "$schema": "../node_modules/knip/schema.json",
-  "entry": [
-    "src/index.ts",
-    "src/{simulator,metrics}/index.ts",
-    "src/adapters/{cron,events,express-session,grpc,http,keyv,kubernetes,next,postgres,pubsub,rate-limit,socket.io,undici}.ts",
+import type { KnipConfig } from "knip";
+import { ENTRY_POINTS } from "../scripts/entry-points.js";
+
+export default {
+  entry: [
+    ...Object.values(ENTRY_POINTS),
     "src/peer/worker/worker-main.ts",
-    "src/agent/admin/index.ts",
     "src/agent/cli/main.ts",
     "src/agent/cli/demo/demo-member.ts",
     "src/agent/cli/simulate/run-worker.ts",
@@ -22,15 +21,15 @@
     "test/attack/attacker.ts",
     "examples/**/*.{ts,js}",
     "bench/**/*.ts",
-    "scripts/screenshots.ts"
+    "scripts/screenshots.ts",
   ],
-  "project": ["src/**/*.{ts,tsx}", "test/**/*.ts", "examples/**/*.{ts,js}", "scripts/**/*.ts"],
-  "paths": {
-    "gossip/internal/*.js": ["./src/internal/*.ts"]
+  project: ["src/**/*.{ts,tsx}", "test/**/*.ts", "examples/**/*.{ts,js}", "scripts/**/*.ts"],
+  paths: {
+    "gossip/internal/*.js": ["./src/internal/*.ts"],
   },
-  "stryker": { "config": ".config/stryker.json" },
-  "ignoreDependencies": ["@bufbuild/protoc-gen-es"],
-  "ignoreBinaries": [
+  stryker: { config: ".config/stryker.json" },
+  ignoreDependencies: ["@bufbuild/protoc-gen-es"],
+  ignoreBinaries: [
     "pngquant",
     "systemd-analyze",
     "ip",
@@ -38,7 +37,7 @@
     "mkfifo",
     "go",
     "dpkg-query",
-    "faketime"
+    "faketime",
   ],
-  "ignore": ["src/**/gen/**", "test/packed/{project,frameworks,pubsub}/**"]
-}
+  ignore: ["src/**/gen/**", "test/packed/{project,frameworks,pubsub}/**"],
+} satisfies KnipConfig;
