@@ -42,13 +42,7 @@ export function newTables(options: NodeOptions, now: number) {
     rejections: new RejectionCounter(),
     state: { isLeaving: false, hasYielded: false },
   };
-  const identity: Identity = {
-    cluster: options.cluster,
-    process: options.uniqueId(),
-    clusterIds: new ClusterIds(options.clusterIds ?? (base ? BASE_IDS : [])),
-    isMemoryWithoutIds: options.clusterIds === undefined && formerMembers.length > 0,
-    legacyPeers: options.legacyPeers ?? (() => []),
-  };
+  const identity = identityOf(options);
   /** The time of the current input. */
   const input = { now };
   const notes = {
@@ -57,6 +51,7 @@ export function newTables(options: NodeOptions, now: number) {
     former: new FormerMembers(formerMembers, limits, now),
     crashHistory: new CrashHistory(),
   };
+  const { crashHistory, wallClock } = notes;
   const memberEvents = new MemberEvents((event) => outbox.emit({ type: "event", event }));
   const info = withCapabilities(options.info, limits);
   const table = new MembershipTable({
@@ -70,11 +65,7 @@ export function newTables(options: NodeOptions, now: number) {
       if (change.address === address) return;
       capabilities.onChange(change);
       memberEvents.onChange(change);
-      const loop = notes.crashHistory.onChange(
-        change,
-        notes.wallClock.wallMs(input.now),
-        input.now,
-      );
+      const loop = crashHistory.onChange(change, wallClock.wallMs(input.now), input.now);
       if (loop !== undefined) outbox.emit({ type: "crash-loop", loop });
       outbox.report({ type: "member-changed", change });
     },
@@ -100,5 +91,16 @@ export function newTables(options: NodeOptions, now: number) {
     seedSchedule: new SeedSchedule(limits, options.timing, random),
     dials: new DialQueue(limits, random, now),
     health: new LocalHealth(),
+  };
+}
+
+function identityOf(options: NodeOptions): Identity {
+  const { base, formerMembers = [] } = options;
+  return {
+    cluster: options.cluster,
+    process: options.uniqueId(),
+    clusterIds: new ClusterIds(options.clusterIds ?? (base ? BASE_IDS : [])),
+    isMemoryWithoutIds: options.clusterIds === undefined && formerMembers.length > 0,
+    legacyPeers: options.legacyPeers ?? (() => []),
   };
 }
