@@ -76,7 +76,7 @@ async function play(cluster: MockCluster): Promise<void> {
     () => release(cluster, 5),
     () => cluster.fail(addressOf(16)),
     () => cluster.rejoin(addressOf(16)),
-    () => cluster.sicken(addressOf(11), "the database refuses connections"),
+    () => cluster.markNotServing(addressOf(11), "the database refuses connections"),
     () => cluster.suspect(addressOf(14)),
   ];
   for (const step of steps) {

@@ -7,9 +7,9 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { NETWORK_PREFIX, whyNot } from "../test/faults/support/prerequisites.js";
+import { missingPrerequisite, NETWORK_PREFIX } from "../test/faults/support/prerequisites.js";
 
-const reason = whyNot();
+const reason = missingPrerequisite();
 if (reason === undefined) process.exitCode = await testFaults();
 else console.log(`SKIPPED: the tests of faults on real processes: ${reason}.`);
 

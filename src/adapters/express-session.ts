@@ -26,7 +26,7 @@ import { SessionSaves } from "./sessions/session-saves.js";
 import { type SessionRead, SessionTouches } from "./sessions/session-touches.js";
 import { openStore, reporter, type StoreAdapterOptions } from "./stores/adapter-store.js";
 import { DEFAULT_STORES } from "./stores/default-stores.js";
-import { callBack, fittingKey } from "./stores/store-keys.js";
+import { callBack, toStoreKey } from "./stores/store-keys.js";
 
 export type { PeerOrPromise } from "./common/starting-peer.js";
 export type { BackingStore, HostObject, ReadFrom, SessionCallback } from "./sessions/host-types.js";
@@ -93,7 +93,7 @@ export class SessionStore extends EventEmitter {
     this.#backed = backed;
     this.#saves = new SessionSaves(
       backed ?? {
-        read: (id) => store.entry(fittingKey(id)),
+        read: (id) => store.entry(toStoreKey(id)),
         write: (id, session, { version }) => this.#save(id, session, version),
       },
     );
@@ -109,7 +109,7 @@ export class SessionStore extends EventEmitter {
 
   /** Resolves with the session, or with null if there is none. */
   get(id: string, callback?: SessionCallback<HostObject>): Promise<HostObject> {
-    const key = fittingKey(id);
+    const key = toStoreKey(id);
     const onEntry = (entry: StoreEntry<HostObject> | undefined): HostObject => {
       if (entry?.value?.cookie) this.#reads.set(entry.value, { key, entry, atMs: Date.now() });
       const session = sessionOf(entry);
@@ -131,7 +131,7 @@ export class SessionStore extends EventEmitter {
     const save = async (): Promise<void> => {
       const isUnchanged = this.#expiries.isUnchanged(session);
       this.#expiries.note(session);
-      if (isUnchanged) this.#touches.sendNow(fittingKey(id));
+      if (isUnchanged) this.#touches.sendNow(toStoreKey(id));
       if (this.#backed) await this.#backed.save(id, copyOf(session), isUnchanged);
       else if (isUnchanged) await this.#saveKeepingTouches(id, copyOf(session));
       else await this.#save(id, copyOf(session));
@@ -165,7 +165,7 @@ export class SessionStore extends EventEmitter {
 
   /** Deletes a session. */
   destroy(id: string, callback?: SessionCallback): Promise<void> {
-    const ending = this.#backed?.end(id) ?? this.store.delete(fittingKey(id)).then(dropResult);
+    const ending = this.#backed?.end(id) ?? this.store.delete(toStoreKey(id)).then(dropResult);
     return callBack(ending, callback);
   }
 
@@ -266,7 +266,7 @@ export class SessionStore extends EventEmitter {
   }
 
   async #touchNow(id: string, session: HostObject): Promise<void> {
-    const key = fittingKey(id);
+    const key = toStoreKey(id);
     const ttlMs = ttlOf(session) ?? this.#defaultTtlMs;
     if (ttlMs <= 0) return await this.destroy(id);
     const forwarded = this.#backed?.forwardTouch(id, session);
@@ -286,7 +286,7 @@ export class SessionStore extends EventEmitter {
    * because a delayed write could undo a later logout.
    */
   async #saveKeepingTouches(id: string, session: HostObject): Promise<void> {
-    const key = fittingKey(id);
+    const key = toStoreKey(id);
     const expiresAt = expiryOf(session);
     if (expiresAt <= Date.now()) return await this.#saveExpired(id, session);
     const [before] = await Promise.all([this.store.entry(key), this.#save(id, session)]);
@@ -300,7 +300,7 @@ export class SessionStore extends EventEmitter {
    * the write. A later save of the same session cancels this one.
    */
   async #saveExpired(id: string, session: HostObject): Promise<void> {
-    const key = fittingKey(id);
+    const key = toStoreKey(id);
     const isLatest = (): boolean => this.#expiredSaves.get(id) === session;
     this.#expiredSaves.set(id, session);
     try {
@@ -320,8 +320,8 @@ export class SessionStore extends EventEmitter {
   #save(id: string, session: HostObject, ifVersion?: number): Promise<boolean> {
     this.#expiredSaves.delete(id);
     const ttlMs = ttlOf(session);
-    if (ttlMs !== undefined && ttlMs <= 0) return this.store.delete(fittingKey(id));
-    return this.store.set(fittingKey(id), session, { ttlMs, ifVersion });
+    if (ttlMs !== undefined && ttlMs <= 0) return this.store.delete(toStoreKey(id));
+    return this.store.set(toStoreKey(id), session, { ttlMs, ifVersion });
   }
 }
 

@@ -100,8 +100,8 @@ class PeerResolver implements experimental.Resolver {
   readonly #hosts: HostAddresses;
   #watch: AsyncItems<MemberChange> | undefined;
   /** The endpoint list that was last sent to the channel, as JSON, and the time it was sent. */
-  #told = "";
-  #toldAtMs = Number.NEGATIVE_INFINITY;
+  #lastUpdate = "";
+  #lastUpdateAtMs = Number.NEGATIVE_INFINITY;
   #cancelTimer: (() => void) | undefined;
 
   constructor(
@@ -114,7 +114,7 @@ class PeerResolver implements experimental.Resolver {
     this.#listener = listener;
     this.#backends = backendsIn(path);
     this.#hosts = new HostAddresses(peer, () => {
-      if (this.#watch !== undefined) this.#tell(false);
+      if (this.#watch !== undefined) this.#updateChannel(false);
     });
     const ownConfig = options["grpc.service_config"];
     this.#hasOwnConfig = ownConfig !== undefined;
@@ -125,8 +125,8 @@ class PeerResolver implements experimental.Resolver {
   updateResolution(): void {
     if (this.#watch === undefined) void inEmptyContext(() => this.#follow());
     const { now, setTimer } = this.#peer.environment;
-    const waitMs = Math.max(0, this.#toldAtMs + REPEAT_MS - now());
-    this.#cancelTimer ??= setTimer(() => this.#tell(true), waitMs);
+    const waitMs = Math.max(0, this.#lastUpdateAtMs + REPEAT_MS - now());
+    this.#cancelTimer ??= setTimer(() => this.#updateChannel(true), waitMs);
   }
 
   destroy(): void {
@@ -134,8 +134,8 @@ class PeerResolver implements experimental.Resolver {
     this.#watch = undefined;
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
-    this.#told = "";
-    this.#toldAtMs = Number.NEGATIVE_INFINITY;
+    this.#lastUpdate = "";
+    this.#lastUpdateAtMs = Number.NEGATIVE_INFINITY;
   }
 
   async #follow(): Promise<void> {
@@ -147,7 +147,7 @@ class PeerResolver implements experimental.Resolver {
         // The watch emits one event per member at first, and then one per change. Update the channel only once for each
         // version of the member list.
         const members = this.#peer.members();
-        if (this.#watch === watch && members !== seen) this.#tell(false);
+        if (this.#watch === watch && members !== seen) this.#updateChannel(false);
         seen = members;
       }
     } catch {
@@ -158,20 +158,20 @@ class PeerResolver implements experimental.Resolver {
   /**
    * Sends the current endpoints to the channel. An unchanged list is sent only if the channel requested a resolution.
    */
-  #tell(isAsked: boolean): void {
-    const result = this.#look();
+  #updateChannel(isAsked: boolean): void {
+    const result = this.#resolveEndpoints();
     if (result === undefined) return;
     const backends = byAddress(result.ok ? result.value : []);
     const text = JSON.stringify(
       Array.from(backends, ([at, { member, isOnTrial }]) => [at, member.address, isOnTrial]),
     );
-    if (!isAsked && text === this.#told) return;
+    if (!isAsked && text === this.#lastUpdate) return;
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
     // While the peer is leaving, the channel keeps its last endpoints so that the remaining calls can use them.
-    const hasLostLast = !result.ok && this.#told.length > "[]".length && !this.#peer.isEnding;
-    this.#told = text;
-    this.#toldAtMs = this.#peer.environment.now();
+    const hasLostLast = !result.ok && this.#lastUpdate.length > "[]".length && !this.#peer.isEnding;
+    this.#lastUpdate = text;
+    this.#lastUpdateAtMs = this.#peer.environment.now();
     const config = { loadBalancingConfig: [{ [BALANCER_NAME]: {} }], methodConfig: [] };
     const ourConfig = experimental.statusOrFromValue(config);
     const attributes = { [ROUTES_KEY]: { backends, trials: this.#trials } satisfies Routes };
@@ -189,7 +189,7 @@ class PeerResolver implements experimental.Resolver {
   }
 
   /** Returns the endpoints or an error. Returns undefined while the first DNS lookup of every backend is pending. */
-  #look(): experimental.StatusOr<Target[]> | undefined {
+  #resolveEndpoints(): experimental.StatusOr<Target[]> | undefined {
     try {
       const found = backendsOf(this.#peer, this.#backends).filter(
         ({ isOnTrial }) => this.#hasOurBalancer || !isOnTrial,

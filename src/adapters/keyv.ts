@@ -13,7 +13,7 @@ import {
   type StoreAdapterOptions,
 } from "./stores/adapter-store.js";
 import { DEFAULT_STORES } from "./stores/default-stores.js";
-import { fittingKey } from "./stores/store-keys.js";
+import { toStoreKey } from "./stores/store-keys.js";
 
 export type { PeerOrPromise } from "./common/starting-peer.js";
 export type { StoreAdapterOptions } from "./stores/adapter-store.js";
@@ -137,7 +137,7 @@ export class KeyvStore extends EventEmitter {
     const namespace = this.namespace ?? "";
     if (namespace !== this.#prefix.namespace)
       this.#prefix = { namespace, text: JSON.stringify(namespace) };
-    return fittingKey(this.#prefix.text + key);
+    return toStoreKey(this.#prefix.text + key);
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { EventEmitter } from "node:events";
 import { kept } from "../base/callbacks.js";
-import { endOfTurn } from "../base/clock.js";
+import { afterLoopIteration } from "../base/clock.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
 import { SILENT_LOGGER, warnOnce } from "../base/logger.js";
@@ -34,7 +34,11 @@ import {
 } from "./common/starting-peer.js";
 import { ChannelListeners, hasListener, type PubSubListener } from "./pubsub/channel-listeners.js";
 import { keepListenerContexts } from "./pubsub/listener-contexts.js";
-import { otherCommands, refuseCommand, SYNCHRONOUS_COMMANDS } from "./pubsub/other-commands.js";
+import {
+  refuseCommand,
+  SYNCHRONOUS_COMMANDS,
+  unsupportedCommands,
+} from "./pubsub/other-commands.js";
 import { hubOf } from "./pubsub/shared-hub.js";
 
 export type { PubSubGap, PubSubListener };
@@ -113,7 +117,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
         writable: true,
         configurable: true,
       });
-    for (const [name, refuse] of otherCommands()) {
+    for (const [name, refuse] of unsupportedCommands()) {
       define(name, function (...given) {
         if (!SYNCHRONOUS_COMMANDS.includes(name)) return this.#refuse(name, given.at(-1), refuse);
         void this.#refuse(name, undefined, refuse);
@@ -264,7 +268,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     // covers a simulator that is not advancing.
     await this.#withPeer(({ environment }) =>
       Promise.race([
-        endOfTurn(environment, () => {}),
+        afterLoopIteration(environment, () => {}),
         new Promise<void>((resolve) => setImmediate(resolve)),
       ]),
     );

@@ -115,30 +115,30 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
 
   receiveResponse(from: string, response: ClusterResponse): void {
     const call = this.#calls.get(response.data.requestId);
-    if (call !== undefined) passOn(call, from, response);
+    if (call !== undefined) forwardResponse(call, from, response);
   }
 
   onGone(address: string): void {
-    for (const call of this.#calls.values()) passOn(call, address, undefined);
+    for (const call of this.#calls.values()) forwardResponse(call, address, undefined);
   }
 
   override broadcast(packet: unknown, opts: BroadcastOptions): Promise<void> {
-    this.#tell(MessageType.BROADCAST, opts, { packet });
+    this.#sendToOthers(MessageType.BROADCAST, opts, { packet });
     return Promise.resolve(this.#broadcastHere(packet, opts));
   }
 
   override addSockets(opts: BroadcastOptions, rooms: string[]): Promise<void> {
-    this.#tell(MessageType.SOCKETS_JOIN, opts, { rooms });
+    this.#sendToOthers(MessageType.SOCKETS_JOIN, opts, { rooms });
     return super.addSockets(onlyHere(opts), rooms);
   }
 
   override delSockets(opts: BroadcastOptions, rooms: string[]): Promise<void> {
-    this.#tell(MessageType.SOCKETS_LEAVE, opts, { rooms });
+    this.#sendToOthers(MessageType.SOCKETS_LEAVE, opts, { rooms });
     return super.delSockets(onlyHere(opts), rooms);
   }
 
   override disconnectSockets(opts: BroadcastOptions, close: boolean): Promise<void> {
-    this.#tell(MessageType.DISCONNECT_SOCKETS, opts, { close });
+    this.#sendToOthers(MessageType.DISCONNECT_SOCKETS, opts, { close });
     return super.disconnectSockets(onlyHere(opts), close);
   }
 
@@ -168,7 +168,8 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
   }
 
   override async serverCount(): Promise<number> {
-    const asked = this.#justAsked ?? this.#onceStarted(() => this.#servers.having(this.nsp.name));
+    const asked =
+      this.#justAsked ?? this.#onceStarted(() => this.#servers.serversWith(this.nsp.name));
     this.#justAsked = undefined;
     return 1 + (await asked).size;
   }
@@ -236,7 +237,7 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
     else this.#sessions.broadcast(packet, opts);
   }
 
-  #tell(type: MessageType, opts: BroadcastOptions, data: object): void {
+  #sendToOthers(type: MessageType, opts: BroadcastOptions, data: object): void {
     if (opts.flags?.local === true) return;
     this.#servers.prepare(this.nsp.name, type, { ...data, opts: listsOf(opts) })();
   }
@@ -254,7 +255,7 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
     const send = this.#servers.prepare(this.nsp.name, type, { ...data, requestId });
     const ask = (): Call["asked"] => {
       send();
-      return this.#servers.having(this.nsp.name);
+      return this.#servers.serversWith(this.nsp.name);
     };
     const asked = Promise.resolve(this.#onceStarted(ask));
     this.#calls.set(requestId, { asked, onResponse });
@@ -295,7 +296,7 @@ interface Answer {
   readonly packet?: unknown;
 }
 
-function passOn(call: Call, from: string, response: ClusterResponse | undefined): void {
+function forwardResponse(call: Call, from: string, response: ClusterResponse | undefined): void {
   void call.asked.then((asked) => asked.has(from) && call.onResponse(from, response, asked.size));
 }
 

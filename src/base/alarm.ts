@@ -4,7 +4,7 @@
 import { clearTimeout, setTimeout } from "./platform-timers.js";
 
 /** How often the clock is checked. */
-const LOOK_PERIOD_MS = 60_000;
+const CLOCK_CHECK_PERIOD_MS = 60_000;
 
 /** Calls `onTime` once, when the clock reaches `atMs`. The returned function cancels the alarm. */
 export function setAlarm(atMs: number, onTime: () => void): () => void {
@@ -12,8 +12,8 @@ export function setAlarm(atMs: number, onTime: () => void): () => void {
   const look = (): void => {
     const leftMs = atMs - Date.now();
     if (leftMs <= 0) onTime();
-    else timer = setTimeout(look, Math.min(leftMs, LOOK_PERIOD_MS)).unref();
+    else timer = setTimeout(look, Math.min(leftMs, CLOCK_CHECK_PERIOD_MS)).unref();
   };
-  timer = setTimeout(look, Math.min(Math.max(0, atMs - Date.now()), LOOK_PERIOD_MS)).unref();
+  timer = setTimeout(look, Math.min(Math.max(0, atMs - Date.now()), CLOCK_CHECK_PERIOD_MS)).unref();
   return () => clearTimeout(timer);
 }

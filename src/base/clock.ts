@@ -27,7 +27,11 @@ export interface Clock {
  * Calls `onEnd` after the current event-loop iteration, and then resolves. With a simulated clock, the iteration takes
  * `simulatedMs`.
  */
-export function endOfTurn(clock: Clock, onEnd: () => void, simulatedMs = 0): Promise<void> {
+export function afterLoopIteration(
+  clock: Clock,
+  onEnd: () => void,
+  simulatedMs = 0,
+): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
       onEnd();

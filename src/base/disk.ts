@@ -15,7 +15,7 @@ import {
 const FILE_MODE = 0o600;
 
 /** A newly created, append-only file. */
-export interface GrowingFile {
+export interface AppendOnlyFile {
   /**
    * Appends synchronously. After it returns, the bytes survive a crash of the process. If it throws, some of the bytes
    * may have been written.
@@ -45,7 +45,7 @@ export interface Disk {
    */
   append(name: string, content: Iterable<Uint8Array>): Promise<void>;
   /** Creates an append-only file. Throws if the file already exists. */
-  create(name: string): GrowingFile;
+  create(name: string): AppendOnlyFile;
   /**
    * Flushes a file to disk (fsync), so that it survives a power failure. Without a name, it flushes the directory's
    * entries.

@@ -20,7 +20,7 @@ export interface KindLogger extends Logger {
   warn(fields: object, message: string, kind?: string): void;
   error(fields: object, message: string, kind?: string): void;
   /** Logs a summary for each kind of line that has been suppressed. */
-  tellRepeats?(): void;
+  flushRepeats?(): void;
 }
 
 /** The default logger, which writes nothing. */

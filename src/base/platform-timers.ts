@@ -60,16 +60,16 @@ export function nextTurn(): Promise<void> {
  * How many event-loop iterations to wait for pending input. An idle loop runs them in microseconds. On a busy loop the
  * wait ends after `INPUT_TURNS_MS`.
  */
-const INPUT_TURNS = 8;
+const INPUT_ITERATIONS = 8;
 const INPUT_TURNS_MS = 100;
 
 /** Runs the callback after a few event-loop iterations, each of which reads pending input. */
-export function afterTurns(callback: () => void): void {
+export function afterLoopIterations(callback: () => void): void {
   const untilMs = monotonicMs() + INPUT_TURNS_MS;
   let turns = 0;
   const onTurn = (): void => {
     turns += 1;
-    if (turns < INPUT_TURNS && monotonicMs() < untilMs) setImmediate(onTurn);
+    if (turns < INPUT_ITERATIONS && monotonicMs() < untilMs) setImmediate(onTurn);
     else callback();
   };
   setImmediate(onTurn);

@@ -114,7 +114,7 @@ export async function replaceRegularFile(
   const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_NOFOLLOW;
   const file = await open(temporary, flags, mode);
   try {
-    const isFlushed = await written(file, content);
+    const isFlushed = await writeFlushAndClose(file, content);
     await renameFile(temporary, path, beforeReplacing);
     return isFlushed;
   } catch (error) {
@@ -155,7 +155,7 @@ export async function appendRegularFile(
 ): Promise<void> {
   await checkReplaceable(path);
   const { O_WRONLY, O_CREAT, O_APPEND, O_NOFOLLOW, O_NONBLOCK } = constants;
-  await written(
+  await writeFlushAndClose(
     await open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, mode),
     content,
   );
@@ -164,22 +164,25 @@ export async function appendRegularFile(
 /** Flushes a file or a directory to disk, if the system allows it. */
 export async function flushPath(path: string, kind: "file" | "directory"): Promise<void> {
   const { O_WRONLY, O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = constants;
-  await written(
+  await writeFlushAndClose(
     await open(path, kind === "file" ? O_WRONLY | O_NOFOLLOW | O_NONBLOCK : O_RDONLY),
     [],
   );
 }
 
-async function written(file: FileHandle, content: string | Iterable<Uint8Array>): Promise<boolean> {
+async function writeFlushAndClose(
+  file: FileHandle,
+  content: string | Iterable<Uint8Array>,
+): Promise<boolean> {
   try {
     await writeFile(file, content);
-    return await flushed(file);
+    return await tryFlush(file);
   } finally {
     await file.close();
   }
 }
 
-async function flushed(file: FileHandle): Promise<boolean> {
+async function tryFlush(file: FileHandle): Promise<boolean> {
   try {
     await file.sync();
     return true;

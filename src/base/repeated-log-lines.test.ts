@@ -52,8 +52,8 @@ test("tellRepeats writes the summary of suppressed lines only once", () => {
   const { logger, clock, log } = started();
   for (let each = 0; each < REPEATS_WRITTEN + 2; each += 1) log.error({}, "broken");
   clock.nowMs += 7_000;
-  log.tellRepeats();
-  log.tellRepeats();
+  log.flushRepeats();
+  log.flushRepeats();
   expect(logger.messages.slice(REPEATS_WRITTEN)).toEqual(["… 2 more in 7 s: broken"]);
 });
 

@@ -43,7 +43,7 @@ export class RepeatedLogLines implements KindLogger {
   }
 
   debug(fields: object, message: string): void {
-    this.#tellOver(this.#now());
+    this.#summariseExpired(this.#now());
     this.#logger.debug(fields, message);
   }
 
@@ -59,13 +59,13 @@ export class RepeatedLogLines implements KindLogger {
     this.#write("error", fields, message, kind);
   }
 
-  tellRepeats(): void {
-    for (const [key, repeats] of this.#kinds) this.#tell(key, repeats, this.#now());
+  flushRepeats(): void {
+    for (const [key, repeats] of this.#kinds) this.#writeSummary(key, repeats, this.#now());
   }
 
   #write(level: Level, fields: object, message: string, kind: string): void {
     const now = this.#now();
-    this.#tellOver(now);
+    this.#summariseExpired(now);
     const isKnown = this.#kinds.has(`${level} ${kind}`) || this.#kinds.size < MAX_REPEATING;
     const key = isKnown ? `${level} ${kind}` : `${level} of type ${typeOf(fields)}`;
     const repeats = this.#kinds.get(key) ?? this.#begin(key, level, now);
@@ -84,14 +84,18 @@ export class RepeatedLogLines implements KindLogger {
    * Writes the summaries of the expired windows. Windows expire in insertion order, so the loop stops at the first that
    * is still open.
    */
-  #tellOver(now: number): void {
+  #summariseExpired(now: number): void {
     for (const [key, repeats] of this.#kinds) {
       if (now < repeats.startedAtMs + REPEAT_WINDOW_MS) return;
-      this.#tell(key, repeats, now);
+      this.#writeSummary(key, repeats, now);
     }
   }
 
-  #tell(key: string, { level, startedAtMs, count, fields, message }: Repeats, now: number): void {
+  #writeSummary(
+    key: string,
+    { level, startedAtMs, count, fields, message }: Repeats,
+    now: number,
+  ): void {
     this.#kinds.delete(key);
     const repeats = count - REPEATS_WRITTEN;
     if (repeats <= 0) return;

@@ -9,7 +9,7 @@ interface Shape {
 }
 
 /** The minimum share of letter pairs that two names must have in common. */
-const ALIKE = 0.5;
+const MIN_SIMILARITY = 0.5;
 
 /**
  * Returns the schema key that is most similar to the issue's unknown key, at the same nesting level. Returns undefined
@@ -31,7 +31,7 @@ export function mostLike(name: string, known: readonly string[]): string | undef
   const [likeliest] = known
     .map((each) => ({ each, share: sharedPairs(name, each) }))
     .sort((a, b) => b.share - a.share);
-  return likeliest !== undefined && likeliest.share >= ALIKE ? likeliest.each : undefined;
+  return likeliest !== undefined && likeliest.share >= MIN_SIMILARITY ? likeliest.each : undefined;
 }
 
 function entriesOf(shape: Shape | undefined): Shape["entries"] {

@@ -29,7 +29,7 @@ export const SEEN_OPTIONS: readonly string[] = ["seenBy", ...WAIT_OPTIONS];
 
 const NAMED_MEMBERS = 5;
 
-interface Wait {
+interface PendingCondition {
   readonly isReached: () => boolean;
   end(fault?: unknown): void;
 }
@@ -37,9 +37,9 @@ interface Wait {
 /** All pending waits of one peer. */
 export class Waits {
   readonly #environment: Pick<Clock, "setTimer">;
-  readonly #waits = new Set<Wait>();
-  #isOver = false;
-  #isLookDue = false;
+  readonly #waits = new Set<PendingCondition>();
+  #isStopped = false;
+  #isCheckScheduled = false;
 
   constructor(environment: Pick<Clock, "setTimer">) {
     this.#environment = environment;
@@ -58,7 +58,7 @@ export class Waits {
     }
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
-      const wait: Wait = {
+      const wait: PendingCondition = {
         isReached,
         end: (fault) => {
           cancelTimer();
@@ -76,7 +76,7 @@ export class Waits {
         wait.end(signal?.reason ?? new Error("the wait was cancelled")),
       );
       this.#waits.add(wait);
-      if (this.#isOver) wait.end(stopped());
+      if (this.#isStopped) wait.end(stopped());
       else look(wait);
     });
   }
@@ -90,18 +90,18 @@ export class Waits {
    * Checks all conditions in a microtask, so that one check covers many changes. A core may safely call this in the
    * middle of a state change.
    */
-  lookSoon(): void {
-    if (this.#isLookDue || this.#waits.size === 0) return;
-    this.#isLookDue = true;
+  checkSoon(): void {
+    if (this.#isCheckScheduled || this.#waits.size === 0) return;
+    this.#isCheckScheduled = true;
     queueMicrotask(() => {
-      this.#isLookDue = false;
+      this.#isCheckScheduled = false;
       this.look();
     });
   }
 
   /** Rejects all waits because the peer has stopped. */
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     for (const wait of [...this.#waits]) wait.end(stopped());
   }
 
@@ -114,7 +114,7 @@ export class Waits {
 }
 
 /** Resolves the wait if its condition holds, and rejects it if the condition throws. */
-function look(wait: Wait): void {
+function look(wait: PendingCondition): void {
   try {
     if (wait.isReached()) wait.end();
   } catch (error) {

@@ -17,7 +17,7 @@ export class WakeUpTimer {
   /** The time from which the pending timer is considered lost. */
   #lostAtMs = Number.POSITIVE_INFINITY;
   #cancel: () => void = NOTHING;
-  #cancelSecond: () => void = NOTHING;
+  #cancelBackup: () => void = NOTHING;
 
   constructor(environment: WakeUpEnvironment, onWake: () => void) {
     this.#environment = environment;
@@ -44,17 +44,17 @@ export class WakeUpTimer {
     const now = this.#environment.now();
     if (now < this.#lostAtMs) return;
     this.#lostAtMs = now + LOST_AFTER_MS;
-    this.#cancelSecond();
+    this.#cancelBackup();
     const wake = (): void => this.#wake();
     const { callSurely } = this.#environment;
-    this.#cancelSecond = callSurely?.(wake) ?? this.#environment.setTimer(wake, 0);
+    this.#cancelBackup = callSurely?.(wake) ?? this.#environment.setTimer(wake, 0);
   }
 
   cancel(): void {
     this.#cancel();
-    this.#cancelSecond();
+    this.#cancelBackup();
     this.#cancel = NOTHING;
-    this.#cancelSecond = NOTHING;
+    this.#cancelBackup = NOTHING;
     this.#atMs = undefined;
     this.#lostAtMs = Number.POSITIVE_INFINITY;
   }

@@ -2,7 +2,7 @@
 // two protocols.
 
 import type { PeerInfo, PeerRecord } from "../base/core/record.js";
-import type { Beginning } from "../membership/core/discovery/snapshot.js";
+import type { InitialState } from "../membership/core/discovery/snapshot.js";
 import type { Dialect } from "../membership/core/links/node-io.js";
 import type { Node } from "../membership/core/node.js";
 import type { Member, MemberEvent } from "../membership/core/table/member.js";
@@ -30,7 +30,7 @@ export interface BridgeSetup extends LegacySetup {
   readonly address: string;
   readonly options: LegacySetup["options"] &
     Pick<LegacyOptions, "info" | "timing"> & { readonly isSeedDialectOff: boolean };
-  readonly beginning: Beginning;
+  readonly beginning: InitialState;
 }
 
 export class LegacyBridge implements BridgeHooks {
@@ -176,7 +176,7 @@ export class LegacyBridge implements BridgeHooks {
   #onMemberEvent(event: MemberEvent, listener: EngineListener): void {
     listener.onMemberEvent(event);
     if (event.type !== "member-failed" || this.#native.lists(event.member.address)) return;
-    this.#native.tellSilentLegacyPeer(event.member.address);
+    this.#native.reportSilentLegacyPeer(event.member.address);
     this.#drainNative();
   }
 

@@ -4,7 +4,7 @@
 import type { RecordLimits } from "../base/core/address-limits.js";
 import type { PeerRecord } from "../base/core/record.js";
 import type { RejectionCounter } from "../base/core/rejection.js";
-import { DecodeCache, type Remembered } from "../base/protobuf/decode-cache.js";
+import { type CacheEntry, DecodeCache } from "../base/protobuf/decode-cache.js";
 import { decodeRecord, encodeRecord } from "./legacy-dialect.js";
 
 /** The byte limit is high enough for a message of the maximum size in every slot of the cache. */
@@ -29,7 +29,7 @@ export class LegacyRecordCache {
   decode(messages: readonly Uint8Array[], rejections: RejectionCounter): PeerRecord[] {
     const records: PeerRecord[] = [];
     const memory = this.#decoded;
-    let previous: Remembered<PeerRecord> | undefined;
+    let previous: CacheEntry<PeerRecord> | undefined;
     for (const message of messages) {
       const { length } = message;
       const remembered = memory.recall(message, 0, length, previous);

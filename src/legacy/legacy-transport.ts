@@ -11,7 +11,7 @@ import type { CallOutcome, CallRequest, Transport } from "../transport/transport
  */
 const CALLS_PER_CHECK = 30;
 
-interface Held {
+interface HeldCall {
   readonly request: CallRequest;
   readonly onEnd: (outcome: CallOutcome) => void;
 }
@@ -20,7 +20,7 @@ export class LegacyTransport {
   readonly #inner: Transport;
   readonly #findDialect: (address: string) => void;
   readonly #native: Pick<Node, "hasYielded" | "isLeaving">;
-  readonly #held = new Map<string, Held[]>();
+  readonly #held = new Map<string, HeldCall[]>();
   /** For each legacy address, the number of calls left before the next check. */
   readonly #callsLeft = new Map<string, number>();
 

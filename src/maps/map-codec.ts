@@ -70,17 +70,17 @@ export function writeMapFrame(writer: ByteWriter, frame: MapFrame): void {
     writer.number(ENTRY.seq, entry.seq);
     const { writtenAtMs } = entry;
     if (clockMs !== undefined && writtenAtMs !== undefined && writtenAtMs >= unsureBeforeMs) {
-      writer.number(ENTRY.ageMs, present(clockMs - writtenAtMs));
+      writer.number(ENTRY.ageMs, nonZeroMs(clockMs - writtenAtMs));
     }
     writer.close(part);
   }
   writer.number(MAP.from, frame.from ?? 0);
   writer.flag(MAP.hasMore, frame.hasMore === true);
-  if (clockMs !== undefined) writer.number(MAP.clockMs, present(clockMs));
+  if (clockMs !== undefined) writer.number(MAP.clockMs, nonZeroMs(clockMs));
 }
 
 /** Rounds a duration to a positive integer, because 0 on the wire means that the field is absent. */
-function present(durationMs: number): number {
+function nonZeroMs(durationMs: number): number {
   return Math.min(Math.max(1, Math.round(durationMs)), Number.MAX_SAFE_INTEGER);
 }
 

@@ -2,7 +2,7 @@
 // the map file when it has grown larger than that file, and when the peer stops. Errors are logged and counted, and do
 // not stop the peer.
 
-import { thrownText, unlessMissing } from "../base/core/thrown.js";
+import { rethrowUnlessMissing, thrownText } from "../base/core/thrown.js";
 import { saveTimeoutMs } from "../base/disk.js";
 import { waitInSteps } from "../base/stepped-wait.js";
 import type { MapDelta, MapHead } from "./core/map-frames.js";
@@ -18,7 +18,7 @@ const CHECK_PERIOD_MS = 5_000;
 const SAVE_DELAY_MS = 1_000;
 /** A journal below this size is folded into the map file only when the peer stops. */
 const MIN_FOLDED_BYTES = 1_024 * 1_024;
-const LOOK_MS = 250;
+const PROGRESS_CHECK_MS = 250;
 
 /** The map file and its journal in one data directory. This peer must have exclusive use of the directory. */
 export class MapFile {
@@ -73,7 +73,7 @@ export class MapFile {
       this.#base = saved.base;
       this.#isBehind = saved.hasJournal === true;
       this.#journalAside = saved.journalAside;
-      if (saved.failure !== undefined) this.#leaveAlone(`cannot be read (${saved.failure})`);
+      if (saved.failure !== undefined) this.#disableSaving(`cannot be read (${saved.failure})`);
     });
     return this.#reading;
   }
@@ -88,7 +88,7 @@ export class MapFile {
     if (this.#reading !== undefined) return void this.#reading.then(() => this.keep(store, load));
     for (const table of store.tables.values()) this.#changed.add(table);
     if (this.hasMaps && !load(this.#loaded))
-      this.#leaveAlone("holds more than limits.maxMapBytes allows");
+      this.#disableSaving("holds more than limits.maxMapBytes allows");
     for (const table of store.tables.values()) {
       if (!this.#changed.has(table)) this.#markSaved(table);
     }
@@ -120,8 +120,8 @@ export class MapFile {
     const stalled = new Promise<void>((resolve) => {
       let bytes = firstBytes;
       let idleMs = 0;
-      this.#cancelTimer = waitInSteps(clock, LOOK_MS, () => {
-        idleMs = bytes === this.#writtenBytes ? idleMs + LOOK_MS : 0;
+      this.#cancelTimer = waitInSteps(clock, PROGRESS_CHECK_MS, () => {
+        idleMs = bytes === this.#writtenBytes ? idleMs + PROGRESS_CHECK_MS : 0;
         bytes = this.#writtenBytes;
         if (idleMs < saveTimeoutMs(bytes - firstBytes)) return true;
         resolve(this.#report("may lack the latest changes: the last save made no progress"));
@@ -202,10 +202,10 @@ export class MapFile {
   /** Checks a file's size. Returns false if something else has removed or changed the file. */
   async #checkFile(name: string, byteLength: number): Promise<boolean> {
     const { disk, environment } = this.#context;
-    const found = await disk.sizeOf(name).catch(unlessMissing);
+    const found = await disk.sizeOf(name).catch(rethrowUnlessMissing);
     if ((found ?? 0) === byteLength) return true;
     this.#isBehind = true;
-    this.#checkWanted();
+    this.#throwIfWritesForbidden();
     // The suffix `-changed` ensures that a later start never restores this file.
     const aside = `${name}.aside-${Math.floor(environment.wallClockMs())}-changed`;
     if (found !== undefined) await disk.rename(name, aside);
@@ -222,7 +222,7 @@ export class MapFile {
       this.#journalBytes += length;
     });
     this.#isBehind = true;
-    this.#checkWanted();
+    this.#throwIfWritesForbidden();
     await disk.append(JOURNAL_NAME, chunks);
     if (isFirst) await disk.sync();
     this.fault = undefined;
@@ -240,12 +240,12 @@ export class MapFile {
       base.checksum = chunk;
       base.byteLength += chunk.length;
     });
-    await disk.replace(FILE_NAME, chunks, () => this.#checkWanted());
+    await disk.replace(FILE_NAME, chunks, () => this.#throwIfWritesForbidden());
     this.#base = undefined;
     // Flush the directory before removing the journal. Otherwise a power failure could restore the old map file without
     // its journal.
     await disk.sync();
-    this.#checkWanted();
+    this.#throwIfWritesForbidden();
     await this.#dropJournal();
     this.#base = base;
     this.#isBehind = false;
@@ -254,8 +254,9 @@ export class MapFile {
 
   async #dropJournal(): Promise<void> {
     const { disk } = this.#context;
-    if (this.#journalAside === undefined) await disk.remove(JOURNAL_NAME).catch(unlessMissing);
-    else await disk.rename(JOURNAL_NAME, this.#journalAside).catch(unlessMissing);
+    if (this.#journalAside === undefined)
+      await disk.remove(JOURNAL_NAME).catch(rethrowUnlessMissing);
+    else await disk.rename(JOURNAL_NAME, this.#journalAside).catch(rethrowUnlessMissing);
     this.#journalAside = undefined;
     this.#journalBytes = 0;
   }
@@ -276,18 +277,18 @@ export class MapFile {
     onChunk: (chunk: Uint8Array) => void,
   ): Generator<Uint8Array> {
     for (const chunk of chunks) {
-      this.#checkWanted();
+      this.#throwIfWritesForbidden();
       this.#writtenBytes += chunk.length;
       onChunk(chunk);
       yield chunk;
     }
   }
 
-  #checkWanted(): void {
+  #throwIfWritesForbidden(): void {
     if (!this.#mayReplace) throw new Error("it took too long, and the peer has stopped");
   }
 
-  #leaveAlone(fault: string): void {
+  #disableSaving(fault: string): void {
     this.#mayReplace = false;
     this.#report(`${fault}. It is left as it is, and maps are not saved until a restart`);
   }

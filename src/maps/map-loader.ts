@@ -1,6 +1,6 @@
 // Loads the maps that were saved before a restart. An unusable file is reported and renamed (set aside), never deleted.
 
-import { thrownCode, thrownText, unlessMissing } from "../base/core/thrown.js";
+import { rethrowUnlessMissing, thrownCode, thrownText } from "../base/core/thrown.js";
 import { type Disk, readWhole } from "../base/disk.js";
 import type { KindLogger } from "../base/logger.js";
 import type { Environment } from "../transport/host/environment.js";
@@ -82,7 +82,7 @@ export class MapLoader {
       this.#report(`${reading.fault}. It is kept as ${path}; the maps come from other members`);
       if (!reading.isForeign) return undefined;
     }
-    if (reading?.type !== "maps") reading = await this.#takeBack();
+    if (reading?.type !== "maps") reading = await this.#restoreAsideFile();
     if (reading?.type !== "maps") return undefined;
     this.#saved.maps = reading.maps;
     return { checksum: reading.checksum, byteLength: reading.byteLength };
@@ -130,7 +130,7 @@ export class MapLoader {
    * Restores the newest map file of this cluster that was set aside when a peer started here with a different cluster
    * name.
    */
-  async #takeBack(): Promise<MapReading | undefined> {
+  async #restoreAsideFile(): Promise<MapReading | undefined> {
     const { disk, logger } = this.#context;
     for (const suffix of this.#asides.map((number) => `.aside-${number}`)) {
       const reading = await this.#readFile(FILE_NAME + suffix).catch(() => undefined);
@@ -138,7 +138,9 @@ export class MapLoader {
       // If the restored file has a journal, first set aside the current journal, whose map file is missing, so that it
       // is not overwritten.
       if ((await disk.list()).includes(JOURNAL_NAME + suffix))
-        await disk.rename(JOURNAL_NAME, JOURNAL_NAME + this.#newSuffix()).catch(unlessMissing);
+        await disk
+          .rename(JOURNAL_NAME, JOURNAL_NAME + this.#newSuffix())
+          .catch(rethrowUnlessMissing);
       await this.#move(suffix, "");
       const file = disk.pathOf(FILE_NAME);
       logger.info({ file }, `${file} is restored from ${FILE_NAME}${suffix}`);
@@ -162,7 +164,7 @@ export class MapLoader {
   async #move(from: string, to: string): Promise<void> {
     const { disk } = this.#context;
     await disk.rename(FILE_NAME + from, FILE_NAME + to);
-    await disk.rename(JOURNAL_NAME + from, JOURNAL_NAME + to).catch(unlessMissing);
+    await disk.rename(JOURNAL_NAME + from, JOURNAL_NAME + to).catch(rethrowUnlessMissing);
   }
 
   async #readFile(name: string): Promise<MapReading | undefined> {
@@ -178,7 +180,7 @@ export class MapLoader {
       if ((await disk.sizeOf(name)) > MAX_FILE_BYTES) return "is larger than 2 GiB";
       return await readWhole(disk, name);
     } catch (error) {
-      return thrownCode(error) === undefined ? thrownText(error) : unlessMissing(error);
+      return thrownCode(error) === undefined ? thrownText(error) : rethrowUnlessMissing(error);
     }
   }
 }

@@ -81,7 +81,7 @@ export class MapWaits {
   }
 
   onProgress(): void {
-    this.#arrivals.lookSoon();
+    this.#arrivals.checkSoon();
   }
 
   /** Waits until `isHere` returns true. Resolves with false if the timeout expires or the peer stops first. */
@@ -100,11 +100,11 @@ export class MapWaits {
       const ended = this.#callers.until(
         () => isDone,
         options,
-        () => this.#whyNot(task),
+        () => this.#timeoutReason(task),
       );
       const fetching = this.#fetch(id, task).then(() => {
         isDone = true;
-        this.#callers.lookSoon();
+        this.#callers.checkSoon();
       });
       await Promise.all([ended, fetching]);
     } finally {
@@ -125,7 +125,7 @@ export class MapWaits {
       await this.#callers.until(
         () => task.seenSeq >= seq,
         { timeoutMs: timeoutMs ?? REQUEST_TIMEOUT_MS, signal },
-        () => `${this.#whyNot(task)}. The write stays, and spreads when it can`,
+        () => `${this.#timeoutReason(task)}. The write stays, and spreads when it can`,
       );
     } finally {
       task.waiters -= 1;
@@ -168,7 +168,7 @@ export class MapWaits {
         const seq = table.seqOf(table.ownWriter);
         await this.#askAll(task, table.id, [[table.ownWriter, seq]]);
         task.seenSeq = seq;
-        this.#callers.lookSoon();
+        this.#callers.checkSoon();
       } while (task.seenSeq < table.seqOf(table.ownWriter));
     } finally {
       task.abort(ENDED);
@@ -225,7 +225,7 @@ export class MapWaits {
     return heads.every(([writer, seq]) => (table?.seqOf(writer) ?? 0) >= seq);
   }
 
-  #whyNot({ answered }: Task): string {
+  #timeoutReason({ answered }: Task): string {
     const { join, maps, environment } = this.#context;
     const awaited = [...maps.members(environment.now()).keys()].filter((at) => !answered.has(at));
     if (!join.hasJoined())

@@ -26,7 +26,7 @@ import {
 import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
 import { optionText, typeText } from "../base/wrong-input.js";
 import type { FeatureContext } from "../mesh/feature.js";
-import { type MapId, textOf } from "./core/map-frames.js";
+import { type MapId, mapIdKey } from "./core/map-frames.js";
 import type { Maps } from "./core/maps.js";
 import type { MapWaits } from "./map-waits.js";
 
@@ -181,7 +181,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
       open: this.#parts.watchers(),
       observe: (onChange) => {
         for (const key of this.keys({ prefix })) onChange(key, true);
-        return this.#parts.observers.add(textOf(this.#id), prefix, onChange);
+        return this.#parts.observers.add(mapIdKey(this.#id), prefix, onChange);
       },
       eventOf: (key): MapEvent<ReceivedValue<Schema, Value>> => {
         // Bypass `#table`, which expires entries and would thereby change the watcher's queue while it is being read.

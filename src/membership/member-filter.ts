@@ -159,7 +159,7 @@ class FilterReader {
   constructor(text: string) {
     this.#text = text;
     if (text.length > MAX_LENGTH)
-      throw this.#fault(`it is longer than ${MAX_LENGTH} characters`, 0);
+      throw this.#syntaxError(`it is longer than ${MAX_LENGTH} characters`, 0);
     this.#tokens = this.#split();
   }
 
@@ -167,15 +167,15 @@ class FilterReader {
     if (this.#peek().kind === "end") return ALL;
     const predicate = this.#either();
     const { kind, text, at } = this.#peek();
-    if (kind !== "end") throw this.#fault(`"${text}" is not expected`, at);
+    if (kind !== "end") throw this.#syntaxError(`"${text}" is not expected`, at);
     return predicate;
   }
 
   #either(): Predicate {
     this.#depth += 1;
-    if (this.#depth > MAX_DEPTH) throw this.#fault("too many brackets", this.#peek().at);
+    if (this.#depth > MAX_DEPTH) throw this.#syntaxError("too many brackets", this.#peek().at);
     let left = this.#all();
-    while (this.#takes("or")) {
+    while (this.#consume("or")) {
       const [first, second] = [left, this.#all()];
       left = (member) => first(member) || second(member);
     }
@@ -185,7 +185,7 @@ class FilterReader {
 
   #all(): Predicate {
     let left = this.#one();
-    while (this.#takes("and") || this.#takes(",")) {
+    while (this.#consume("and") || this.#consume(",")) {
       const [first, second] = [left, this.#one()];
       left = (member) => first(member) && second(member);
     }
@@ -194,8 +194,8 @@ class FilterReader {
 
   #one(): Predicate {
     let isNegated = false;
-    while (this.#takes("not")) isNegated = !isNegated;
-    const predicate = this.#takes("(") ? this.#bracket() : this.#comparison();
+    while (this.#consume("not")) isNegated = !isNegated;
+    const predicate = this.#consume("(") ? this.#bracket() : this.#comparison();
     return isNegated ? (member) => !predicate(member) : predicate;
   }
 
@@ -209,17 +209,17 @@ class FilterReader {
     const field = this.#value("a field").replace(/^info\.(?=name$|metadata\.)/u, "");
     this.usesDetail ||= field === "rtt" || field === "dialect" || field === SUSPECTED;
     const read = readerOf(field);
-    if (this.#takes("in")) {
+    if (this.#consume("in")) {
       this.#expect("(");
       const tests = [this.#equality(field)];
-      while (this.#takes(",")) tests.push(this.#equality(field));
+      while (this.#consume(",")) tests.push(this.#equality(field));
       this.#expect(")");
       return (member) => tests.some((isEqual) => isEqual(member));
     }
     const { kind, text, at } = this.#peek();
     if (kind !== "mark" || !COMPARISONS.has(text)) return this.#alone(field);
     this.#next += 1;
-    if (text === "=") this.#takes("=");
+    if (text === "=") this.#consume("=");
     if (text === "=" || text === "!=") {
       const isEqual = this.#equality(field);
       return text === "=" ? isEqual : (member) => !isEqual(member);
@@ -227,7 +227,7 @@ class FilterReader {
     const wanted = this.#value("a value");
     const limit = numberOf(wanted);
     if (Number.isNaN(limit) && !DOTTED.test(wanted))
-      throw this.#fault(`"${wanted}" is not a number`, at + text.length);
+      throw this.#syntaxError(`"${wanted}" is not a number`, at + text.length);
     return (member) => {
       const value = read(member);
       const difference = numberOf(value) - limit;
@@ -244,9 +244,9 @@ class FilterReader {
     const isState = [SUSPECTED, ...STATES, ...PHASES, ...HEALTH].includes(word);
     if (own?.kind !== "word" || isState) return stateOf(word);
     if (word.includes(":"))
-      throw this.#fault('a field is compared by "=", and not by ":",', own.at);
+      throw this.#syntaxError('a field is compared by "=", and not by ":",', own.at);
     if (before?.text === ",")
-      throw this.#fault('several values go into in (…): a comma means "and",', own.at);
+      throw this.#syntaxError('several values go into in (…): a comma means "and",', own.at);
     return stateOf(word);
   }
 
@@ -254,10 +254,10 @@ class FilterReader {
     const { kind, at } = this.#peek();
     const wanted = this.#value("a value");
     if (kind === "word" && wanted.includes("*"))
-      throw this.#fault("there are no wildcards, and a value with * needs quotes,", at);
+      throw this.#syntaxError("there are no wildcards, and a value with * needs quotes,", at);
     const values = VALUES[field];
     if (values !== undefined && !values.includes(wanted))
-      throw this.#fault(`${field} is one of ${values.join(", ")}, and not "${wanted}",`, at);
+      throw this.#syntaxError(`${field} is one of ${values.join(", ")}, and not "${wanted}",`, at);
     if (field === "status" && wanted === SUSPECTED) {
       this.usesDetail = true;
       return stateOf(SUSPECTED);
@@ -272,12 +272,12 @@ class FilterReader {
 
   #value(what: string): string {
     const { kind, text, at } = this.#peek();
-    if (kind !== "word" && kind !== "text") throw this.#fault(`${what} is missing`, at);
+    if (kind !== "word" && kind !== "text") throw this.#syntaxError(`${what} is missing`, at);
     this.#next += 1;
     return text;
   }
 
-  #takes(word: string): boolean {
+  #consume(word: string): boolean {
     const { kind, text } = this.#peek();
     if (kind === "text" || kind === "end" || text !== word) return false;
     this.#next += 1;
@@ -285,7 +285,7 @@ class FilterReader {
   }
 
   #expect(mark: string): void {
-    if (!this.#takes(mark)) throw this.#fault(`"${mark}" is missing`, this.#peek().at);
+    if (!this.#consume(mark)) throw this.#syntaxError(`"${mark}" is missing`, this.#peek().at);
   }
 
   #peek(): Token {
@@ -298,7 +298,7 @@ class FilterReader {
     while (this.#text.slice(at).trim() !== "") {
       TOKEN.lastIndex = at;
       const match = TOKEN.exec(this.#text);
-      if (match === null) throw this.#fault("the rest cannot be parsed", at);
+      if (match === null) throw this.#syntaxError("the rest cannot be parsed", at);
       const [all, mark, double, single, word = ""] = match;
       const quoted = double ?? single;
       const text = mark ?? quoted?.replace(/\\(.)/gu, "$1") ?? word;
@@ -312,7 +312,7 @@ class FilterReader {
     return tokens;
   }
 
-  #fault(what: string, at: number): GossipError {
+  #syntaxError(what: string, at: number): GossipError {
     const text = this.#text.length > 80 ? `${this.#text.slice(0, 80)}…` : this.#text;
     const message = `where: ${what} at character ${at + 1} of "${text}"; write it like role=api and zone in (a, b)`;
     return new GossipError("INVALID_OPTION", message);

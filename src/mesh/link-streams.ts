@@ -133,7 +133,7 @@ export class LinkStreams {
       if (data.length < SHORT_PIECE_BYTES && stream.inbox.byteLength > 0)
         throw new Error(OUT_OF_STEP);
     } catch (error) {
-      return breakOff(stream, thrownText(error));
+      return closeUndecodable(stream, thrownText(error));
     }
     reportHeld(stream);
     const onMalformed = (): void => carrier.close(linkId, OUT_OF_STEP);
@@ -147,7 +147,7 @@ export class LinkStreams {
       for (const rejection of this.#rejections.take()) carrier.onRejected(linkId, rejection);
       if (message !== undefined) onMessage(linkId, message);
       else if (unread < MAX_UNREAD) unread += 1;
-      else return breakOff(stream, "Too many messages cannot be read.");
+      else return closeUndecodable(stream, "Too many messages cannot be read.");
     }
   }
 
@@ -233,7 +233,7 @@ function reportHeld(stream: MessageStream): void {
   stream.carrier.onHeld(stream.linkId, bytes);
 }
 
-function breakOff({ linkId, carrier }: MessageStream, fault: string): void {
+function closeUndecodable({ linkId, carrier }: MessageStream, fault: string): void {
   carrier.onRejected(linkId, { reason: "undecodable", count: 1, example: fault });
   carrier.close(linkId, fault);
 }

@@ -1,6 +1,6 @@
 // The metrics of stores.
 
-import { addedUp, Histogram, type HistogramFigures } from "../base/core/histogram.js";
+import { Histogram, type HistogramFigures, mergeHistograms } from "../base/core/histogram.js";
 import type { StoreStats } from "../store/peer-stores.js";
 import type { StoreShare } from "../store/store-share.js";
 import type { Fullness, MeasuredStore } from "./holders-fullness.js";
@@ -115,7 +115,8 @@ export function readCallDurations(peer: MeasuredPeer): Sample<HistogramFigures>[
   const sums = new Map([[OTHER_NAMES, new Histogram().figures]]);
   for (const { name, calls } of peer.storeStats()) {
     const sum = sums.get(name);
-    if (calls !== undefined) sums.set(name, sum ? addedUp(sum, calls.durations) : calls.durations);
+    if (calls !== undefined)
+      sums.set(name, sum ? mergeHistograms(sum, calls.durations) : calls.durations);
   }
   return Array.from(sums, ([store, figures]) => [{ store }, figures]);
 }

@@ -4,7 +4,7 @@
 import { Callbacks, kept } from "../base/callbacks.js";
 import type { PeerInfo } from "../base/core/record.js";
 import { ValuesContext } from "../base/values/state-values.js";
-import { beginningOf } from "../membership/core/discovery/snapshot.js";
+import { initialStateOf } from "../membership/core/discovery/snapshot.js";
 import type { MemberEvent } from "../membership/core/table/member.js";
 import type { EngineListener } from "../membership/driver/driver.js";
 import { Join } from "../mesh/core/join.js";
@@ -190,7 +190,7 @@ export class PeerRuntime {
     const checked = checkInfo(info, this.setup.options.limits);
     this.setup.observer?.onInfoWritten(checked);
     this.info = checked;
-    this.#tellInfo();
+    this.#announceInfo();
   }
 
   /**
@@ -316,7 +316,7 @@ export class PeerRuntime {
       health: options.health,
       ownsKeys: options.ownsKeys,
       ownerId: options.ownerId,
-      isTelling: options.failureDetection !== "immediate",
+      canAnnounce: options.failureDetection !== "immediate",
       cordonFile,
       whyNotJoined: () => whyNotJoined(this),
       join: this.join,
@@ -324,7 +324,7 @@ export class PeerRuntime {
         const joining = [...this.members.live("joining").keys()];
         return joining.filter((each) => each < address).length;
       },
-      onChanged: () => this.#tellInfo(),
+      onChanged: () => this.#announceInfo(),
       onAgreed: () => this.#onOwnersChanged(),
       onWait: () => this.#startWarning.watch(),
     });
@@ -336,7 +336,7 @@ export class PeerRuntime {
       environment,
       options: { ...options, info: this.readiness.addedTo(options.info) },
       address,
-      beginning: beginning ?? beginningOf(undefined, environment.wallClockMs()),
+      beginning: beginning ?? initialStateOf(undefined, environment.wallClockMs()),
       listener: this.#engineListener(),
     };
     const newMesh = (base: MeshBase): Mesh => new Mesh(base, environment, options.limits);
@@ -372,11 +372,11 @@ export class PeerRuntime {
     this.mesh.setBlocked(address, status === "live" && reason === BLOCKED_REASON);
     const judgedAnew = this.callReports.onMemberEvent(event);
     this.#onOwnersChanged();
-    this.#tellReaders(event);
+    this.#emitMemberEvent(event);
     if (judgedAnew.length > 0) this.#onDegradedChanged(judgedAnew);
   }
 
-  #tellReaders(event: MemberEvent): void {
+  #emitMemberEvent(event: MemberEvent): void {
     const member = this.callReports.judged(event.member);
     this.events.onEvent(member === event.member ? event : { ...event, member });
   }
@@ -410,7 +410,7 @@ export class PeerRuntime {
     this.readiness.look();
   }
 
-  #tellInfo(): void {
+  #announceInfo(): void {
     this.engine.updateInfo(this.readiness.addedTo(this.info));
   }
 
@@ -465,6 +465,6 @@ export class PeerRuntime {
     await snapshotKept;
     this.events.close();
     options.logger.info({ address: this.engine.address }, "stopped");
-    options.logger.tellRepeats?.();
+    options.logger.flushRepeats?.();
   }
 }

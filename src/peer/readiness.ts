@@ -29,7 +29,7 @@ export interface ReadinessContext {
   /** The application's health check. */
   readonly health: HealthCheckOptions | undefined;
   /** Whether phase and health can be announced. The legacy protocol has no fields for them. */
-  readonly isTelling: boolean;
+  readonly canAnnounce: boolean;
   /** The file that persists the cordon across restarts. It also supplies the cordon that the peer starts with. */
   readonly cordonFile: CordonFile | undefined;
   /** Why this peer is not part of a cluster; undefined if it is. */
@@ -46,13 +46,13 @@ export interface ReadinessContext {
 }
 
 /** The time allowed for all members to learn that the preceding peer has become ready. */
-const HEARD_MS = 20;
+const PROPAGATION_MS = 20;
 /**
  * Each peer that becomes ready moves keys, and members disagree on the owners of those keys until all have received the
  * change. Peers that join at the same time therefore become ready one after another, in address order. A peer waits at
  * most this long for each peer that is ahead of it.
  */
-const TURN_MS = 100;
+const STAGGER_MS = 100;
 /** The maximum length of an announced reason. */
 const MAX_REASON_LENGTH = 200;
 
@@ -70,11 +70,11 @@ export class Readiness {
   /**
    * The deadline after which this peer stops waiting for the joining peers ahead of it. Undefined if there were none.
    */
-  #turnAtMs: number | undefined;
+  #staggerEndsAtMs: number | undefined;
   /** The time by which all members should know that the last peer ahead of this one is ready. */
   #heardAtMs: number | undefined;
   #written: string;
-  readonly #nextLook: WakeUpTimer;
+  readonly #recheckTimer: WakeUpTimer;
   readonly #healthCheck: ApplicationCheck | undefined;
   #isOver = false;
 
@@ -82,7 +82,7 @@ export class Readiness {
     this.#context = context;
     this.#ownsKeys = context.ownsKeys;
     this.#waits = new Waits(context.environment);
-    this.#nextLook = new WakeUpTimer(context.environment, () => this.look());
+    this.#recheckTimer = new WakeUpTimer(context.environment, () => this.look());
     this.#isApplicationReady = context.mode !== "manual";
     const reason = context.cordonFile?.reason;
     this.#cordonReason = reason && shortened(reason);
@@ -99,7 +99,7 @@ export class Readiness {
    */
   addedTo(info: PeerInfo): PeerInfo {
     const entries = this.#entries;
-    if (!this.#context.isTelling || Object.keys(entries).length === 0) return info;
+    if (!this.#context.canAnnounce || Object.keys(entries).length === 0) return info;
     return { ...info, metadata: { ...info.metadata, ...entries } };
   }
 
@@ -129,7 +129,7 @@ export class Readiness {
 
   setReady(): void {
     this.#isApplicationReady = true;
-    this.#tell();
+    this.#announceChanges();
   }
 
   /**
@@ -138,20 +138,20 @@ export class Readiness {
   onHandlerAdded(): void {
     if (this.#ownsKeys !== "auto") return;
     this.#ownsKeys = "always";
-    this.#tell();
+    this.#announceChanges();
   }
 
   cordon(reason: string, { untilRestart = false }: CordonOptions): void {
-    this.#checkIsTelling("that a peer is cordoned");
+    this.#checkCanAnnounce("that a peer is cordoned");
     this.#cordonReason = shortened(reason);
     if (!untilRestart) this.#context.cordonFile?.write(this.#cordonReason);
-    this.#tell();
+    this.#announceChanges();
   }
 
   uncordon(): void {
     this.#cordonReason = undefined;
     this.#context.cordonFile?.write(undefined);
-    this.#tell();
+    this.#announceChanges();
   }
 
   /** Resolves once this peer is part of its cluster, agrees with the others, and takes work. */
@@ -178,14 +178,14 @@ export class Readiness {
    * may have failed to fire.
    */
   checkWake(): void {
-    this.#nextLook.check();
-    this.#waits.lookSoon();
+    this.#recheckTimer.check();
+    this.#waits.checkSoon();
     this.#healthCheck?.checkWake();
   }
 
   stop(): void {
     this.#isOver = true;
-    this.#nextLook.cancel();
+    this.#recheckTimer.cancel();
     this.#waits.stop();
     this.#healthCheck?.stop();
   }
@@ -210,14 +210,14 @@ export class Readiness {
    * Sets this peer's reports on the members that it calls. They are announced together with its own phase and health.
    */
   setReports(entries: Readonly<Record<string, string>>): void {
-    if (!this.#context.isTelling) return;
+    if (!this.#context.canAnnounce) return;
     this.#reports = entries;
-    this.#tell();
+    this.#announceChanges();
   }
 
   /** Sets the health that the application reports itself. */
   setHealth(fault: string | undefined): void {
-    this.#checkIsTelling("a peer's health");
+    this.#checkCanAnnounce("a peer's health");
     this.onChecked(fault);
   }
 
@@ -230,7 +230,7 @@ export class Readiness {
     this.#hasChecked = true;
     if (fault !== undefined && isKnown) return;
     this.#healthFault = fault === undefined ? undefined : shortened(fault);
-    this.#tell();
+    this.#announceChanges();
     this.#waits.look();
   }
 
@@ -243,38 +243,38 @@ export class Readiness {
     const { join, whyNotJoined } = this.#context;
     const hasPlace = join.stage === "listening" || join.stage === "agreed" || join.hasJoined();
     if (whyNotJoined() !== undefined || !hasPlace) return false;
-    const turnAtMs = this.#turnTime();
+    const turnAtMs = this.#earliestReadyAtMs();
     if (this.#context.environment.now() < turnAtMs) {
-      this.#nextLook.set(turnAtMs);
+      this.#recheckTimer.set(turnAtMs);
       return false;
     }
     this.#hasAgreed = true;
-    this.#tell();
+    this.#announceChanges();
     this.#context.onAgreed();
     return true;
   }
 
-  #turnTime(): number {
+  #earliestReadyAtMs(): number {
     const { mode, environment, joiningBefore } = this.#context;
     const now = environment.now();
     const before = mode === undefined ? 0 : joiningBefore();
-    if (before > 0) this.#turnAtMs ??= now + TURN_MS * before;
-    else if (this.#turnAtMs !== undefined) this.#heardAtMs ??= now + HEARD_MS;
-    return (before > 0 ? this.#turnAtMs : this.#heardAtMs) ?? now;
+    if (before > 0) this.#staggerEndsAtMs ??= now + STAGGER_MS * before;
+    else if (this.#staggerEndsAtMs !== undefined) this.#heardAtMs ??= now + PROPAGATION_MS;
+    return (before > 0 ? this.#staggerEndsAtMs : this.#heardAtMs) ?? now;
   }
 
-  #checkIsTelling(what: string): void {
-    if (this.#context.isTelling) return;
+  #checkCanAnnounce(what: string): void {
+    if (this.#context.canAnnounce) return;
     const message = `failureDetection "immediate" speaks the legacy protocol, which cannot announce ${what}: remove that option`;
     throw new GossipError("INVALID_OPTION", message);
   }
 
-  #tell(): void {
+  #announceChanges(): void {
     const text = JSON.stringify(this.#entries);
     if (this.#isOver || text === this.#written) return;
     this.#written = text;
     this.#context.onChanged();
-    this.#waits.lookSoon();
+    this.#waits.checkSoon();
   }
 
   #whyNot(): string {

@@ -12,7 +12,7 @@ import type { Readiness } from "./readiness.js";
  * Seconds to wait before warning. They are counted with one timer each, so that a blocked event loop or a breakpoint
  * counts as a single second.
  */
-const PATIENCE_SECONDS = 10;
+const WARN_AFTER_SECONDS = 10;
 
 interface Watched extends HealthSources {
   readonly setup: PeerSetup;
@@ -33,7 +33,7 @@ export class StartWarning {
   /** Starts the countdown to the warning. Call it whenever the peer may have begun to wait. */
   watch(): void {
     const isIdle = this.#cancel === undefined && !this.#isOver;
-    if (isIdle && this.#peer.setup.warnsOfWaits) this.#look(0);
+    if (isIdle && this.#peer.setup.warnsOfWaits) this.#check(0);
   }
 
   stop(): void {
@@ -41,7 +41,7 @@ export class StartWarning {
     this.#cancel?.();
   }
 
-  #look(seconds: number): void {
+  #check(seconds: number): void {
     const { setup, engine, join, seeds, shutdown } = this.#peer;
     this.#cancel = undefined;
     let obstacle: string | undefined;
@@ -51,8 +51,8 @@ export class StartWarning {
       // This throws only if the detector's worker thread has died, in which case the peer has stopped too.
     }
     if (obstacle === undefined) return;
-    if (seconds < PATIENCE_SECONDS || (join.isSeeking && seeds.seemLone)) {
-      this.#cancel = setup.environment.setTimer(() => this.#look(seconds + 1), 1_000);
+    if (seconds < WARN_AFTER_SECONDS || (join.isSeeking && seeds.seemLone)) {
+      this.#cancel = setup.environment.setTimer(() => this.#check(seconds + 1), 1_000);
       return;
     }
     this.#isOver = true;

@@ -83,7 +83,7 @@ export async function checkStart(given: PeerOptions): Promise<void> {
   const port =
     parseAddress(options.address)?.port ?? parseAddress(options.advertiseAddress ?? "")?.port;
   try {
-    if (port !== undefined) network.tls?.beAt(advertisedAddress(options, port));
+    if (port !== undefined) network.tls?.setAddress(advertisedAddress(options, port));
   } finally {
     await network.close();
   }

@@ -2,7 +2,7 @@
 // gets the first port uses the markers to distinguish its siblings from unrelated peers.
 
 import { readFile, rm } from "node:fs/promises";
-import { answerOf, type HeldSocket, holdSocket, PIPE_FOLDER } from "./storage/local-socket.js";
+import { type HeldSocket, holdSocket, PIPE_FOLDER, probeSocket } from "./storage/local-socket.js";
 
 /** Creates the marker for a port on which this process listens. Rejects on a system error. */
 export async function markPort(prefix: string, port: number): Promise<HeldSocket | undefined> {
@@ -23,7 +23,7 @@ export async function markedPorts(prefix: string, ports: readonly number[]): Pro
   }
   const marked: number[] = [];
   for (const port of ports) {
-    if ((await answerOf(markerPath(prefix, port))) === "held") marked.push(port);
+    if ((await probeSocket(markerPath(prefix, port))) === "held") marked.push(port);
   }
   return marked;
 }

@@ -1,6 +1,6 @@
 // The state shared by all pub/sub clients of one peer. It tracks their subscriptions, and delivers messages to them.
 
-import { endOfTurn } from "../base/clock.js";
+import { afterLoopIteration } from "../base/clock.js";
 import { SILENT_LOGGER, warnOnce } from "../base/logger.js";
 import { Assembly } from "../topics/pieces.js";
 import type { Subscription } from "../topics/subscription.js";
@@ -64,11 +64,11 @@ export class ChannelHub {
       for (const [subscriber, count] of counts) {
         localCount += count;
         if (count > 0)
-          void this.#nextTurn().then(() => subscriber.onMessage(copyOf(message), pattern));
+          void this.#endOfIteration().then(() => subscriber.onMessage(copyOf(message), pattern));
       }
     }
     if (localCount === 0) return sent;
-    return Promise.all([sent, this.#nextTurn()]).then(([count]) => count + localCount);
+    return Promise.all([sent, this.#endOfIteration()]).then(([count]) => count + localCount);
   }
 
   /**
@@ -91,7 +91,7 @@ export class ChannelHub {
     const skipped = await this.#directory.confirmed();
     if (this.#subscribers.has(subscriber)) this.#skipped.onSubscribed(subscriber, skipped);
     // Wait for the same event-loop iteration as `unsubscribe` does, so that the two calls resolve in call order.
-    await this.#nextTurn();
+    await this.#endOfIteration();
     return count;
   }
 
@@ -104,13 +104,13 @@ export class ChannelHub {
     }
     const count = countOf(subscriber);
     if (!this.#context.join.isLearning) await this.#directory.confirmed();
-    await this.#nextTurn();
+    await this.#endOfIteration();
     for (const key of ended) this.#index.prune(kind, key, subscriber);
     return count;
   }
 
-  #nextTurn(): Promise<void> {
-    this.#turn ??= endOfTurn(this.#context.environment, () => {
+  #endOfIteration(): Promise<void> {
+    this.#turn ??= afterLoopIteration(this.#context.environment, () => {
       this.#turn = undefined;
     });
     return this.#turn;

@@ -9,7 +9,7 @@ import type { PubSubContext } from "./pubsub-context.js";
 
 /** The limit for queued messages. It is large because many programs do not await `publish`. */
 const MAX_WAITING_BYTES = 512 * 1_048_576;
-const JOIN_LOOK_MS = 10;
+const JOIN_POLL_MS = 10;
 /**
  * If socket input was last known to be read this long ago, a message is held until pending input has been read. This is
  * shorter than the time that a subscriber waits for a silent member.
@@ -142,6 +142,6 @@ export class ChannelSender {
     this.#context.environment.setTimer(() => {
       if (this.#context.isStopping() || this.#knowsSubscribers()) call();
       else this.#whenKnown(call);
-    }, JOIN_LOOK_MS);
+    }, JOIN_POLL_MS);
   }
 }

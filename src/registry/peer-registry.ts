@@ -52,7 +52,7 @@ export class PeerRegistry implements Feature {
     let isDone = false;
     const onDone = (): void => {
       isDone = true;
-      this.#waits.lookSoon();
+      this.#waits.checkSoon();
     };
     const isReached = (): boolean => {
       if (isJoined()) cancel ??= mesh.run((now) => this.core.confirm(onDone, now, spares));

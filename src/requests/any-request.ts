@@ -71,14 +71,15 @@ export class AnyRequests {
       if (address === undefined) {
         if (isRefreshed) break;
         isRefreshed = !this.#context.join.isSeeking;
-        await this.#learnMore({ signal: prepared.signal, timeoutMs });
+        await this.#refreshHandlers({ signal: prepared.signal, timeoutMs });
         continue;
       }
       tried.add(address);
       try {
         return await requests.request(address, { ...prepared, timeoutMs });
       } catch (error) {
-        if (!(error instanceof GossipError) || !mayMoveOn(error, options.idempotent)) throw error;
+        if (!(error instanceof GossipError) || !mayRetryElsewhere(error, options.idempotent))
+          throw error;
         if (error.reason !== "no-handler") fault = error;
         else
           setLatest(
@@ -97,7 +98,7 @@ export class AnyRequests {
    * Called when no candidate is left. Waits for the join or, if the peer has already found members, for their latest
    * handler announcements. It returns normally on timeout.
    */
-  async #learnMore(wait: WaitOptions): Promise<void> {
+  async #refreshHandlers(wait: WaitOptions): Promise<void> {
     const { join, waitFor, registry } = this.#context;
     try {
       await (join.isSeeking
@@ -144,7 +145,7 @@ function zoneOf(member: Member | undefined, key: string | undefined): unknown {
   return key === undefined ? undefined : member?.info.metadata?.[key];
 }
 
-function mayMoveOn({ reason, handlerCode }: GossipError, idempotent = false): boolean {
+function mayRetryElsewhere({ reason, handlerCode }: GossipError, idempotent = false): boolean {
   if (reason === "not-sent" || reason === "no-handler" || reason === "unsupported") return true;
   if (reason === "refused") return handlerCode === "busy";
   return idempotent && (reason === "member-failed" || reason === "member-left");

@@ -40,11 +40,11 @@ export class AskMembers implements Feature {
     this.#context = context;
     this.#waits = new Waits(environment);
     mesh.add({
-      facts: { "member-blocked": () => this.#waits.lookSoon() },
+      facts: { "member-blocked": () => this.#waits.checkSoon() },
       update: () => {
         if (this.#waits.size === 0 || members === mesh.context.membership.liveMembers()) return;
         members = mesh.context.membership.liveMembers();
-        this.#waits.lookSoon();
+        this.#waits.checkSoon();
       },
     });
   }
@@ -65,7 +65,7 @@ export class AskMembers implements Feature {
     let [answers, retries] = [0, 0];
     const askAgain = (address: string): void => {
       asked.delete(address);
-      this.#waits.lookSoon();
+      this.#waits.checkSoon();
     };
     const onReply = (reply: Reply): void => {
       const { from } = reply;

@@ -11,7 +11,12 @@ import { warnOnce } from "../base/logger.js";
 import { isThenable, isTraced, traced } from "../base/traces.js";
 import { decodeHeaders, type MessageHeaders } from "../base/values/headers.js";
 import type { JsonUse } from "../base/values/json-loss.js";
-import { checkedValue, outputOf, payloadOf, sentValue } from "../base/values/payload-encoding.js";
+import {
+  checkedValue,
+  decodePayload,
+  outputOf,
+  payloadOf,
+} from "../base/values/payload-encoding.js";
 import { isSameOutput, replacementsOf } from "../base/values/schema-output.js";
 import { issuesText, type StandardSchema, validate } from "../base/values/standard-schema.js";
 import { optionText } from "../base/wrong-input.js";
@@ -283,11 +288,11 @@ export class Handlers {
       if (headers !== undefined) context.headers = decodeHeaders(headers);
       if (refusal === undefined && schema !== undefined) {
         // Await only an asynchronous schema. A needless await would let a later request overtake this one.
-        const checked = validate(schema, sentValue(payload, codec));
+        const checked = validate(schema, decodePayload(payload, codec));
         task = outputOf("then" in checked ? await checked : checked);
         // Check ownership again, because it may have changed during the validation.
         refusal = guard(ownership);
-      } else if (refusal === undefined && codec !== undefined) task = sentValue(payload, codec);
+      } else if (refusal === undefined && codec !== undefined) task = decodePayload(payload, codec);
     } catch (error) {
       return this.#end(serveId, failed("refused", "INVALID_VALUE", thrownText(error)));
     }

@@ -9,7 +9,12 @@ import type { Payload } from "../base/core/payload.js";
 import { thrownText } from "../base/core/thrown.js";
 import { isTraced, type TracedCall, traced } from "../base/traces.js";
 import { decodeHeaders, encodeHeaders, type MessageHeaders } from "../base/values/headers.js";
-import { type Codec, checkedValue, payloadOf, sentValue } from "../base/values/payload-encoding.js";
+import {
+  type Codec,
+  checkedValue,
+  decodePayload,
+  payloadOf,
+} from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import { optionText } from "../base/wrong-input.js";
 import type { MemberFilter } from "../membership/member-filter.js";
@@ -353,7 +358,7 @@ export function answerOf(
     );
   }
   try {
-    return { type: "answered", from, value: sentValue(reply.payload, answerCodec) };
+    return { type: "answered", from, value: decodePayload(reply.payload, answerCodec) };
   } catch (error) {
     return invalidAnswer(from, error);
   }

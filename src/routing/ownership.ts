@@ -116,7 +116,7 @@ export class Ownership {
     const set = this.setOf(where);
     const members = this.#members ?? new Map<string, Member>();
     const ranked = set.ranked(keyHashIn(key)).flatMap((address) => members.get(address) ?? []);
-    return (spread === undefined ? ranked : apart(ranked, spread)).slice(0, count);
+    return (spread === undefined ? ranked : spreadBy(ranked, spread)).slice(0, count);
   }
 
   /**
@@ -244,7 +244,7 @@ export function keyHashIn(key: string): number {
  * Reorders the members so that the first member with each distinct value of the metadata key `key` comes before all
  * others.
  */
-function apart(members: readonly Member[], key: string): readonly Member[] {
+function spreadBy(members: readonly Member[], key: string): readonly Member[] {
   const seen = new Set<unknown>();
   const [first, others]: [Member[], Member[]] = [[], []];
   for (const member of members) {

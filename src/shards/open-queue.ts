@@ -2,21 +2,21 @@
 // database pool.
 
 import type { Clock } from "../base/clock.js";
-import { Pace } from "./core/pace.js";
+import { AdaptiveConcurrency } from "./core/pace.js";
 
 const FIRST_PACE = 64;
 
 /** Runs opens up to an adaptive concurrency limit, and queues the rest. */
 export class OpenQueue {
   readonly #clock: Pick<Clock, "now">;
-  readonly #pace: Pace;
+  readonly #pace: AdaptiveConcurrency;
   readonly #waiting = new Map<number, () => void>();
   /** The queued shards that a request is waiting for. */
   readonly #urgent = new Set<number>();
 
   constructor(clock: Pick<Clock, "now">, timeoutMs: number) {
     this.#clock = clock;
-    this.#pace = new Pace(timeoutMs, FIRST_PACE);
+    this.#pace = new AdaptiveConcurrency(timeoutMs, FIRST_PACE);
   }
 
   async run(shard: number, open: () => Promise<void>): Promise<void> {

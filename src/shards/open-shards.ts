@@ -52,7 +52,7 @@ export class OpenShards<State> {
   readonly #stopped: AbortSignal;
   readonly #faults: ShardFaults;
   /** Aborted when closing shards should stop waiting for their running handlers. */
-  readonly #patience = new AbortController();
+  readonly #abandonController = new AbortController();
   readonly #queue: OpenQueue;
   readonly #shards = new Map<number, OpenShard<State>>();
 
@@ -94,7 +94,7 @@ export class OpenShards<State> {
       const life = new AbortController();
       onStart();
       try {
-        await this.#inTime(async (inTime) => {
+        await this.#withTimeout(async (inTime) => {
           // Pass a copy, because a retry after a failed `open` must get the original bytes.
           const state = await this.#lifecycle.open(shard, handedOver?.slice(), {
             signal: life.signal,
@@ -132,7 +132,7 @@ export class OpenShards<State> {
     if (!this.#shards.delete(shard)) return undefined;
     try {
       return checkedBytes(
-        await this.#inTime(() => this.#lifecycle.close?.(open.state, shard, { reason })),
+        await this.#withTimeout(() => this.#lifecycle.close?.(open.state, shard, { reason })),
       );
     } catch (cause) {
       const what = this.#faults.isSingleton
@@ -153,7 +153,7 @@ export class OpenShards<State> {
     if (open === undefined) return;
     const merge = async (): Promise<void> => {
       await this.#finishHandlers(shard, open);
-      await this.#inTime(() => this.#lifecycle.merge?.(open.state, lost, shard));
+      await this.#withTimeout(() => this.#lifecycle.merge?.(open.state, lost, shard));
     };
     open.merging = merge().catch((cause) =>
       this.#faults.add("SHARD_FAILED", "merge failed, so the other copy is lost", shard, cause),
@@ -175,7 +175,7 @@ export class OpenShards<State> {
 
   /** From this call on, shards close without waiting for their running handlers. */
   abandonHandlers(reason: unknown): void {
-    this.#patience.abort(reason);
+    this.#abandonController.abort(reason);
   }
 
   /**
@@ -199,7 +199,9 @@ export class OpenShards<State> {
     handlers.refuseWaiting();
     const { timeoutMs } = this.#lifecycle;
     try {
-      await withTimeout(this.#environment, timeoutMs, this.#patience.signal, () => handlers.idle());
+      await withTimeout(this.#environment, timeoutMs, this.#abandonController.signal, () =>
+        handlers.idle(),
+      );
     } catch (cause) {
       handlers.abandon();
       this.#faults.add("SHARD_FAILED", "a handler did not finish", shard, cause);
@@ -214,7 +216,7 @@ export class OpenShards<State> {
     }
   }
 
-  #inTime<T>(work: (signal: AbortSignal) => T | Promise<T>): Promise<T> {
+  #withTimeout<T>(work: (signal: AbortSignal) => T | Promise<T>): Promise<T> {
     return withTimeout(this.#environment, this.#lifecycle.timeoutMs, this.#stopped, work);
   }
 }

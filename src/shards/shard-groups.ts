@@ -131,7 +131,7 @@ export class ShardGroups implements Feature, Service {
     this.waits = new Waits(context.environment);
     this.directory = new ShardDirectory(context.registry.core, (group, shard) => {
       this.#hosts.get(group)?.onChanged(shard);
-      this.waits.lookSoon();
+      this.waits.checkSoon();
     });
     context.mesh.add(this);
   }
@@ -253,7 +253,7 @@ export class ShardGroups implements Feature, Service {
 
   onRequestEnd(): void {
     this.#requestCount -= 1;
-    if (this.#hasLeft) this.waits.lookSoon();
+    if (this.#hasLeft) this.waits.checkSoon();
   }
 
   /** Called when this peer's phase or health, or the member list, has changed. */

@@ -94,7 +94,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   readonly moves: MoveReports;
   readonly #context: MemberContext;
   /** The names of the stores for which this peer has already checked its disk for a journal. */
-  readonly #sought = new Set<string>();
+  readonly #checkedForJournal = new Set<string>();
   #isClosed = false;
 
   readonly frames: ServiceFrames<StoreFrame> = {
@@ -348,8 +348,13 @@ export class PeerStores implements Feature, Service<StoreFrame> {
    */
   async #offerJournal(name: string): Promise<void> {
     const { storeFolder } = this.#context;
-    if (!storeFolder || this.#sought.has(name) || this.#sought.size >= MAX_UNOPENED_STORES) return;
-    this.#sought.add(name);
+    if (
+      !storeFolder ||
+      this.#checkedForJournal.has(name) ||
+      this.#checkedForJournal.size >= MAX_UNOPENED_STORES
+    )
+      return;
+    this.#checkedForJournal.add(name);
     const files = await storeFolder.filesOf(name).catch(() => undefined);
     const member = files?.segments.length ? this.#heirOf(name) : undefined;
     if (member?.role === "heir") await member.load();

@@ -1,7 +1,7 @@
 // Passes the application's calls to a store's core, and converts the results to promises and errors.
 
 import { kept } from "../base/callbacks.js";
-import { endOfTurn } from "../base/clock.js";
+import { afterLoopIteration } from "../base/clock.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { warnOfRefusal } from "../base/refusals.js";
 import { isTraced, traced } from "../base/traces.js";
@@ -62,7 +62,7 @@ export class StoreCaller {
       },
       count: (operation, sign) => {
         guard.countCall(sign * (CALL_BYTES + sizeOf(operation)));
-        if (store.stage !== "running") store.waits.lookSoon();
+        if (store.stage !== "running") store.waits.checkSoon();
       },
     });
   }
@@ -152,7 +152,7 @@ export class StoreCaller {
     if (this.#store.stage === "stopped") throw stopped();
     if (operation.key === IMPOSSIBLE_KEY && !OPERATIONS[operation.name].isScan) {
       const now = this.#context.environment.now();
-      return this.#inTurn(read(answerOf(0, "absent"), now), now);
+      return this.#resolveOrYield(read(answerOf(0, "absent"), now), now);
     }
     if (operation.name === "get") {
       const now = this.#context.environment.now();
@@ -160,7 +160,7 @@ export class StoreCaller {
       if (answer !== undefined) {
         this.figures.durations.add(0);
         this.figures.onAnswered(operation, answer);
-        return this.#inTurn(read(answer, now), now);
+        return this.#resolveOrYield(read(answer, now), now);
       }
     }
     return this.#refusalForMemory() ?? kept(this.#send(operation, read));
@@ -180,7 +180,7 @@ export class StoreCaller {
     );
   }
 
-  #inTurn<Result>(result: Result, now: number): Promise<Result> {
+  #resolveOrYield<Result>(result: Result, now: number): Promise<Result> {
     this.#turn ??= { next: this.#nextTurn(), startMs: now, reads: 0 };
     const turn = this.#turn;
     turn.reads += 1;
@@ -193,7 +193,7 @@ export class StoreCaller {
       this.#turn = undefined;
     };
     // Use a delay of 1 ms, so that simulated time advances too.
-    return endOfTurn(this.#context.environment, onEnd, 1);
+    return afterLoopIteration(this.#context.environment, onEnd, 1);
   }
 
   #send<Result>(
@@ -208,7 +208,7 @@ export class StoreCaller {
         } catch (error) {
           reject(error);
         }
-        if (this.#store.stage !== "running") this.#store.waits.lookSoon();
+        if (this.#store.stage !== "running") this.#store.waits.checkSoon();
       };
       const { mesh, service } = this.#context;
       const { core } = this.#store;

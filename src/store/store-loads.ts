@@ -50,7 +50,7 @@ export interface Load {
 interface Waiter extends Load {
   /** Increases with each call. */
   readonly id: number;
-  readonly givesUpAtMs: number;
+  readonly deadlineMs: number;
   /**
    * Asks the holder for the value or a token. It is bound to the call's own async context, which its loader and traces
    * need even when another call triggers it.
@@ -72,7 +72,7 @@ interface KeyCalls {
 }
 
 /** A call's permission to load, with the operations that complete the load. */
-interface LoadTurn {
+interface LoadPermit {
   /** Stores the loaded value. */
   readonly write: Operation;
   /** A `fill` without a value, which releases the token. Undefined if the holder does not support tokens. */
@@ -120,7 +120,14 @@ export class StoreLoads {
       this.#calls.set(key, calls);
       this.#lastId += 1;
       const ask = keepContext(() => this.#ask(waiter, calls));
-      const waiter: Waiter = { ...load, id: this.#lastId, givesUpAtMs, ask, resolve, reject };
+      const waiter: Waiter = {
+        ...load,
+        id: this.#lastId,
+        deadlineMs: givesUpAtMs,
+        ask,
+        resolve,
+        reject,
+      };
       calls.waiters.push(waiter);
       void this.#serve(calls);
     });
@@ -160,7 +167,7 @@ export class StoreLoads {
   /** Completes the call, or starts its load. Returns false if the call must keep waiting. */
   async #ask(waiter: Waiter, calls: KeyCalls): Promise<boolean> {
     try {
-      if (this.#environment.now() >= waiter.givesUpAtMs)
+      if (this.#environment.now() >= waiter.deadlineMs)
         throw this.#timedOut("other calls have been loading the key for too long");
       const lastId = this.#lastId;
       const next = await this.#reserve(waiter);
@@ -175,7 +182,7 @@ export class StoreLoads {
   }
 
   /** Returns the key's value, or the permission to load it. Returns undefined if the call must ask again. */
-  async #reserve(waiter: Waiter): Promise<string | LoadTurn | undefined> {
+  async #reserve(waiter: Waiter): Promise<string | LoadPermit | undefined> {
     const { operation } = waiter;
     const [reserved, release] = await this.#askForToken(operation, waiter.timeoutMs);
     const { value, version, outcome } = reserved ?? (await this.#call(operation));
@@ -191,7 +198,7 @@ export class StoreLoads {
    * can decode it. Holders grant tokens only for absent keys, so members compete for the token of a stand-in key that
    * is never written.
    */
-  async #reserveInvalid(waiter: Waiter, version: number): Promise<string | LoadTurn | undefined> {
+  async #reserveInvalid(waiter: Waiter, version: number): Promise<string | LoadPermit | undefined> {
     const { operation } = waiter;
     const key = `gossip/replace/${operation.hash}/${version}`;
     const hash = hashOf(key);
@@ -260,7 +267,7 @@ export class StoreLoads {
     );
   }
 
-  async #load(waiter: Waiter, calls: KeyCalls, turn: LoadTurn): Promise<void> {
+  async #load(waiter: Waiter, calls: KeyCalls, turn: LoadPermit): Promise<void> {
     const { write, release, isReplacing } = turn;
     calls.runningLoads += 1;
     try {

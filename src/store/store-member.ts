@@ -59,7 +59,7 @@ export class StoreMember implements StoreState {
   #loading: Promise<void> | undefined;
   #host: ShardHost | undefined;
   /** A description of the conflict between the holders' options. Undefined while their options agree. */
-  #optionsFault: string | undefined;
+  #optionsConflict: string | undefined;
   #haveHoldersChanged = false;
   #reviewedTakers: ReadonlySet<string> | undefined;
 
@@ -132,7 +132,7 @@ export class StoreMember implements StoreState {
     const journalFault = this.journal?.fault;
     const awaited = this.awaitedJournals;
     return [
-      this.#optionsFault,
+      this.#optionsConflict,
       journalFault && `its journal ${journalFault}`,
       awaited > 0 &&
         `it waits for ${awaited} of its members to return with their journals: start them with their data directories`,
@@ -192,14 +192,14 @@ export class StoreMember implements StoreState {
   onClaimChanged(shard: number, now: number): void {
     if (shard >= this.shardCount) return;
     this.core.onClaimChanged(shard, now);
-    this.waits.lookSoon();
+    this.waits.checkSoon();
   }
 
   onCopiesChanged(shard: number): void {
     if (shard < this.shardCount) this.core.holder?.onCopiesChanged(shard);
     this.#host?.onChanged(shard);
     this.core.gate.onShardsChanged();
-    this.waits.lookSoon();
+    this.waits.checkSoon();
   }
 
   /** Called when a member's holder entry, or one of its copies, disappears from the registry. */
@@ -224,7 +224,7 @@ export class StoreMember implements StoreState {
       this.#host?.onChanged(shard);
     }
     this.core.holder?.mover.planning.onNews();
-    this.waits.lookSoon();
+    this.waits.checkSoon();
   }
 
   onShortagesChanged(): void {
@@ -233,7 +233,7 @@ export class StoreMember implements StoreState {
 
   /** Called when the set of holders, the candidates for shards or the blocked members have changed. */
   onHoldersChanged(): void {
-    this.waits.lookSoon();
+    this.waits.checkSoon();
     if (this.directory.setExclusion(this.#context.exclusionIn(this.directory)))
       this.onPlacementChanged();
     this.#haveHoldersChanged = true;
@@ -288,8 +288,9 @@ export class StoreMember implements StoreState {
     if (this.#reviewedTakers !== takers || excluded.size > 0) holder.onMemberChanged();
     this.#reviewedTakers = takers;
     const fault = optionsConflict(own, holders);
-    if (fault && this.#optionsFault === undefined) this.faults.reportLater("INVALID_OPTION", fault);
-    this.#optionsFault = fault;
+    if (fault && this.#optionsConflict === undefined)
+      this.faults.reportLater("INVALID_OPTION", fault);
+    this.#optionsConflict = fault;
   }
 
   async #holdOnceLoaded(disk: StoreDisk): Promise<void> {

@@ -46,15 +46,15 @@ export async function whenReady(
   // When true, a timeout resolves `ready()` instead of rejecting it. That applies if shards are merely moving, because
   // calls still succeed. It also applies while shards wait for journals under the default `recoveryMs`, because the
   // calls then do the waiting.
-  let mayGoOn = false;
+  let resolvesOnTimeout = false;
   const isReady = (): boolean => {
     const { directory, shardCount } = store;
     if (store.isLoading) return false;
     if (confirmation === "not-asked") confirm().catch(() => {});
     if (confirmation !== "done" && store.opening !== "alone") return false;
-    mayGoOn ||= store.awaitedJournals > 0 && store.rules.recoveryMs === undefined;
+    resolvesOnTimeout ||= store.awaitedJournals > 0 && store.rules.recoveryMs === undefined;
     if (!directory.hasAllCopies(shardCount)) return false;
-    mayGoOn = true;
+    resolvesOnTimeout = true;
     // No moves are pending until the holders have planned for a new member, so this member also checks for itself
     // whether it still needs copies.
     if (directory.isAtRest(shardCount)) return isDeployWaitOver || !awaitsCopies();
@@ -66,7 +66,7 @@ export async function whenReady(
     await store.waits.until(isReady, options, whyNot);
   } catch (error) {
     const isTimeout = thrownCode(error) === "NOT_READY" || Object(error).name === "TimeoutError";
-    if (!(isTimeout && mayGoOn)) throw error;
+    if (!(isTimeout && resolvesOnTimeout)) throw error;
   } finally {
     cancelDeployWait();
     over.abort();

@@ -35,7 +35,7 @@ import type {
 import type { StoreValues } from "./store-values.js";
 
 /** How many shards `keys` and `clear` scan concurrently. */
-const SCANS_AT_ONCE = 16;
+const CONCURRENT_SCANS = 16;
 const LOAD_TIMEOUT_MS = { byDefault: 10_000, most: 3_600_000 };
 
 /**
@@ -416,7 +416,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
 
   *#shardGroups(): Generator<number[]> {
     const all = Array.from({ length: this.#member.shardCount }, (_, shard) => shard);
-    while (all.length > 0) yield all.splice(0, SCANS_AT_ONCE);
+    while (all.length > 0) yield all.splice(0, CONCURRENT_SCANS);
   }
 
   /** Validates and returns the `prefix` option. Returns undefined if no valid key can start with that prefix. */

@@ -157,7 +157,7 @@ export class PeerTopics implements Feature {
     let isDone = false;
     const onDone = (): void => {
       isDone = true;
-      this.#waits.lookSoon();
+      this.#waits.checkSoon();
     };
     this.publisher.release();
     const cancel = this.#context.mesh.run((now) => {

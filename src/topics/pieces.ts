@@ -62,7 +62,7 @@ export class Assembly {
     this.#heldBytes += bytes.length + PIECE_COST_BYTES;
     this.#unfinished.set(key, message);
     if (message.pieces.size < count) {
-      this.#makeRoom();
+      this.#evictOldest();
       return undefined;
     }
     this.#forget(key, message);
@@ -77,7 +77,7 @@ export class Assembly {
     }
   }
 
-  #makeRoom(): void {
+  #evictOldest(): void {
     for (const [key, message] of this.#unfinished) {
       if (this.#heldBytes <= MAX_HELD_BYTES) return;
       this.#forget(key, message);

@@ -1,7 +1,7 @@
 // Passes the application's messages to the topics core. When the queue is full, `publish` throws and `send` waits.
 
 import { onAbort } from "../base/abort-listeners.js";
-import { endOfTurn } from "../base/clock.js";
+import { afterLoopIteration } from "../base/clock.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { DEFAULT_LIMITS, type Limits } from "../base/core/limits.js";
 import { RateLimit } from "../base/core/rate-limit.js";
@@ -19,12 +19,12 @@ import type { TopicCounters } from "./topic-stats.js";
  * `send` yields to the event loop after this much time in one iteration. Otherwise a loop that awaits `send` would
  * starve the event loop.
  */
-const TURN_MS = 20;
+const YIELD_AFTER_MS = 20;
 /**
  * `send` also yields after this many bytes, about what a link writes in one event-loop iteration. Otherwise subscribers
  * would sit idle.
  */
-const TURN_BYTES = 110_000;
+const YIELD_AFTER_BYTES = 110_000;
 
 /** A call of `send` that is waiting for queue space or for the rate limit. */
 interface WaitingSend {
@@ -34,7 +34,7 @@ interface WaitingSend {
 }
 
 /** An event-loop iteration in which messages were published. */
-interface Turn {
+interface LoopIteration {
   readonly startedAtMs: number;
   readonly ended: Promise<void>;
   bytes: number;
@@ -54,7 +54,7 @@ export class Publisher {
   /** The waiting `send` calls by topic. The map's order is the round-robin order in which topics are served. */
   readonly #waiting = new Map<string, Set<WaitingSend>>();
   /** The current event-loop iteration. Undefined until a message is published in it. */
-  #turn: Turn | undefined;
+  #turn: LoopIteration | undefined;
   #cancelWake: (() => void) | undefined;
   #isClosed = false;
 
@@ -175,7 +175,7 @@ export class Publisher {
    */
   #pauseAt(now: number): Promise<void> | undefined {
     const { startedAtMs, bytes, ended } = this.#turnAt(now);
-    return bytes >= TURN_BYTES || now - startedAtMs >= TURN_MS ? ended : undefined;
+    return bytes >= YIELD_AFTER_BYTES || now - startedAtMs >= YIELD_AFTER_MS ? ended : undefined;
   }
 
   get #allWaiting(): WaitingSend[] {
@@ -190,7 +190,7 @@ export class Publisher {
   #isPressed(topic: string, isDirect: boolean): boolean {
     const { queue } = this.#topics;
     return (
-      queue.isPressed &&
+      queue.isUnderPressure &&
       queue.isAbove(this.#context.limits.maxPublishQueueBytes / 2, topic, isDirect)
     );
   }
@@ -207,9 +207,9 @@ export class Publisher {
     return messageId(log, sequence);
   }
 
-  #turnAt(now: number): Turn {
+  #turnAt(now: number): LoopIteration {
     if (this.#turn !== undefined) return this.#turn;
-    const ended = endOfTurn(this.#context.environment, () => {
+    const ended = afterLoopIteration(this.#context.environment, () => {
       this.#turn = undefined;
     });
     this.#turn = { startedAtMs: now, ended, bytes: 0 };

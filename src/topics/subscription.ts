@@ -5,7 +5,7 @@ import type { AsyncItems } from "../base/async-items.js";
 import { thrownText } from "../base/core/thrown.js";
 import { queueMicrotask } from "../base/platform-timers.js";
 import { decodeHeaders } from "../base/values/headers.js";
-import { type Codec, jsonIn, sentValue } from "../base/values/payload-encoding.js";
+import { type Codec, decodePayload, jsonIn } from "../base/values/payload-encoding.js";
 import {
   issuesText,
   type SchemaResult,
@@ -15,7 +15,12 @@ import {
 import type { WaitOptions } from "../base/waits.js";
 import type { Cursor } from "./core/cursor-trail.js";
 import type { MessagesItem, ReaderItem, SubscriberQueue } from "./core/subscriber-queue.js";
-import { gapEvent, type OpenMessage, openMessage, type TopicEvent } from "./topic-events.js";
+import {
+  gapEvent,
+  openMessage,
+  type PartialMessageEvent,
+  type TopicEvent,
+} from "./topic-events.js";
 
 export type { ReceivedMessage, TopicEvent, TopicGap, UnreadableMessage } from "./topic-events.js";
 
@@ -142,10 +147,10 @@ export class TopicSubscription implements Subscription<unknown> {
     const mayBeView = codec !== undefined || log.isDirect === true;
     const data = mayBeView ? message.viewOfCopy() : message.copyPayload();
     const isRaw = schema === undefined && codec === undefined;
-    return isRaw ? data : sentValue({ encoding, data }, codec);
+    return isRaw ? data : decodePayload({ encoding, data }, codec);
   }
 
-  #complete(event: OpenMessage, item: MessagesItem): Result | Promise<Result> {
+  #complete(event: PartialMessageEvent, item: MessagesItem): Result | Promise<Result> {
     const { schema } = this.#parts;
     const { headers } = item.message;
     if (headers !== undefined) event.headers = decodeHeaders(headers);
@@ -159,18 +164,18 @@ export class TopicSubscription implements Subscription<unknown> {
   }
 }
 
-function validated(event: OpenMessage, result: SchemaResult<unknown>): Result {
+function validated(event: PartialMessageEvent, result: SchemaResult<unknown>): Result {
   return result.issues === undefined
     ? accepted(event, result.value)
     : refused(event, issuesText(result.issues));
 }
 
-function accepted(event: OpenMessage, value: unknown): Result {
+function accepted(event: PartialMessageEvent, value: unknown): Result {
   event.value = value;
   return { value: event as TopicEvent<unknown>, done: false };
 }
 
-function refused(event: OpenMessage, reason: string): Result {
+function refused(event: PartialMessageEvent, reason: string): Result {
   event.type = "invalid";
   event.reason = reason;
   delete event.value;

@@ -117,7 +117,7 @@ function withCursor<Event>(event: object, place: Cursor): Event {
 }
 
 /** A message event under construction, whose value and headers are not set yet. */
-export interface OpenMessage {
+export interface PartialMessageEvent {
   type: "message" | "invalid";
   readonly topic: string;
   readonly from: string;
@@ -134,11 +134,11 @@ export interface OpenMessage {
 export function openMessage(
   { log, batch, message }: MessagesItem,
   place: Cursor | string,
-): OpenMessage {
+): PartialMessageEvent {
   const { topic, origin: from } = log;
   const { clock } = message;
   const id = messageId(log, message.sequence);
-  const event: OpenMessage =
+  const event: PartialMessageEvent =
     typeof place === "string"
       ? { type: "message", topic, from, id, clock, value: undefined, cursor: place }
       : withCursor({ type: "message", topic, from, id, clock, value: undefined }, place);

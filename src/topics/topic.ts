@@ -13,7 +13,7 @@ import {
   borrowedPayloadOf,
   type Codec,
   checkCodec,
-  sentValue,
+  decodePayload,
 } from "../base/values/payload-encoding.js";
 import {
   checkSchema,
@@ -201,7 +201,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
     }
     const sent = borrowedPayloadOf(value, maxPayloadBytes, this.#codec, this.#use);
     // Validate the value as subscribers will receive it. For example, JSON turns a date into a string.
-    if (this.#schema !== undefined) checkValue(sentValue(sent, this.#codec), this.#schema);
+    if (this.#schema !== undefined) checkValue(decodePayload(sent, this.#codec), this.#schema);
     return { encoding: sent.encoding, payload: sent.data, headers };
   }
 }

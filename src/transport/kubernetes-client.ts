@@ -62,7 +62,7 @@ export class KubernetesClient {
   readonly #namespace: string | undefined;
   readonly #agent = new Agent({ keepAlive: true, maxFreeSockets: 2 });
   /** The time before which the server has asked us to make no calls, and the HTTP status of that response. */
-  #quiet = { untilMs: 0, status: 0 };
+  #backoff = { untilMs: 0, status: 0 };
 
   /** @throws GossipError INVALID_OPTION if an option is invalid, or if `server` is omitted outside a pod. */
   constructor({ server, namespace, serviceAccountDir = SERVICE_ACCOUNT_DIR }: KubernetesOptions) {
@@ -91,7 +91,7 @@ export class KubernetesClient {
       this.#namespace ?? this.#read("namespace"),
     ]);
     const prefix = this.#server.pathname.replace(/\/$/, "");
-    const { status, text } = await this.#exchangePolitely(call, {
+    const { status, text } = await this.#exchangeWithRetry(call, {
       method: call.method ?? "GET",
       path: `${prefix}/${call.api}/namespaces/${encodeURIComponent(namespace)}/${call.resource}`,
       ca,
@@ -129,15 +129,15 @@ export class KubernetesClient {
    * Sends the request after any pause that the server has asked for, and retries it after a 429 (Too Many Requests)
    * until the timeout.
    */
-  async #exchangePolitely(call: KubernetesCall, options: RequestOptions): Promise<Answer> {
+  async #exchangeWithRetry(call: KubernetesCall, options: RequestOptions): Promise<Answer> {
     const endMs = monotonicMs() + (call.timeoutMs ?? DEFAULT_TIMEOUT_MS);
-    while (this.#quiet.untilMs < endMs) {
-      const waitMs = this.#quiet.untilMs - monotonicMs();
+    while (this.#backoff.untilMs < endMs) {
+      const waitMs = this.#backoff.untilMs - monotonicMs();
       if (waitMs > 0) await pause(waitMs, call.signal);
       const answer = await this.#exchange(call, options, endMs);
       if (answer.status !== TOO_MANY_REQUESTS) return answer;
     }
-    return { status: this.#quiet.status, text: "it is overloaded, and has asked for a pause" };
+    return { status: this.#backoff.status, text: "it is overloaded, and has asked for a pause" };
   }
 
   #slowDown(status: number, retryAfter: string | undefined): void {
@@ -145,7 +145,7 @@ export class KubernetesClient {
     const seconds = Math.min(Math.max(Number(retryAfter) || 0, 1), MAX_RETRY_AFTER_S);
     // The jitter keeps pods that were refused together from returning together.
     const untilMs = monotonicMs() + 1_000 * seconds * (1 + Math.random() / 4);
-    if (untilMs > this.#quiet.untilMs) this.#quiet = { untilMs, status };
+    if (untilMs > this.#backoff.untilMs) this.#backoff = { untilMs, status };
   }
 
   async #exchange(

@@ -16,7 +16,7 @@ const MOST_LINES = 40;
 /** Maximum number of processes named in a line. The rest are only counted. */
 const NAMED = 6;
 /** The steps of a member's history that are significant enough to appear in a story. */
-const TOLD_STEPS: ReadonlySet<HistoryStep["type"]> = new Set([
+const REPORTED_STEPS: ReadonlySet<HistoryStep["type"]> = new Set([
   "link-broken",
   "indirect-result",
   "declared-failed",
@@ -92,7 +92,7 @@ class Narrator implements StepObserver {
   onHistoryStep(peer: SimPeer, address: string, step: HistoryStep): void {
     const { observer, subject } = this.#ending;
     const isBetween = peer.address === observer && (subject === undefined || address === subject);
-    if (!isBetween || !TOLD_STEPS.has(step.type)) return;
+    if (!isBetween || !REPORTED_STEPS.has(step.type)) return;
     const what = "result" in step ? `${step.watcher} finds ${step.result}` : reasonOf(step);
     this.#note(peer.host.trueMs, `${peer.name} on ${address}: ${step.type} ${what}`);
   }

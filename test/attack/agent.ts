@@ -23,15 +23,15 @@ const admin = await startAdmin(first, { address: "127.0.0.1:0" });
 const delay = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
 delay.enable();
 
-function tell(report: AgentReport): void {
+function sendReport(report: AgentReport): void {
   process.send?.(report);
 }
 
-function look(): void {
+function reportSample(): void {
   const { user, system } = process.cpuUsage();
   const { rss, heapUsed, external } = process.memoryUsage();
   const { links, rejected } = first.stats();
-  tell({
+  sendReport({
     type: "seen",
     residentBytes: rss,
     heapBytes: heapUsed + external,
@@ -55,10 +55,10 @@ process.on("message", (request: AgentRequest) => {
     globalThis.gc?.();
     delay.reset();
   }
-  look();
+  reportSample();
 });
 process.on("disconnect", () => process.exit());
-tell({
+sendReport({
   type: "started",
   addresses: peers.map(({ address }) => address),
   admin: admin.address,

@@ -13,7 +13,7 @@ import { framed } from "../sockets/transport/http2-caller.js";
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);
 const DAY_MINUTES = 1_440;
 /** The longest time that `drained` waits for the peer to read. After that, the attacker continues anyway. */
-const TAKEN_MS = 1_000;
+const DRAIN_TIMEOUT_MS = 1_000;
 /** All links share one codec, so that it caches what it has encoded, as a real peer's codec does. */
 const CODEC = new NativeCodec(DEFAULT_LIMITS);
 const PREFIX_BYTES = 5;
@@ -24,7 +24,7 @@ export function generationNow(): number {
 }
 
 /** Forges a member record for `address`. The fields of `what` override the defaults. */
-export function lie(address: string, what: Partial<MemberRecord> = {}): MemberRecord {
+export function forgeRecord(address: string, what: Partial<MemberRecord> = {}): MemberRecord {
   const { status = "live", generation = generationNow() } = what;
   return {
     address,
@@ -87,11 +87,11 @@ export class HostileLink {
     }
   }
 
-  /** Resolves when the stream's write buffer has drained, or after `TAKEN_MS`. */
+  /** Resolves when the stream's write buffer has drained, or after `DRAIN_TIMEOUT_MS`. */
   drained(): Promise<void> {
     return new Promise((resolve) => {
       if (this.isClosed || !this.#stream.writableNeedDrain) return void setImmediate(resolve);
-      const timer = setTimeout(resolve, TAKEN_MS);
+      const timer = setTimeout(resolve, DRAIN_TIMEOUT_MS);
       this.#stream.once("drain", () => {
         clearTimeout(timer);
         resolve();

@@ -21,7 +21,7 @@ const LINGER_MS = 300;
 /** A longer wait for attacks that the peer is certain to cut off, long enough even on a busy machine. */
 const CUT_OFF_MS = 10_000;
 /** The attacker abandons a write if the peer does not read it within this time. */
-const TAKEN_MS = 1_000;
+const WRITE_TIMEOUT_MS = 1_000;
 /** The number of frames in one write. */
 const BATCH = 500;
 
@@ -105,7 +105,7 @@ function write(socket: Socket, bytes: Buffer): Promise<boolean> {
     };
     const onClose = (): void => end(false);
     // A peer that has stopped reading is treated as if it had closed the connection.
-    const timer = setTimeout(() => end(false), TAKEN_MS);
+    const timer = setTimeout(() => end(false), WRITE_TIMEOUT_MS);
     socket.once("close", onClose);
     socket.write(bytes, (error) => end(error === undefined || error === null));
   });
@@ -128,7 +128,7 @@ export async function writeMany(
  * Opens a connection, sends the HTTP/2 preface, and runs `say`. Then waits briefly for the peer to close the
  * connection, and closes it otherwise.
  */
-export async function speak(
+export async function withHttp2Connection(
   port: number,
   say: (socket: Socket) => Promise<void>,
   reads = true,
@@ -201,14 +201,14 @@ export const ATTACKS = {
     }
   },
   "rapid resets": (port) =>
-    speak(port, (socket) => {
+    withHttp2Connection(port, (socket) => {
       return writeMany(socket, 50_000, (index) => {
         const streamId = 2 * index + 1;
         return Buffer.concat([begin(streamId, SHARE_DATA), reset(streamId)]);
       });
     }),
   "rapid resets of links": (port) =>
-    speak(port, (socket) => {
+    withHttp2Connection(port, (socket) => {
       return writeMany(socket, 20_000, (index) => {
         const streamId = 2 * index + 1;
         return Buffer.concat([
@@ -219,67 +219,68 @@ export const ATTACKS = {
       });
     }),
   "rapid resets of what is not served": (port) =>
-    speak(port, (socket) => {
+    withHttp2Connection(port, (socket) => {
       return writeMany(socket, 50_000, (index) => {
         const streamId = 2 * index + 1;
         return Buffer.concat([begin(streamId, "/none"), reset(streamId)]);
       });
     }),
   "a flood of settings": (port) =>
-    speak(port, (socket) => {
+    withHttp2Connection(port, (socket) => {
       return writeMany(socket, 50_000, (index) => settings([4, index], [1, index % 4_096]));
     }),
   "a flood of settings, not read": (port) =>
-    speak(port, (socket) => writeMany(socket, 50_000, () => settings()), false),
-  "a flood of pings": (port) => speak(port, (socket) => writeMany(socket, 200_000, ping)),
+    withHttp2Connection(port, (socket) => writeMany(socket, 50_000, () => settings()), false),
+  "a flood of pings": (port) =>
+    withHttp2Connection(port, (socket) => writeMany(socket, 200_000, ping)),
   "a flood of pings, not read": (port) =>
-    speak(port, (socket) => writeMany(socket, 200_000, ping), false),
+    withHttp2Connection(port, (socket) => writeMany(socket, 200_000, ping), false),
   "a flood of window updates": (port) =>
-    speak(port, async (socket) => {
+    withHttp2Connection(port, async (socket) => {
       await write(socket, begin(1, LINK));
       await writeMany(socket, 200_000, (index) => windowUpdate(index % 2));
     }),
   "a flood of priorities": (port) =>
-    speak(port, (socket) => {
+    withHttp2Connection(port, (socket) => {
       return writeMany(socket, 200_000, (index) => {
         const payload = Buffer.of(0, 0, 0, 0, 16);
         return frame({ type: PRIORITY, flags: 0, streamId: 2 * index + 1, payload });
       });
     }),
   "a flood of empty frames": (port) =>
-    speak(port, async (socket) => {
+    withHttp2Connection(port, async (socket) => {
       await write(socket, begin(1, LINK));
       await writeMany(socket, 200_000, () => data(1, NO_BYTES));
     }),
   // This many frames just fit into the buffer of a stream that is waiting to be read. With more, the peer would close
   // the connection for overflowing that buffer.
   "13,000 tiny frames on a link": (port) =>
-    speak(port, async (socket) => {
+    withHttp2Connection(port, async (socket) => {
       await write(socket, begin(1, LINK));
       const thousand = Buffer.concat(Array.from({ length: 1_000 }, () => framed(NO_BYTES)));
       await writeMany(socket, 13, () => data(1, thousand));
       await linger(socket, CUT_OFF_MS);
     }),
   "a million tiny messages in a call": (port) =>
-    speak(port, async (socket) => {
+    withHttp2Connection(port, async (socket) => {
       await write(socket, begin(1, SHARE_DATA));
       const thousand = Buffer.concat(Array.from({ length: 1_000 }, () => framed(NO_BYTES)));
       await writeMany(socket, 1_000, () => data(1, thousand));
     }),
   "a huge message": (port) =>
-    speak(port, async (socket) => {
+    withHttp2Connection(port, async (socket) => {
       const prefix = Buffer.of(0, 0xff, 0xff, 0xff, 0xff);
       await write(socket, Buffer.concat([begin(1, LINK), data(1, prefix)]));
       await writeMany(socket, HUGE / ZEROS.length, () => data(1, ZEROS));
     }),
   "a frame that is longer than allowed": (port) =>
-    speak(port, async (socket) => {
+    withHttp2Connection(port, async (socket) => {
       const head = Buffer.of(0xff, 0xff, 0xff, FRAME.data, 0, 0, 0, 0, 1);
       await write(socket, Buffer.concat([begin(1, LINK), head]));
       await writeMany(socket, 2 ** 24 / ZEROS.length, () => ZEROS);
     }),
   "messages as large as allowed, never ended": (port) =>
-    speak(port, async (socket) => {
+    withHttp2Connection(port, async (socket) => {
       const size = 4 * 1_024 * 1_024;
       const prefix = Buffer.alloc(5);
       prefix.writeUInt32BE(size, 1);
@@ -289,7 +290,7 @@ export const ATTACKS = {
       }
     }),
   "a message compressed by gRPC that is huge": (port) =>
-    speak(port, async (socket) => {
+    withHttp2Connection(port, async (socket) => {
       const bomb = gzipSync(Buffer.alloc(HUGE));
       for (let streamId = 1; streamId < 40; streamId += 2) {
         const start = begin(streamId, LINK, { "grpc-encoding": "gzip" });
@@ -298,7 +299,7 @@ export const ATTACKS = {
       }
     }),
   "compressed records that are huge": (port) =>
-    speak(port, async (socket) => {
+    withHttp2Connection(port, async (socket) => {
       await write(socket, Buffer.concat([begin(1, LINK), data(1, hello("127.0.0.1:9"))]));
       const bomb = deflateRawSync(Buffer.alloc(HUGE));
       for (let number = 2; number < 15; number += 1) {
@@ -307,7 +308,7 @@ export const ATTACKS = {
       }
     }),
   "a flood of headers": (port) =>
-    speak(port, (socket) => {
+    withHttp2Connection(port, (socket) => {
       return writeMany(socket, 2_000, (index) => {
         const more = Object.fromEntries(
           Array.from({ length: 100 }, (_, each) => [`x-${index}-${each}`, "v".repeat(100)]),
@@ -316,7 +317,7 @@ export const ATTACKS = {
       });
     }),
   "headers without an end": (port) =>
-    speak(port, async (socket) => {
+    withHttp2Connection(port, async (socket) => {
       const payload = headers(LINK);
       await write(socket, frame({ type: FRAME.headers, flags: 0, streamId: 1, payload }));
       await writeMany(socket, 20_000, (index) => {
@@ -344,7 +345,7 @@ export const ATTACKS = {
         return Buffer.concat([begin(streamId, SHARE_DATA), data(streamId, NO_BYTES, END_STREAM)]);
       });
     };
-    await Promise.all(Array.from({ length: 20 }, () => speak(port, say, false)));
+    await Promise.all(Array.from({ length: 20 }, () => withHttp2Connection(port, say, false)));
   },
   "links of peers that there are not": async (port) => {
     const say = (from: number) => async (socket: Socket) => {
@@ -354,6 +355,8 @@ export const ATTACKS = {
         return Buffer.concat([begin(streamId, LINK), data(streamId, first)]);
       });
     };
-    await Promise.all(Array.from({ length: 10 }, (_, from) => speak(port, say(from))));
+    await Promise.all(
+      Array.from({ length: 10 }, (_, from) => withHttp2Connection(port, say(from))),
+    );
   },
 } satisfies Record<string, Attack>;

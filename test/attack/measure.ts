@@ -40,7 +40,7 @@ type Seen = Extract<AgentReport, { type: "seen" }>;
 type Started = Extract<AgentReport, { type: "started" }>;
 
 const FRIENDS = 4;
-const LOOK_EVERY_MS = 250;
+const SAMPLE_INTERVAL_MS = 250;
 /**
  * The timeout for an agent's report. A blocked agent cannot reply, and the sample then counts all its probes as late.
  */
@@ -107,7 +107,7 @@ export async function measure(
     await agreed([attacked, friends], honest);
     const before = await attacked.look("settle");
     await friends.look("settle");
-    const watch = new Watch(honest);
+    const watch = new MembershipSamples(honest);
     const target = {
       port: portOf(address),
       adminPort: portOf(attacked.started.admin),
@@ -131,7 +131,7 @@ export async function measure(
       const [seen, others] = await Promise.all([attacked.look(), friends.look()]);
       watch.note(seen, others);
       last = seen ?? last;
-      await sleep(LOOK_EVERY_MS);
+      await sleep(SAMPLE_INTERVAL_MS);
     }
     const tookMs = performance.now() - begunAtMs;
     const paid = await cost;
@@ -161,7 +161,7 @@ export async function measure(
 }
 
 /** Accumulates samples of how the honest peers saw each other during the attack. */
-class Watch {
+class MembershipSamples {
   readonly #honest: readonly string[];
   #pairs = 0;
   #missing = 0;
@@ -207,7 +207,7 @@ async function agreed(agents: readonly Agents[], honest: readonly string[]): Pro
     const views = seen.flatMap((each) => each?.peers ?? []);
     if (views.length === honest.length && views.every(({ listed }) => lists(listed, honest)))
       return;
-    await sleep(LOOK_EVERY_MS);
+    await sleep(SAMPLE_INTERVAL_MS);
   }
   throw new Error("the honest peers did not find each other before any attack");
 }
@@ -225,7 +225,7 @@ async function joins(newcomer: Agents, attacked: Agents, address: string): Promi
     if (theirs?.peers[0]?.listed.includes(address) === true && (await isListed(attacked, own))) {
       return true;
     }
-    await sleep(LOOK_EVERY_MS / 5);
+    await sleep(SAMPLE_INTERVAL_MS / 5);
   }
   return false;
 }

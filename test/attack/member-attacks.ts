@@ -7,7 +7,12 @@ import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
 import type { RecordStatus } from "../../src/membership/core/table/member-record.js";
 import { ringPositions } from "../../src/membership/core/table/rings.js";
 import type { Attack, Round } from "./attack.js";
-import { generationNow, HostileLink, type HostileLinkOptions, lie } from "./hostile-link.js";
+import {
+  forgeRecord,
+  generationNow,
+  HostileLink,
+  type HostileLinkOptions,
+} from "./hostile-link.js";
 
 const HOUR_MS = 3_600_000;
 const YEAR_MS = 8_766 * HOUR_MS;
@@ -18,7 +23,7 @@ function link({ target }: Round, options: HostileLinkOptions = {}, address = ME)
   return new HostileLink(target.port, address, options);
 }
 
-function many(count: number, port: number, from = 0): string[] {
+function fakeAddresses(count: number, port: number, from = 0): string[] {
   return Array.from({ length: count }, (_, index) => {
     const number = from + index;
     return `127.${1 + (number >> 16)}.${(number >> 8) & 255}.${number & 255}:${port}`;
@@ -72,13 +77,13 @@ const declarations: readonly RecordStatus[] = ["failed", "left", "forgotten"];
 export const MEMBER_ATTACKS = {
   "false declarations on all, five times a second": repeats((one, { target }, step) => {
     const status = declarations[step % declarations.length] ?? "failed";
-    one.tells(target.honest.map((address) => lie(address, { status })));
+    one.tells(target.honest.map((address) => forgeRecord(address, { status })));
   }, 200),
   "a generation that is 47 h ahead": async (round) => {
     const [victim = "", ...others] = round.target.honest;
     const generation = generationNow() + 47 * HOUR_MS;
-    link(round).tells([lie(victim, { generation })]);
-    const dead = others.map((address) => lie(address, { generation, status: "failed" }));
+    link(round).tells([forgeRecord(victim, { generation })]);
+    const dead = others.map((address) => forgeRecord(address, { generation, status: "failed" }));
     link(round, {}, "127.9.0.2:9").tells(dead);
     await round.wait(Number.POSITIVE_INFINITY);
     return undefined;
@@ -88,7 +93,7 @@ export const MEMBER_ATTACKS = {
     const links = Array.from({ length: 30 }, () => link(round, { hello: { clock } }));
     await round.wait(1_000);
     const dead = round.target.honest.map((address) =>
-      lie(address, { generation: clock, status: "failed" }),
+      forgeRecord(address, { generation: clock, status: "failed" }),
     );
     for (const each of links) each.tells(dead);
     await round.wait(Number.POSITIVE_INFINITY);
@@ -97,24 +102,26 @@ export const MEMBER_ATTACKS = {
   "1,000 members that do not exist": async (round) => {
     const { port } = await thirdParty(false);
     const generation = generationNow();
-    link(round).tells(many(1_000, port).map((address) => lie(address, { generation })));
+    link(round).tells(
+      fakeAddresses(1_000, port).map((address) => forgeRecord(address, { generation })),
+    );
     await round.wait(Number.POSITIVE_INFINITY);
     return undefined;
   },
   "members that do not exist, ever others": repeats((one, _round, step) => {
-    one.tells(many(50, 9, 50 * step).map((address) => lie(address)));
+    one.tells(fakeAddresses(50, 9, 50 * step).map((address) => forgeRecord(address)));
   }, 200),
   "members that do not exist, told of first as failed": repeats((one, _round, step) => {
-    const addresses = many(50, 9, 50 * step);
-    one.tells(addresses.map((address) => lie(address, { status: "failed" })));
-    one.tells(addresses.map((address) => lie(address, { incarnation: 1 })));
+    const addresses = fakeAddresses(50, 9, 50 * step);
+    one.tells(addresses.map((address) => forgeRecord(address, { status: "failed" })));
+    one.tells(addresses.map((address) => forgeRecord(address, { incarnation: 1 })));
   }, 200),
   "one port under many names": async (round) => {
     const links: HostileLink[] = [];
     for (let step = 0; !round.isOver(); step += 1) {
-      const [address = ME] = many(1, 9, step);
+      const [address = ME] = fakeAddresses(1, 9, step);
       const one = link(round, {}, address);
-      one.tells([lie(address)]);
+      one.tells([forgeRecord(address)]);
       links.push(one);
       await round.wait(20);
     }
@@ -123,21 +130,21 @@ export const MEMBER_ATTACKS = {
   },
   "200 addresses of a third party": async (round) => {
     const { port, seen } = await thirdParty(true);
-    link(round).tells(many(200, port).map((address) => lie(address)));
+    link(round).tells(fakeAddresses(200, port).map((address) => forgeRecord(address)));
     await round.wait(Number.POSITIVE_INFINITY);
     return `${seen.connections} connections to the third party`;
   },
   "members with 128 tiny keys each": repeats((one, _round, step) => {
-    const records = many(30, 9, 30 * step).map((address, index) => {
+    const records = fakeAddresses(30, 9, 30 * step).map((address, index) => {
       const entry = (key: number) =>
         [`k${key}-${step}-${index}`, { value: "v", version: 1 }] as const;
       const metadata = new Map(Array.from({ length: 128 }, (_, key) => entry(key)));
-      return lie(address, { metadata });
+      return forgeRecord(address, { metadata });
     });
     one.tells(records);
   }),
   "120 links that ask for all and read nothing": async (round) => {
-    link(round).tells(many(3_000, 9).map((address) => lie(address)));
+    link(round).tells(fakeAddresses(3_000, 9).map((address) => forgeRecord(address)));
     await round.wait(500);
     const links = Array.from({ length: 120 }, (_, index) =>
       link(round, { reads: false }, `127.9.1.${index + 1}:9`),
@@ -184,15 +191,19 @@ export const MEMBER_ATTACKS = {
     return undefined;
   },
   "tombstones of members that there never were": repeats((one, _round, step) => {
-    one.tells(many(200, 9, 200 * step).map((address) => lie(address, { status: "failed" })));
+    one.tells(
+      fakeAddresses(200, 9, 200 * step).map((address) =>
+        forgeRecord(address, { status: "failed" }),
+      ),
+    );
   }, 20),
   "100 false members that report one": async (round) => {
     const [, victim = ""] = round.target.honest;
-    const addresses = many(100, 9);
+    const addresses = fakeAddresses(100, 9);
     const links = addresses.map((address) => link(round, { result: "silent" }, address));
-    for (const [index, each] of links.entries()) each.tells([lie(addresses[index] ?? "")]);
+    for (const [index, each] of links.entries()) each.tells([forgeRecord(addresses[index] ?? "")]);
     while (!round.isOver()) {
-      for (const each of links) each.tells([lie(victim, { status: "failed" })]);
+      for (const each of links) each.tells([forgeRecord(victim, { status: "failed" })]);
       await round.wait(500);
     }
     return undefined;
@@ -207,12 +218,12 @@ export const MEMBER_ATTACKS = {
         .map((other) => {
           const port = Number(other.split(":")[1]);
           const one = new HostileLink(port, address, { result: "silent" });
-          one.tells([lie(address)]);
+          one.tells([forgeRecord(address)]);
           return one;
         }),
     );
     while (!round.isOver()) {
-      for (const each of links) each.tells([lie(victim, { status: "failed" })]);
+      for (const each of links) each.tells([forgeRecord(victim, { status: "failed" })]);
       await round.wait(300);
     }
     return undefined;
@@ -220,7 +231,7 @@ export const MEMBER_ATTACKS = {
   "hellos that name 64 originals each": async (round) => {
     const { port, seen } = await thirdParty(true);
     for (let step = 0; !round.isOver(); step += 1) {
-      const originals = many(64, port, 64 * step);
+      const originals = fakeAddresses(64, port, 64 * step);
       const one = link(round, { hello: { originals } }, `127.9.2.${1 + (step % 250)}:9`);
       await round.wait(50);
       one.close();
@@ -242,8 +253,8 @@ export const MEMBER_ATTACKS = {
   },
   "a member that always names others who have time": async (round) => {
     const { port, seen } = await thirdParty(true);
-    const one = link(round, { busyWith: many(200, port) });
-    one.tells([lie(ME)]);
+    const one = link(round, { busyWith: fakeAddresses(200, port) });
+    one.tells([forgeRecord(ME)]);
     await round.wait(Number.POSITIVE_INFINITY);
     return `${seen.connections} connections to the third party`;
   },
@@ -268,7 +279,7 @@ export const MEMBER_ATTACKS = {
   ),
   "addresses that are none, with line ends in them": repeats((one, _round, step) => {
     const addresses = Array.from({ length: 200 }, (_, index) => `\n\u001b[31m${step} ${index}`);
-    one.tells(addresses.map((address) => lie(address)));
+    one.tells(addresses.map((address) => forgeRecord(address)));
   }, 5),
 } as const satisfies Readonly<Record<string, Attack>>;
 

@@ -13,14 +13,17 @@ import {
   LINK,
   open,
   SHARE_DATA,
-  speak,
+  withHttp2Connection,
   writeMany,
 } from "./http2-attacks.js";
 
 const MEBIBYTE = 1_024 * 1_024;
 
 /** Creates an attack that repeats `act` in `count` concurrent loops. */
-function crowd(count: number, act: (round: Round, index: number) => Promise<void>): Attack {
+function repeatConcurrently(
+  count: number,
+  act: (round: Round, index: number) => Promise<void>,
+): Attack {
   return async (round) => {
     const one = async (index: number): Promise<void> => {
       while (!round.isOver()) {
@@ -91,16 +94,16 @@ const ADMIN = "/gossip.admin.v1.AdminService";
 /** The attacks on open ports, by name. */
 export const PORT_ATTACKS: Readonly<Record<string, Attack>> = {
   ...REPEATED,
-  "a message in frames of one byte": crowd(8, ({ target }) =>
-    speak(target.port, async (socket) => {
+  "a message in frames of one byte": repeatConcurrently(8, ({ target }) =>
+    withHttp2Connection(target.port, async (socket) => {
       const prefix = Buffer.alloc(5);
       prefix.writeUInt32BE(4 * MEBIBYTE - 1, 1);
       await writeMany(socket, 1, () => Buffer.concat([begin(1, LINK), data(1, prefix)]));
       await writeMany(socket, 500_000, () => data(1, Buffer.of(1)));
     }),
   ),
-  "4 KB that inflate to 4 MiB, without a hello": crowd(20, ({ target }) =>
-    speak(target.port, async (socket) => {
+  "4 KB that inflate to 4 MiB, without a hello": repeatConcurrently(20, ({ target }) =>
+    withHttp2Connection(target.port, async (socket) => {
       const start = begin(1, LINK, { "grpc-encoding": "gzip" });
       const message = inData(1, bomb());
       await writeMany(socket, 1, () => start);
@@ -120,10 +123,10 @@ export const PORT_ATTACKS: Readonly<Record<string, Attack>> = {
     200,
     Buffer.concat(Array.from({ length: 200 }, () => framed(Buffer.of(0x3a, 0)))),
   ),
-  "exchanges of the legacy protocol that tell of addresses without end": crowd(
+  "exchanges of the legacy protocol that tell of addresses without end": repeatConcurrently(
     4,
     async ({ target, random }) =>
-      speak(target.port, async (socket) => {
+      withHttp2Connection(target.port, async (socket) => {
         await writeMany(socket, 1, () => begin(1, SHARE_DATA));
         await writeMany(socket, 16_000, () => {
           const addr = `127.${1 + Math.floor(random() * 9)}.${Math.floor(random() * 256)}.1:9`;
@@ -146,7 +149,7 @@ export const PORT_ATTACKS: Readonly<Record<string, Attack>> = {
     200,
     framed(Buffer.alloc(0)),
   ),
-  "admin: metrics without end": crowd(20, async ({ target }) => {
+  "admin: metrics without end": repeatConcurrently(20, async ({ target }) => {
     await fetch(`http://127.0.0.1:${target.adminPort}/metrics`).then(
       (answer) => answer.arrayBuffer(),
       () => {},

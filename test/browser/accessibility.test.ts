@@ -20,7 +20,7 @@ const VIEWS = [
  * Returns the text of each matching element whose content overflows or is less than 4 pixels from the left or right
  * edge.
  */
-function crowded(page: Page, selector: string): Promise<string[]> {
+function clippedTexts(page: Page, selector: string): Promise<string[]> {
   return page.locator(selector).evaluateAll((elements) => {
     const isCrowded = (element: Element): boolean => {
       const text = document.createRange();
@@ -51,7 +51,7 @@ test.each([
       await page.locator(content).first().waitFor();
       await expectUsable(page);
       const cells = ".count, .filter, .events tbody td:not(.column-reason)";
-      expect(await crowded(page, cells), view).toEqual([]);
+      expect(await clippedTexts(page, cells), view).toEqual([]);
     }
   },
 );

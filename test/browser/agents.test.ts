@@ -5,7 +5,14 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { startAgent, type TestAgent } from "../support/agent.js";
 import { testFolder } from "../support/folder.js";
-import { act, expectUsable, goToView, openPage, PHONE, rowOf } from "./support/open-page.js";
+import {
+  expectUsable,
+  goToView,
+  openPage,
+  PHONE,
+  rowOf,
+  submitDialog,
+} from "./support/open-page.js";
 
 const TOKEN = "a-token-that-is-long-enough";
 
@@ -22,7 +29,7 @@ test("the dashboard shows a join, a metadata update and a crash, and its Forget 
   await using other = await start("bo");
   const page = await openPage(`http://${agent.admin}/#/members`);
   await page.getByText(`--seed ${agent.address}`).waitFor();
-  await act(page, "Join", { Seeds: other.address });
+  await submitDialog(page, "Join", { Seeds: other.address });
   await rowOf(page, "bo").waitFor();
 
   const setInfo = page.getByRole("button", { name: "Set info" });
@@ -31,7 +38,7 @@ test("the dashboard shows a join, a metadata update and a crash, and its Forget 
   await page.keyboard.press("Escape");
   await page.getByRole("dialog").waitFor({ state: "detached" });
   expect(await setInfo.evaluate((button) => button === document.activeElement)).toBe(true);
-  await act(page, "Set info", { "Value of zone": "bergen" });
+  await submitDialog(page, "Set info", { "Value of zone": "bergen" });
   await rowOf(page, "anna").getByText("bergen").waitFor();
 
   await goToView(page, "Graph");
@@ -49,7 +56,7 @@ test("the dashboard shows a join, a metadata update and a crash, and its Forget 
     .waitFor();
   expect(await page.getByRole("button", { name: "Forget" }).count()).toBe(0);
   other.signal("SIGKILL");
-  await act(page, "Forget");
+  await submitDialog(page, "Forget");
   await rowOf(page, "anna").waitFor();
   await rowOf(page, "bo").waitFor({ state: "detached" });
   await goToView(page, "Timeline");
@@ -65,15 +72,15 @@ test("on a phone, the dashboard shows why the agent is alone, prompts for the ad
   await expectUsable(page);
 
   await goToView(page, "Members");
-  await act(page, "Join", { Seeds: "127.0.0.1:1" });
-  await act(page, "Join", { "Token of the agent": "a-token-that-is-not-the-right-one" });
+  await submitDialog(page, "Join", { Seeds: "127.0.0.1:1" });
+  await submitDialog(page, "Join", { "Token of the agent": "a-token-that-is-not-the-right-one" });
   await page.getByRole("alert").getByText("token").waitFor();
-  await act(page, "Join", { "Token of the agent": TOKEN });
+  await submitDialog(page, "Join", { "Token of the agent": TOKEN });
   await page.getByRole("alert").getByText("ECONNREFUSED").waitFor();
   await expectUsable(page);
   await page.getByRole("button", { name: "Cancel" }).click();
   await page.getByRole("dialog").waitFor({ state: "detached" });
 
-  await act(page, "Leave");
+  await submitDialog(page, "Leave");
   expect(await agent.ended()).toBe(0);
 });

@@ -7,7 +7,14 @@ import { serve, startAgent } from "../sockets/admin/clients.js";
 import { eventually } from "../support/eventually.js";
 import { startCluster } from "../support/peers.js";
 import { SMALL_MAPS, sicken } from "../support/sick-application.js";
-import { act, expectUsable, goToView, openPage, PHONE, rowOf } from "./support/open-page.js";
+import {
+  expectUsable,
+  goToView,
+  openPage,
+  PHONE,
+  rowOf,
+  submitDialog,
+} from "./support/open-page.js";
 
 function rowIn(page: Page, name: string, hasText: string | RegExp) {
   return page.getByRole("region", { name }).getByRole("row").filter({ hasText });
@@ -133,13 +140,13 @@ test("the Topics view shows statistics and recent messages, and can publish a me
   await rowIn(page, "Last messages on ticks", "<b>tock</b>").first().waitFor();
   await rowIn(page, "publishers of ticks", "peer1").waitFor();
 
-  await act(page, "Publish", { Value: "{oops" });
+  await submitDialog(page, "Publish", { Value: "{oops" });
   await page.getByRole("alert").getByText("not JSON").waitFor();
-  await act(page, "Publish", { Topic: "deploys", Value: '{"release": 7}' });
+  await submitDialog(page, "Publish", { Topic: "deploys", Value: '{"release": 7}' });
   expect(new TextDecoder().decode((await deploys.next()).value?.value)).toBe('{"release":7}');
   await rowIn(page, "Last messages on deploys", '{"release":7}').waitFor();
 
-  await act(page, "Ask", { Handler: "size" });
+  await submitDialog(page, "Ask", { Handler: "size" });
   await rowIn(page, "Replies to size", /peer1.*"entries":42/).waitFor();
   await rowIn(page, "Replies to size", /peer0.*no-handler/).waitFor();
   await expectUsable(page);
@@ -162,7 +169,7 @@ test("the Owners view finds a key's owner, lists shards, and reflects changes of
   await rowIn(page, "Holders of carts", /peer0.*64.*0, 1, 2/).waitFor();
   hold(successor);
 
-  await act(page, "Cordon", { Reason: "new disks" });
+  await submitDialog(page, "Cordon", { Reason: "new disks" });
   await rowIn(page, "Shards and singletons", /<b>rooms<\/b>.*64 of 64.*peer2/).waitFor();
   await rowIn(page, "Latest moves", /peer0.*peer2/)
     .first()
@@ -174,7 +181,7 @@ test("the Owners view finds a key's owner, lists shards, and reflects changes of
   await page.getByText(`Owner ${peer.owner("cart-17")?.info.name}`).waitFor();
   await expectUsable(page);
 
-  await act(page, "Uncordon");
+  await submitDialog(page, "Uncordon");
   await rowIn(page, "Shares", "peer0").waitFor();
 });
 

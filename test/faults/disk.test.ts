@@ -22,7 +22,7 @@ faultTest(
   },
   async (cluster) => {
     const { victim, others } = cluster.roles;
-    const kept = cluster.saidBy(victim);
+    const kept = cluster.latestRoundOf(victim);
     const infoFile = join(diskOf(cluster.folder), "info.json");
     await cluster.until(async () =>
       expect(await readFile(infoFile, "utf8")).toContain(`"${kept}"`),

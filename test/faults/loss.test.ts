@@ -2,7 +2,7 @@
 
 import { faultTest } from "./support/fault-test.js";
 import type { Host, Network } from "./support/network.js";
-import { ROAD_PORT, SlowRoad, slowIp } from "./support/slow-road.js";
+import { DelayedNetwork, ROAD_PORT, slowIp } from "./support/slow-road.js";
 
 const LOST_PERCENT = 25;
 const DELAY_MS = 100;
@@ -13,7 +13,7 @@ faultTest(
   {
     ip: slowIp,
     flags: () => ["--profile", "wan"],
-    prepare: (network) => SlowRoad.build(network, DELAY_MS),
+    prepare: (network) => DelayedNetwork.build(network, DELAY_MS),
   },
   async (cluster) => {
     cluster.sightings.begin("loss begins");

@@ -13,7 +13,7 @@ faultTest(
   "the link of h6 down for 30 s: the other members remove only h6, which rejoins afterwards",
   {},
   (cluster) =>
-    losing(cluster, "link down", {
+    expectVictimIsolated(cluster, "link down", {
       begin: (victim) => cluster.network.setCable(victim, "down"),
       end: (victim) => cluster.network.setCable(victim, "up"),
     }),
@@ -23,7 +23,7 @@ faultTest(
   "h6 hears nobody for 30 s (its incoming packets are dropped): the other members remove only h6, which rejoins afterwards",
   {},
   (cluster) =>
-    losing(cluster, "h6 is deaf", {
+    expectVictimIsolated(cluster, "h6 is deaf", {
       begin: (victim) => cluster.network.cut(victim, { direction: "in" }),
       end: (victim) => cluster.network.heal([victim]),
     }),
@@ -33,7 +33,7 @@ faultTest(
   "nobody hears h6 for 30 s (its outgoing packets are dropped): the other members remove only h6, which rejoins afterwards",
   {},
   (cluster) =>
-    losing(cluster, "h6 is mute", {
+    expectVictimIsolated(cluster, "h6 is mute", {
       begin: (victim) => cluster.network.cut(victim, { direction: "out" }),
       end: (victim) => cluster.network.heal([victim]),
     }),
@@ -80,7 +80,7 @@ faultTest(
  * Applies a fault that isolates h6. Asserts that the other members remove only h6, that h6 removes nobody, and that h6
  * rejoins after the fault.
  */
-async function losing(
+async function expectVictimIsolated(
   cluster: FaultCluster,
   title: string,
   fault: { begin(victim: Host): Promise<void>; end(victim: Host): Promise<void> },

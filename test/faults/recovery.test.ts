@@ -10,7 +10,7 @@ import { startNode } from "../support/child.js";
 import type { FaultCluster } from "./support/fault-cluster.js";
 import { faultTest } from "./support/fault-test.js";
 import { type Host, Network } from "./support/network.js";
-import { RequestAccount } from "./support/request-account.js";
+import { RequestTracker } from "./support/request-account.js";
 import { runCommand } from "./support/run-command.js";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -124,7 +124,7 @@ faultTest(
   "a firewall forgets connections, then cuts h3 from h4: every request runs exactly once, and no member is removed",
   { hosts: 4 },
   async (cluster) => {
-    const requests = await RequestAccount.open(cluster);
+    const requests = await RequestTracker.open(cluster);
     await requests.exchange(cluster.hosts);
     cluster.sightings.begin("connections forgotten");
     await Promise.all(cluster.hosts.map((host) => forgetConnections(cluster, host)));

@@ -9,7 +9,7 @@ import { LegacyRecordCache } from "../../src/legacy/legacy-record-cache.js";
 import { NativeCodec } from "../../src/membership/codec/native-dialect.js";
 import { LoneNode } from "../support/lone-node.js";
 import { ADDRESSES, damaged, drawnDamage, drawnFrame } from "./drawn-frames.js";
-import { FUZZ_BOUND_MS, tryOften } from "./fuzz-run.js";
+import { checkProperty, FUZZ_BOUND_MS } from "./fuzz-run.js";
 
 const [, NEIGHBOUR = ""] = ADDRESSES;
 /** The second codec has limits far below the size of a generated frame, so that the limits are exercised. */
@@ -22,7 +22,7 @@ const CODECS = [
  * Decodes `bytes` with each codec. If the result is a frame, checks that a core can process it and that it can be
  * encoded again.
  */
-function takeIn(bytes: Uint8Array): void {
+function decodeAndProcess(bytes: Uint8Array): void {
   for (const codec of CODECS) {
     const rejections = new RejectionCounter();
     const frame = codec.decode(bytes, rejections);
@@ -42,7 +42,7 @@ function takeIn(bytes: Uint8Array): void {
 
 test(
   "arbitrary bytes either decode to a frame or are rejected with a reason",
-  () => tryOften(2_000, fc.uint8Array({ maxLength: 300 }), takeIn),
+  () => checkProperty(2_000, fc.uint8Array({ maxLength: 300 }), decodeAndProcess),
   FUZZ_BOUND_MS,
 );
 
@@ -50,9 +50,9 @@ test(
   "a corrupted frame either decodes to a frame or is rejected with a reason",
   () => {
     const drawn = fc.tuple(drawnFrame, drawnDamage);
-    tryOften(2_000, drawn, ([frame, damages]) => {
+    checkProperty(2_000, drawn, ([frame, damages]) => {
       const [codec] = CODECS;
-      takeIn(damaged(codec?.encode(frame) ?? new Uint8Array(), damages));
+      decodeAndProcess(damaged(codec?.encode(frame) ?? new Uint8Array(), damages));
     });
   },
   FUZZ_BOUND_MS,
@@ -62,12 +62,16 @@ test(
   "arbitrary bytes either decode to a legacy record or are rejected with a reason",
   () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
-    tryOften(5_000, fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 5 }), (messages) => {
-      const rejections = new RejectionCounter();
-      const records = codec.decode(messages, rejections);
-      const rejected = rejections.take().reduce((sum, { count }) => sum + count, 0);
-      expect(records.length + rejected).toBe(messages.length);
-    });
+    checkProperty(
+      5_000,
+      fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 5 }),
+      (messages) => {
+        const rejections = new RejectionCounter();
+        const records = codec.decode(messages, rejections);
+        const rejected = rejections.take().reduce((sum, { count }) => sum + count, 0);
+        expect(records.length + rejected).toBe(messages.length);
+      },
+    );
   },
   FUZZ_BOUND_MS,
 );

@@ -14,7 +14,7 @@ import { settle } from "../simulated/support/settle.js";
 import { limitMemory } from "../support/limited-memory.js";
 import { encodeMessage } from "../support/mesh-core.js";
 import { damaged, drawnDamage } from "./drawn-frames.js";
-import { FUZZ_BOUND_MS, tryOften, tryOftenAsync } from "./fuzz-run.js";
+import { checkProperty, checkPropertyAsync, FUZZ_BOUND_MS } from "./fuzz-run.js";
 
 const SHARDS = 4;
 const KEYS = [..."abcdefgh"];
@@ -78,7 +78,7 @@ function changed(value, numbers, turn = { count: 0 }) {
 vi.setConfig({ testTimeout: FUZZ_BOUND_MS });
 
 test("a corrupted feature frame is either counted as rejected, or decodes to a frame that can be encoded again", () => {
-  tryOften(3_000, fc.tuple(drawnFrame, drawnDamage), ([frame, damages]) => {
+  checkProperty(3_000, fc.tuple(drawnFrame, drawnDamage), ([frame, damages]) => {
     const rejections = new RejectionCounter();
     const read = codec.decode(damaged(encodeMessage(frame, codec), damages), rejections);
     if (read === undefined) expect(rejections.take()).not.toEqual([]);
@@ -91,7 +91,7 @@ test("a file with a valid checksum but corrupt content is either read or rejecte
     fc.array(fc.constantFrom(...frames.flat().filter((f) => f.type === type)));
   const ofStores = fc.tuple(pages("store"), drawnNumbers).map(([all, n]) => changed(all, n));
   const drawn = fc.tuple(ofStores, pages("map-push"), drawnDamage);
-  tryOften(1_000, drawn, ([ofStore, ofMaps, damages]) => {
+  checkProperty(1_000, drawn, ([ofStore, ofMaps, damages]) => {
     const content = (some) =>
       damaged(Buffer.concat(some.map((f) => encodeMessage(f, codec).slice())), damages);
     try {
@@ -110,7 +110,7 @@ test("a file with a valid checksum but corrupt content is either read or rejecte
 
 test("reordered frames with forged numbers crash no member, and the cluster keeps working after their sender dies", async () => {
   const steps = fc.array(fc.tuple(drawnFrame, drawnNumbers), { minLength: 60, maxLength: 120 });
-  await tryOftenAsync(12, steps, async (drawn) => {
+  await checkPropertyAsync(12, steps, async (drawn) => {
     const { sim, members, use } = await cluster();
     const [first, second, { peer: sender }] = members;
     const { mesh, features } = sender.runtime;

@@ -23,7 +23,7 @@ const FUZZ_AGAIN = `repeat it with: npm run fuzz -- --seed ${FUZZ_SEED}${
 /**
  * Checks a property against generated inputs. On failure, throws the counterexample and the command that reproduces it.
  */
-export function tryOften<Drawn>(
+export function checkProperty<Drawn>(
   runs: number,
   drawn: fc.Arbitrary<Drawn>,
   holds: (drawn: Drawn) => void,
@@ -31,8 +31,8 @@ export function tryOften<Drawn>(
   fc.assert(fc.property(drawn, holds), parameters(runs));
 }
 
-/** Like `tryOften`, but for asynchronous simulations. Failures are not shrunk, because that would take too long. */
-export function tryOftenAsync<Drawn>(
+/** Like `checkProperty`, but for asynchronous simulations. Failures are not shrunk, because that would take too long. */
+export function checkPropertyAsync<Drawn>(
   runs: number,
   drawn: fc.Arbitrary<Drawn>,
   holds: (drawn: Drawn) => Promise<void>,

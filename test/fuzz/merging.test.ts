@@ -8,7 +8,7 @@ import type { TableChange } from "../../src/membership/core/table/membership-tab
 import { mergeRecords } from "../../src/membership/core/table/merge.js";
 import { LoneNode } from "../support/lone-node.js";
 import { ADDRESSES, drawnFrame } from "./drawn-frames.js";
-import { FUZZ_BOUND_MS, tryOften } from "./fuzz-run.js";
+import { checkProperty, FUZZ_BOUND_MS } from "./fuzz-run.js";
 
 const [US = "", ...OTHERS] = ADDRESSES;
 
@@ -30,7 +30,7 @@ test(
   "a member's record never regresses to an older state, whatever frames the peer receives",
   () => {
     const drawn = fc.array(drawnStep, { minLength: 1, maxLength: 40 });
-    tryOften(400, drawn, (steps) => {
+    checkProperty(400, drawn, (steps) => {
       const lone = new LoneNode({ address: US, onTableChange: expectNoneLost });
       const peers = OTHERS.slice(0, 5).map((address) => lone.meets(address));
       for (const step of steps) {
@@ -38,7 +38,7 @@ test(
         else if (step === "link") lone.meets(OTHERS[7] ?? US);
         else if (typeof step === "number") lone.advance(step);
         else peers[step[0]]?.sends(step[1]);
-        expectSound(lone);
+        expectConsistent(lone);
       }
     });
   },
@@ -49,7 +49,7 @@ test(
  * Asserts that the core's own record has not been overwritten, that no address has two records, and that `liveCount`
  * matches the member list.
  */
-function expectSound({ core }: LoneNode): void {
+function expectConsistent({ core }: LoneNode): void {
   const { own } = core;
   expect(own.address).toBe(US);
   expect(["me", "again"]).toContain(own.name);

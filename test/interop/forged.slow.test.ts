@@ -28,7 +28,11 @@ forEachFailureDetection(() => {
     async ({ version }) => {
       const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
       const victim = cluster.our(0);
-      await tell(cluster.all.map(addressOf), { addr: victim.address, version, name: "forged" });
+      await sendForgedRecord(cluster.all.map(addressOf), {
+        addr: victim.address,
+        version,
+        name: "forged",
+      });
 
       victim.updateInfo({ name: "true" });
       await cluster.untilOursSeeAll(CHECK_BOUND_MS);
@@ -58,7 +62,11 @@ forEachFailureDetection(() => {
     async ({ version }) => {
       const cluster = await MixedCluster.start({ originals: 1, ours: 3 });
       const victim = cluster.original(0);
-      await tell(cluster.ours.map(addressOf), { addr: victim.addr, version, name: "forged" });
+      await sendForgedRecord(cluster.ours.map(addressOf), {
+        addr: victim.addr,
+        version,
+        name: "forged",
+      });
 
       victim.updateSelfInfo({ name: "true" });
       await cluster.untilOursSeeAll(CHECK_BOUND_MS);
@@ -80,7 +88,7 @@ forEachFailureDetection(() => {
       const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
       const { address: addr } = cluster.our(0);
       const version = (cluster.our(0).members().get(addr)?.version ?? 0) + ahead;
-      await tell(cluster.all.map(addressOf), { addr, version, deleted: true });
+      await sendForgedRecord(cluster.all.map(addressOf), { addr, version, deleted: true });
 
       await cluster.untilAllSeeAll(undefined, CHECK_BOUND_MS);
       cluster.our(0).updateInfo({ name: "alive" });
@@ -92,7 +100,7 @@ forEachFailureDetection(() => {
   test("our peers ignore a forged deletion of a legacy peer", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 3 });
     const { addr } = cluster.original(0);
-    await tell(cluster.ours.map(addressOf), { addr, version: 50, deleted: true });
+    await sendForgedRecord(cluster.ours.map(addressOf), { addr, version: 50, deleted: true });
 
     await cluster.untilExchanges(20);
     await cluster.untilAllSeeAll();
@@ -101,7 +109,7 @@ forEachFailureDetection(() => {
 });
 
 /** Sends the same forged record to each of these addresses. */
-async function tell(
+async function sendForgedRecord(
   addresses: readonly string[],
   record: Parameters<RawClient["share"]>[0][number],
 ): Promise<void> {

@@ -264,7 +264,7 @@ export class MixedCluster {
         break;
       case "exchange":
         this.#exchanges.set(original, (this.#exchanges.get(original) ?? 0) + 1);
-        if (observation.error !== undefined) this.#checkGivenUp(original, observation);
+        if (observation.error !== undefined) this.#checkDeletedLivePeer(original, observation);
         this.#onExchange(original);
         break;
       case "keepalive":
@@ -293,7 +293,7 @@ export class MixedCluster {
     if (addr === to.addr && !isItsOwn) this.#harm.push(`${what}, which it did not write`);
   }
 
-  #checkGivenUp(
+  #checkDeletedLivePeer(
     original: OriginalPeer,
     { dialled, error }: Extract<Observation, { kind: "exchange" }>,
   ): void {

@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator, type SimulatorOptions } from "../../src/simulator/index.js";
-import { HEARD_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from "./support/durations.js";
-import { forged, nowhere } from "./support/forger.js";
+import { DELIVERY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from "./support/durations.js";
+import { forged, unusedAddressOf } from "./support/forger.js";
 import { ListWatch } from "./support/removals.js";
 import { alone, lists, nth } from "./support/scene.js";
 import { scenario } from "./support/stage.js";
@@ -194,7 +194,7 @@ alone(
     stage.pass(3 * SECOND_MS);
     const answer = (seq: number) => {
       asker.sends({ type: "probe", seq, fingerprint: { count: 3, lanes: [1, 2, 3, 4] } });
-      stage.pass(HEARD_MS);
+      stage.pass(DELIVERY_MS);
       return asker.got("probe-answer").find((each) => each.seq === seq)?.comparison.type;
     };
     stage.check("the peer compares its list", answer(1) === "different");
@@ -213,10 +213,10 @@ alone(
     for (const link of links) link.sends({ type: "goodbye", reason: "no longer needed" });
     stage.pass(200 * SECOND_MS);
     const reporter = nth(forger.members(subject, 1, 100), 0);
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     stage.check(
       "the peer has dropped its list",
-      !lists(subject, nowhere(3)) && subject.listSize === 2,
+      !lists(subject, unusedAddressOf(3)) && subject.listSize === 2,
     );
     stage.atMost("former members kept", kept(subject) - 1, 5);
     stage.check("the peer keeps some former members", kept(subject) === 6);
@@ -225,7 +225,7 @@ alone(
     stage.atMost("dials of former members in 4 s", linksOpened(subject) - before, 3);
     const former = links.map(({ address }) => forged(address, { status: "left" }));
     reporter.tells(former);
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     stage.atMost("former members once all are known again", kept(subject) - 1, 0);
   },
   { maxFormerMembers: 5 },

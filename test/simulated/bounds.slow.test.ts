@@ -1,26 +1,26 @@
 // Tests the limits on how much other members can make a peer send, and how many links they can make it open.
 
-import { HEARD_MS, LINKED_MS } from "./support/durations.js";
-import { forged, nowhere } from "./support/forger.js";
+import { DELIVERY_MS, LINKED_MS } from "./support/durations.js";
+import { forged, unusedAddressOf } from "./support/forger.js";
 import { alone } from "./support/scene.js";
 import { scenario } from "./support/stage.js";
 
 /** Returns forged records of `count` failed members. */
 function tombstones(count: number, from = 1_000) {
   return Array.from({ length: count }, (_, index) =>
-    forged(nowhere(from + index), { status: "failed" }),
+    forged(unusedAddressOf(from + index), { status: "failed" }),
   );
 }
 
 alone(
   "a peer rate-limits the probe answers and full member lists that it sends on one link",
   ({ stage, subject, forger }) => {
-    const link = forger.links(subject, nowhere(1));
-    stage.pass(HEARD_MS);
+    const link = forger.links(subject, unusedAddressOf(1));
+    stage.pass(DELIVERY_MS);
     for (let seq = 0; seq < 60; seq += 1) {
       link.sends({ type: "probe", seq, fingerprint: undefined });
     }
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     stage.atMost("answers", link.got("probe-answer").length, 21);
     stage.pass(2_000);
     link.tells(tombstones(400));
@@ -42,7 +42,7 @@ alone(
     forger.members(subject, 25, 100);
     stage.pass(LINKED_MS);
     for (let index = 0; index < 16; index += 1) {
-      const link = forger.links(subject, nowhere(index));
+      const link = forger.links(subject, unusedAddressOf(index));
       link.tells([forged(link.address)], { first: true });
       stage.pass(5);
       link.sends({ type: "goodbye", reason: "no longer needed" });
@@ -50,7 +50,7 @@ alone(
     }
     stage.check("the peer lists all members", subject.listSize === 42);
     for (let index = 0; index < 16; index += 1) {
-      subject.peer.askLinks(nowhere(index), { timeoutMs: 1_000 }).catch(() => {});
+      subject.peer.askLinks(unusedAddressOf(index), { timeoutMs: 1_000 }).catch(() => {});
     }
     stage.atMost("links", subject.native?.sizes.links ?? 0, 33);
   },

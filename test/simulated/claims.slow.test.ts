@@ -1,8 +1,16 @@
 // Tests which reports about members a peer accepts. All members except the peer under test are scripted.
 
-import { HEARD_MS, LINKED_MS } from "./support/durations.js";
-import { type ForgedLink, forged, GENERATION, nowhere } from "./support/forger.js";
-import { alone, effectsOf, lists, nth, type Scene, tell, twoOf } from "./support/scene.js";
+import { DELIVERY_MS, LINKED_MS } from "./support/durations.js";
+import { type ForgedLink, forged, GENERATION, unusedAddressOf } from "./support/forger.js";
+import {
+  alone,
+  deliverRumor,
+  effectsOf,
+  lists,
+  nth,
+  type Scene,
+  twoNeighbours,
+} from "./support/scene.js";
 
 /** A failure report takes effect after two probe timeouts. */
 const GRACE_MS = 1_000;
@@ -15,7 +23,7 @@ function unwatched({ stage, subject }: Scene, links: readonly ForgedLink[]): For
   const watched = new Set(subject.peer.watchersOf(subject.address));
   const others = links.filter(({ address }) => !watched.has(address));
   for (const link of others) link.sends({ type: "goodbye", reason: "no longer needed" });
-  stage.pass(HEARD_MS);
+  stage.pass(DELIVERY_MS);
   stage.check("some members are not neighbours", others.length > 5);
   return others;
 }
@@ -38,17 +46,17 @@ alone(
     const [reporter, leaver] = [nth(near, 0), nth(near, 1)];
     reporter.tells([forged(one, { status: "forgotten" })]);
     reporter.tells([forged(two, { status: "failed", generation: GENERATION + 1_000 })]);
-    forger.links(subject, nowhere(99)).tells([forged(three, { status: "failed" })]);
+    forger.links(subject, unusedAddressOf(99)).tells([forged(three, { status: "failed" })]);
     reporter.tells([forged(four, { status: "failed" })]);
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     stage.check("a report that a live member is forgotten is held back", lists(subject, one));
     stage.check("a report that an unknown boot failed is held back", lists(subject, two));
     stage.check("a report from a non-member is held back", lists(subject, three));
     stage.check("a report from a member takes effect", !lists(subject, four));
     leaver.tells([forged(leaver.address, { status: "left" })], { first: true });
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     leaver.tells([forged(five, { status: "left" })]);
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     stage.check("a leaver's report of another leave takes effect", !lists(subject, five));
   },
 );
@@ -61,7 +69,7 @@ alone(
     const [failed, third] = [nth(links, 2), nth(links, 3)];
     stage.pass(2_500);
     reporter.tells([forged(member.address, { status: "left" })]);
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     stage.check("a reported leave waits for the member's answer", lists(subject, member.address));
     member.tells([forged(member.address, { incarnation: 1 })], { first: true });
     stage.pass(2 * GRACE_MS);
@@ -69,7 +77,7 @@ alone(
     reporter.tells([forged(failed.address, { status: "failed" })], { unconfirmed: true });
     stage.pass(LONG_GRACE_MS - GRACE_MS);
     stage.check("a failure report is held back", lists(subject, failed.address));
-    stage.pass(GRACE_MS + HEARD_MS);
+    stage.pass(GRACE_MS + DELIVERY_MS);
     stage.check("an unrefuted failure report takes effect", !lists(subject, failed.address));
     failed.tells([forged(third.address, { status: "failed" })]);
     stage.pass(2 * GRACE_MS);
@@ -92,7 +100,7 @@ alone(
     }
     stage.check("the member is suspected", isSuspected());
     reporter.tells([forged(member.address, { status: "failed" })]);
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     stage.check("the member is removed at once", !lists(subject, member.address));
   },
 );
@@ -102,20 +110,20 @@ alone(
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 3);
     const [reporter, member] = [nth(links, 0), nth(links, 1)];
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     const { address } = member;
     member.sends({ type: "goodbye", reason: "it sleeps" });
     reporter.tells([forged(address, { status: "failed" })], { unconfirmed: true });
-    stage.pass(GRACE_MS + 2 * HEARD_MS);
+    stage.pass(GRACE_MS + 2 * DELIVERY_MS);
     stage.check("the member is recorded as failed", !lists(subject, address));
     const back = forger.links(subject, address);
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     stage.check(
       "the member is told that it failed",
       back.heardOf(address).at(-1)?.status === "failed",
     );
     const later = forger.links(subject, address, { generation: GENERATION + 5_000 });
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     const [former] = later.heardOf(address);
     stage.check(
       "the next boot receives the record of the previous one",
@@ -128,10 +136,10 @@ alone(
   "a peer raises its version above the version that its previous process instance had",
   ({ stage, subject, forger }) => {
     const reporter = nth(forger.members(subject, 1), 0);
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     const version = (subject.native?.own.version ?? 0) + 1_000;
     reporter.tells([forged(subject.address, { generation: GENERATION - 60_000, version })]);
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     stage.check(
       "the version rises to three above the earlier boot's",
       subject.native?.own.version === version + 3,
@@ -145,9 +153,9 @@ alone(
     const reporters = forger.members(subject, 3);
     stage.pass(32_000);
     const last = forger.peer.address;
-    const told = [...Array.from({ length: 39 }, (_, index) => nowhere(100 + index)), last];
+    const told = [...Array.from({ length: 39 }, (_, index) => unusedAddressOf(100 + index)), last];
     nth(reporters, 0).tells(told.map((address) => forged(address)));
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     stage.atMost("members", subject.listSize, 1 + 3 + 8);
     stage.pass(3_000);
     stage.check("a member beyond the allowance is dialled", forger.accepted.length > 0);
@@ -158,25 +166,27 @@ alone(
   "three newly joined members share one allowance for the new members that they report",
   ({ stage, subject, forger }) => {
     const newcomers = forger.members(subject, 3);
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     for (const [number, link] of newcomers.entries()) {
-      const told = Array.from({ length: 8 }, (_, index) => nowhere(100 + 10 * number + index));
+      const told = Array.from({ length: 8 }, (_, index) =>
+        unusedAddressOf(100 + 10 * number + index),
+      );
       link.tells(told.map((address) => forged(address)));
     }
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     stage.atMost("members", subject.listSize, 1 + 3 + 8);
   },
 );
 
 alone("a peer immediately dials an unverified member whose incarnation has risen", (scene) => {
   const { stage, subject } = scene;
-  const [reporter] = twoOf(scene, 2);
-  reporter.tells(Array.from({ length: 9 }, (_, index) => forged(nowhere(100 + index))));
-  const address = nowhere(108);
+  const [reporter] = twoNeighbours(scene, 2);
+  reporter.tells(Array.from({ length: 9 }, (_, index) => forged(unusedAddressOf(100 + index))));
+  const address = unusedAddressOf(108);
   stage.pass(20_000);
   stage.check("the ninth member is not listed", !lists(subject, address));
   const dials = effectsOf(subject, "open-link");
-  tell(scene, reporter, forged(address, { incarnation: 1 }));
+  deliverRumor(scene, reporter, forged(address, { incarnation: 1 }));
   stage.check(
     "the candidate is dialled at once",
     dials.some((dial) => dial.address === address),

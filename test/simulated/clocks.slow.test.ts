@@ -1,16 +1,16 @@
 // Tests which time a peer uses when its own clock, its stored time and the other members' clocks disagree.
 
 import { DAY_MS, HOUR_MS, LINKED_MS, SECOND_MS } from "./support/durations.js";
-import { GENERATION, nowhere } from "./support/forger.js";
+import { GENERATION, unusedAddressOf } from "./support/forger.js";
 import { alone, hoursOff } from "./support/scene.js";
-import { CALM_MS, scenario } from "./support/stage.js";
+import { STABLE_AFTER_MS, scenario } from "./support/stage.js";
 
 scenario(
   "a member that restarts with its clock 30 days ahead is listed, and again after the clock is corrected",
   { peers: 6 },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     const peer = sim.peer(4);
     sim.crash(peer);
     stage.pass(3_000);
@@ -34,7 +34,7 @@ scenario(
   { peers: 5 },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     for (const byMs of [20 * HOUR_MS, -20 * HOUR_MS, -20 * HOUR_MS, 20 * HOUR_MS]) {
       sim.jumpClock(sim.peer(2), byMs);
       stage.pass(5_000);
@@ -65,7 +65,7 @@ alone(
       forger.links(subject, `10.7.7.7:${port}`, { clock: clock + 20 * HOUR_MS });
     }
     stage.pass(LINKED_MS);
-    forger.links(subject, nowhere(1), { clock });
+    forger.links(subject, unusedAddressOf(1), { clock });
     stage.pass(LINKED_MS);
     stage.atMost("clock error in hours", hoursOff(subject), 1);
   },

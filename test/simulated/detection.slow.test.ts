@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { NodeCounters } from "../../src/base/core/node-counters.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { ListWatch, namesListedBy } from "./support/removals.js";
-import { CALM_MS, scenario } from "./support/stage.js";
+import { STABLE_AFTER_MS, scenario } from "./support/stage.js";
 
 test("40 peers remove no member when every path loses 25 % of its packets for a minute", () => {
   const sim = new Simulator({ seed: 1, peers: 40, start: "converged" });
@@ -41,7 +41,7 @@ test.each(["crash", "killHost"] as const)(
 
 scenario("a stall of 1.4 s removes no member", { peers: 16 }, (stage) => {
   const { sim } = stage;
-  stage.pass(CALM_MS);
+  stage.pass(STABLE_AFTER_MS);
   const watch = new ListWatch(sim);
   sim.pause(sim.peer(5));
   stage.pass(1_400);
@@ -54,12 +54,15 @@ scenario("a stall of 1.4 s removes no member", { peers: 16 }, (stage) => {
 
 scenario("detecting a vanished host takes a bounded number of probes", { peers: 24 }, (stage) => {
   const { sim } = stage;
-  stage.pass(CALM_MS);
+  stage.pass(STABLE_AFTER_MS);
   const before = counted(sim);
   sim.killHost(sim.peer(7));
   stage.until("the member is dead", () => sim.agrees, 5_000);
   stage.pass(1_000);
-  const { indirectProbesServed, probesLate, differencesFound } = grown(before, counted(sim));
+  const { indirectProbesServed, probesLate, differencesFound } = counterDeltas(
+    before,
+    counted(sim),
+  );
   stage.atMost("indirect probes", indirectProbesServed, 18);
   stage.atMost("unanswered probes", probesLate, 19);
   stage.atMost("exchanges that found a difference", differencesFound, 2);
@@ -70,13 +73,13 @@ scenario(
   { peers: 24 },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     const before = counted(sim);
     sim.crash(sim.peer(7));
     const tookMs = stage.until("the member is dead", () => sim.agrees, 200);
     stage.check("its port was refused twice, 50 ms apart", tookMs > 50);
     stage.pass(1_000);
-    const { indirectProbesServed, probesServed } = grown(before, counted(sim));
+    const { indirectProbesServed, probesServed } = counterDeltas(before, counted(sim));
     stage.atMost("indirect probes", indirectProbesServed, 14);
     stage.atMost("exchanges in that second", probesServed, 15);
   },
@@ -87,7 +90,7 @@ scenario(
   { peers: 16 },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     const watch = new ListWatch(sim);
     const before = counted(sim);
     sim.crash(sim.peer(7));
@@ -95,7 +98,7 @@ scenario(
     sim.restart(sim.peer(7));
     stage.pass(3_000);
     stage.atMost("members removed", watch.removals.length, 0);
-    stage.atMost("exchanges", grown(before, counted(sim)).probesServed, 40);
+    stage.atMost("exchanges", counterDeltas(before, counted(sim)).probesServed, 40);
   },
 );
 
@@ -104,14 +107,14 @@ scenario(
   { peers: 16 },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     const before = counted(sim);
     sim.pause(sim.peer(7));
     stage.pass(12_000);
     sim.resume(sim.peer(7));
     stage.until("the member is back", () => sim.agrees, 270);
     stage.pass(3_000);
-    const { indirectProbesServed, differencesFound } = grown(before, counted(sim));
+    const { indirectProbesServed, differencesFound } = counterDeltas(before, counted(sim));
     stage.atMost("indirect probes", indirectProbesServed, 14);
     stage.atMost("exchanges that found a difference", differencesFound, 6);
   },
@@ -119,11 +122,11 @@ scenario(
 
 scenario("a member that loses half of its packets stays listed", { peers: 12 }, (stage) => {
   const { sim } = stage;
-  stage.pass(CALM_MS);
+  stage.pass(STABLE_AFTER_MS);
   const before = counted(sim);
   sim.lose([sim.peer(3)], sim.peers, 0.5);
   stage.pass(30_000);
-  const { indirectProbesServed, probesLate, rumorsNew } = grown(before, counted(sim));
+  const { indirectProbesServed, probesLate, rumorsNew } = counterDeltas(before, counted(sim));
   stage.atMost("indirect probes", indirectProbesServed, 100);
   stage.atMost("late probes", probesLate, 60);
   stage.atMost("list changes", rumorsNew, 0);
@@ -134,7 +137,7 @@ scenario(
   { peers: 24 },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     const before = counted(sim);
     const starting = sim.peers.slice(4);
     for (const peer of starting) sim.crash(peer);
@@ -142,7 +145,7 @@ scenario(
     for (const peer of starting) sim.restart(peer, { seeds: [sim.peer(0).address] });
     stage.until("all lists are complete", () => sim.agrees, 200);
     stage.pass(15_000);
-    const { linksOpened, wholeListsSent } = grown(before, counted(sim));
+    const { linksOpened, wholeListsSent } = counterDeltas(before, counted(sim));
     stage.atMost("links opened", linksOpened, 300);
     stage.check("newcomers are sent whole lists", wholeListsSent >= 5);
   },
@@ -150,12 +153,12 @@ scenario(
 
 scenario("five members that leave together cause no suspicion", { peers: 16 }, (stage) => {
   const { sim } = stage;
-  stage.pass(CALM_MS);
+  stage.pass(STABLE_AFTER_MS);
   const before = counted(sim);
   for (const peer of sim.peers.slice(11)) sim.leave(peer);
   stage.until("the five members have left", () => sim.agrees && sim.running.length === 11, 200);
   stage.pass(1_000);
-  stage.atMost("suspicions", grown(before, counted(sim)).suspicions, 0);
+  stage.atMost("suspicions", counterDeltas(before, counted(sim)).suspicions, 0);
 });
 
 scenario(
@@ -163,14 +166,14 @@ scenario(
   { peers: 12 },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     const subject = sim.peer(3);
     const others = sim.peers.filter((peer) => peer !== subject);
     const before = counted(sim);
     sim.refuse(others.slice(0, 8), [subject]);
     sim.resetConnections(subject);
     stage.pass(5_000);
-    const { indirectProbesServed, rumorsNew } = grown(before, counted(sim));
+    const { indirectProbesServed, rumorsNew } = counterDeltas(before, counted(sim));
     stage.atMost("list changes", rumorsNew, 0);
     stage.atMost("indirect probes", indirectProbesServed, 13);
   },
@@ -187,7 +190,7 @@ function counted(sim: Simulator): NodeCounters {
   return total;
 }
 
-function grown(before: NodeCounters, after: NodeCounters): NodeCounters {
+function counterDeltas(before: NodeCounters, after: NodeCounters): NodeCounters {
   const names = Object.keys(after) as (keyof NodeCounters)[];
   return Object.fromEntries(
     names.map((name) => [name, after[name] - before[name]]),

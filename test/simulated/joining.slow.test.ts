@@ -2,10 +2,10 @@
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
-import { HEARD_MS, SECOND_MS } from "./support/durations.js";
-import { nowhere } from "./support/forger.js";
+import { DELIVERY_MS, SECOND_MS } from "./support/durations.js";
+import { unusedAddressOf } from "./support/forger.js";
 import { alone } from "./support/scene.js";
-import { CALM_MS, scenario } from "./support/stage.js";
+import { STABLE_AFTER_MS, scenario } from "./support/stage.js";
 
 const METADATA_BYTES = 8_000;
 const LIMITS = { maxMetadataBytes: 8_192, maxMessageBytes: 20_000, maxUnsentBytes: 65_536 };
@@ -90,7 +90,7 @@ scenario(
   { peers: 6, options: { dataDir: "disk" } },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     for (const peer of sim.peers) sim.crash(peer);
     stage.pass(60_000);
     for (const peer of sim.peers) sim.restart(peer, { seeds: [] });
@@ -113,7 +113,7 @@ scenario(
   },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     const moved = sim.peer(2);
     sim.killHost(moved);
     stage.pass(14_000);
@@ -158,15 +158,15 @@ scenario(
 alone(
   "a peer warns about a caller that has no cluster ID only if the caller still has none after 11 s",
   ({ stage, subject, forger }) => {
-    forger.links(subject, nowhere(1), { process: 7, isMerging: true, clusterIds: [500] });
-    stage.pass(HEARD_MS);
+    forger.links(subject, unusedAddressOf(1), { process: 7, isMerging: true, clusterIds: [500] });
+    stage.pass(DELIVERY_MS);
     const warnings = () => subject.peer.health().warnings?.length ?? 0;
-    forger.links(subject, nowhere(2), { process: 8 });
-    stage.pass(HEARD_MS);
+    forger.links(subject, unusedAddressOf(2), { process: 8 });
+    stage.pass(DELIVERY_MS);
     stage.atMost("warnings at first", warnings(), 0);
     stage.pass(11 * SECOND_MS);
-    forger.links(subject, nowhere(2), { process: 8 });
-    stage.pass(HEARD_MS);
+    forger.links(subject, unusedAddressOf(2), { process: 8 });
+    stage.pass(DELIVERY_MS);
     stage.check("a warning is raised once the problem persists", warnings() === 1);
   },
 );

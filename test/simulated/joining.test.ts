@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
-import { expectWhole } from "./support/cluster.js";
+import { expectFullMemberLists } from "./support/cluster.js";
 import { namesListedBy } from "./support/removals.js";
 
 test.each([3, 10, 50])(
@@ -100,5 +100,5 @@ test("a single replica whose seed name resolves only to itself counts as joined 
     "app",
     [sole, later].map(({ address }) => address.split(":")[0] ?? ""),
   );
-  expectWhole(sim, 10_000);
+  expectFullMemberLists(sim, 10_000);
 });

@@ -1,6 +1,6 @@
 // Tests which members a leaving peer notifies. All members except the peer under test are scripted.
 
-import { HEARD_MS, SECOND_MS } from "./support/durations.js";
+import { DELIVERY_MS, SECOND_MS } from "./support/durations.js";
 import { alone } from "./support/scene.js";
 
 alone(
@@ -9,7 +9,7 @@ alone(
     const links = forger.members(subject, 24);
     stage.pass(3 * SECOND_MS);
     stage.sim.leave(subject);
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     const hears = (link: (typeof links)[0]) =>
       link.heardOf(subject.address).some(({ status }) => status === "left");
     stage.check("every linked member is told of the leave", links.every(hears));

@@ -7,11 +7,11 @@ import type { SimPeer } from "../../src/simulator/index.js";
 import { errorCodeOf } from "../support/peers.js";
 import { RecordingLogger } from "../support/recording-logger.js";
 import { SECOND_MS } from "./support/durations.js";
-import { nowhere } from "./support/forger.js";
+import { unusedAddressOf } from "./support/forger.js";
 import { lists, nth } from "./support/scene.js";
 import { eventsOf } from "./support/sim-events.js";
 import { type Stage, scenario } from "./support/stage.js";
-import { call, OUR_VERSION, StandIn, said } from "./support/stand-in.js";
+import { call, legacyRecord, OUR_VERSION, StandIn } from "./support/stand-in.js";
 
 const SOON_MS = 50;
 
@@ -28,7 +28,7 @@ interface Play {
  * Declares a test with one real peer in legacy mode, `known` scripted members that it lists, and `unknown` scripted
  * peers that it does not list.
  */
-function between(
+function scriptedScenario(
   name: string,
   [known, unknown]: readonly [number, number],
   play: (scene: Play) => void | Promise<void>,
@@ -48,10 +48,10 @@ function between(
     const { peers } = stage.sim;
     const subject = stage.sim.peer(0);
     const all = peers.slice(1).map((peer) => {
-      return new StandIn(peer, () => [said(peer.address, OUR_VERSION)]);
+      return new StandIn(peer, () => [legacyRecord(peer.address, OUR_VERSION)]);
     });
     const members = all.slice(0, known);
-    call(subject, ...members.map(({ address }) => said(address, OUR_VERSION)));
+    call(subject, ...members.map(({ address }) => legacyRecord(address, OUR_VERSION)));
     stage.pass(SOON_MS);
     stage.check("the peer lists the members that answer", subject.listSize === 1 + known);
     return play({ stage, subject, members, others: all.slice(known) });
@@ -73,18 +73,23 @@ function asked(stage: Stage, member: StandIn): void {
   );
 }
 
-between("a peer exchanges with its members in round-robin order", [4, 0], ({ stage, members }) => {
-  const before = members.map(({ received }) => received.length);
-  stage.pass(12 * SECOND_MS);
-  const turns = members.map(({ received }, index) => received.length - nth(before, index));
-  stage.check("each member had at least two exchanges", Math.min(...turns) >= 2);
-});
+scriptedScenario(
+  "a peer exchanges with its members in round-robin order",
+  [4, 0],
+  ({ stage, members }) => {
+    const before = members.map(({ received }) => received.length);
+    stage.pass(12 * SECOND_MS);
+    const turns = members.map(({ received }, index) => received.length - nth(before, index));
+    stage.check("each member had at least two exchanges", Math.min(...turns) >= 2);
+  },
+);
 
-between("a peer prefers a member's own record to a relayed record", [2, 0], (scene) => {
+scriptedScenario("a peer prefers a member's own record to a relayed record", [2, 0], (scene) => {
   const { stage, subject, members } = scene;
   const member = nth(members, 0);
   const { address } = member;
-  const tell = (version: number, name: string) => call(subject, said(address, version, { name }));
+  const tell = (version: number, name: string) =>
+    call(subject, legacyRecord(address, version, { name }));
   tell(OUR_VERSION, "zzz");
   stage.check(
     "the member's own record wins at an equal version",
@@ -110,25 +115,25 @@ between("a peer prefers a member's own record to a relayed record", [2, 0], (sce
   );
 });
 
-between(
+scriptedScenario(
   "a delayed answer does not overwrite a newer update",
   [1, 0],
   ({ stage, subject, members }) => {
     const member = nth(members, 0);
     asked(stage, member);
-    call(subject, said(member.address, OUR_VERSION + 1, { name: "newer" }));
-    member.release(said(member.address, OUR_VERSION));
+    call(subject, legacyRecord(member.address, OUR_VERSION + 1, { name: "newer" }));
+    member.release(legacyRecord(member.address, OUR_VERSION));
     stage.pass(SOON_MS);
     stage.check("the update stays", nameOf(subject, member) === "newer");
   },
 );
 
-between("a delayed answer does not revive a member that has left", [1, 0], (scene) => {
+scriptedScenario("a delayed answer does not revive a member that has left", [1, 0], (scene) => {
   const { stage, subject, members } = scene;
   const member = nth(members, 0);
   asked(stage, member);
-  call(subject, said(member.address, OUR_VERSION + 1, { deleted: true }));
-  member.release(said(member.address, OUR_VERSION));
+  call(subject, legacyRecord(member.address, OUR_VERSION + 1, { deleted: true }));
+  member.release(legacyRecord(member.address, OUR_VERSION));
   member.fallSilent();
   stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
   stage.check(
@@ -137,7 +142,7 @@ between("a delayed answer does not revive a member that has left", [1, 0], (scen
   );
 });
 
-between(
+scriptedScenario(
   "a failed ping does not remove a member that has answered an exchange since the ping was sent",
   [1, 0],
   (scene) => {
@@ -146,9 +151,9 @@ between(
     member.pongs = false;
     asked(stage, member);
     stage.until("the member is pinged", () => member.pings > 0, 5 * SECOND_MS);
-    member.answer = () => [said(member.address, OUR_VERSION)];
+    member.answer = () => [legacyRecord(member.address, OUR_VERSION)];
     stage.pass(SOON_MS);
-    call(subject, said(member.address, OUR_VERSION + 2 ** 20 + 5));
+    call(subject, legacyRecord(member.address, OUR_VERSION + 2 ** 20 + 5));
     for (let step = 0; step < 20; step += 1) {
       stage.pass(100);
       stage.check("the member stays listed", lists(subject, member.address));
@@ -156,27 +161,27 @@ between(
   },
 );
 
-between(
+scriptedScenario(
   "a peer immediately dials a dead member that is reported alive",
   [1, 0],
   ({ stage, subject, members }) => {
     const member = nth(members, 0);
     member.fallSilent();
     stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
-    member.answer = () => [said(member.address, OUR_VERSION)];
-    call(subject, said(member.address, OUR_VERSION));
+    member.answer = () => [legacyRecord(member.address, OUR_VERSION)];
+    call(subject, legacyRecord(member.address, OUR_VERSION));
     stage.pass(SOON_MS);
     stage.check("the member is dialled at once", lists(subject, member.address));
   },
 );
 
-between(
+scriptedScenario(
   "a peer does not list an address whose answer identifies it by another address",
   [1, 1],
   ({ stage, subject, members, others }) => {
     const [member, alias] = [nth(members, 0), nth(others, 0)];
-    alias.answer = () => [said(nowhere(1), OUR_VERSION)];
-    call(subject, said(alias.address, OUR_VERSION));
+    alias.answer = () => [legacyRecord(unusedAddressOf(1), OUR_VERSION)];
+    call(subject, legacyRecord(alias.address, OUR_VERSION));
     stage.pass(SOON_MS);
     stage.check("the alias is dialled", alias.received.length === 1);
     stage.check("the alias is not listed", !lists(subject, alias.address));
@@ -187,10 +192,10 @@ between(
   },
 );
 
-between("a peer contacts its seeds again after it loses a member", [1, 1], (scene) => {
+scriptedScenario("a peer contacts its seeds again after it loses a member", [1, 1], (scene) => {
   const { stage, subject, members, others } = scene;
   const [member, seed] = [nth(members, 0), nth(others, 0)];
-  seed.answer = () => [said(nowhere(1), OUR_VERSION)];
+  seed.answer = () => [legacyRecord(unusedAddressOf(1), OUR_VERSION)];
   subject.peer.addSeed(seed.address).catch(() => {});
   stage.pass(4 * SECOND_MS);
   member.fallSilent();
@@ -199,14 +204,14 @@ between("a peer contacts its seeds again after it loses a member", [1, 1], (scen
   stage.until("the seed is asked", () => seed.received.length > before, 5_100);
 });
 
-between(
+scriptedScenario(
   "a peer keeps raising its version, in doubling steps, while a legacy peer's answers omit it",
   [0, 1],
   ({ stage, subject, others }) => {
     const original = nth(others, 0);
     const version = subject.core?.own.version ?? 0;
-    original.answer = () => [said(original.address, 3)];
-    call(subject, said(original.address, 3));
+    original.answer = () => [legacyRecord(original.address, 3)];
+    call(subject, legacyRecord(original.address, 3));
     stage.pass(SOON_MS);
     const versions = original.heardOf(subject.address).map((record) => record.version - version);
     stage.check(
@@ -220,21 +225,24 @@ between(
   },
 );
 
-between(
+scriptedScenario(
   "a peer does not send a restarted legacy peer the record from before that restart",
   [2, 1],
   ({ stage, subject, members, others }) => {
     const original = nth(others, 0);
-    original.answer = () => [said(original.address, 9), said(subject.address, 63_158_400)];
-    call(subject, said(original.address, 9));
+    original.answer = () => [
+      legacyRecord(original.address, 9),
+      legacyRecord(subject.address, 63_158_400),
+    ];
+    call(subject, legacyRecord(original.address, 9));
     stage.pass(SOON_MS);
     stage.check("the member is listed", lists(subject, original.address));
-    const anew = call(subject, said(original.address, 1));
+    const anew = call(subject, legacyRecord(original.address, 1));
     stage.check(
       "its former record is withheld",
       !anew.some(({ address }) => address === original.address) && anew.length === 3,
     );
-    const replaced = call(subject, said(nth(members, 0).address, 1));
+    const replaced = call(subject, legacyRecord(nth(members, 0).address, 1));
     stage.check(
       "a legacy peer at a former member's address receives only our record",
       replaced.length === 1,
@@ -242,22 +250,22 @@ between(
   },
 );
 
-between(
+scriptedScenario(
   "a peer reports a member's leave to a legacy peer at once, but a member's failure only after a second failed attempt",
   [2, 1],
   (scene) => {
     const { stage, subject, members, others } = scene;
     const [leaver, failed, original] = [nth(members, 0), nth(members, 1), nth(others, 0)];
     original.answer = () => [
-      said(original.address, 9),
-      said(subject.address, 2 ** 30),
-      said(leaver.address, OUR_VERSION),
-      said(failed.address, OUR_VERSION),
+      legacyRecord(original.address, 9),
+      legacyRecord(subject.address, 2 ** 30),
+      legacyRecord(leaver.address, OUR_VERSION),
+      legacyRecord(failed.address, OUR_VERSION),
     ];
-    call(subject, said(leaver.address, OUR_VERSION + 1, { deleted: true }));
+    call(subject, legacyRecord(leaver.address, OUR_VERSION + 1, { deleted: true }));
     leaver.fallSilent();
     stage.until("the member is dead", () => !lists(subject, leaver.address), 10 * SECOND_MS);
-    call(subject, said(original.address, 9));
+    call(subject, legacyRecord(original.address, 9));
     const isDeleted = ({ address }: StandIn) => {
       return original.heardOf(address).some(({ deleted }) => deleted);
     };
@@ -276,98 +284,110 @@ between(
   },
 );
 
-between(
+scriptedScenario(
   "a peer does not report a legacy peer as deleted when that legacy peer has taken over the address of one of our peers",
   [1, 1],
   (scene) => {
     const { stage, subject, members, others } = scene;
     const [replaced, original] = [nth(members, 0), nth(others, 0)];
-    const own = () => said(subject.address, 2 ** 30);
-    replaced.answer = () => [said(replaced.address, 2), own()];
+    const own = () => legacyRecord(subject.address, 2 ** 30);
+    replaced.answer = () => [legacyRecord(replaced.address, 2), own()];
     stage.pass(3 * SECOND_MS);
-    original.answer = () => [said(original.address, 9), own(), said(replaced.address, 2)];
-    call(subject, said(original.address, 9));
+    original.answer = () => [
+      legacyRecord(original.address, 9),
+      own(),
+      legacyRecord(replaced.address, 2),
+    ];
+    call(subject, legacyRecord(original.address, 9));
     stage.pass(3 * SECOND_MS);
     const isDeleted = original.heardOf(replaced.address).some(({ deleted }) => deleted);
     stage.check("no peer is told that the legacy peer is dead", !isDeleted);
   },
 );
 
-between(
+scriptedScenario(
   "a peer rejects a relayed record whose version is above 2^30",
   [1, 0],
   ({ stage, subject, members }) => {
     const member = nth(members, 0);
-    member.answer = () => [said(member.address, 2 ** 30 - 10)];
+    member.answer = () => [legacyRecord(member.address, 2 ** 30 - 10)];
     stage.pass(3 * SECOND_MS);
-    call(subject, said(member.address, 2 ** 30 + 5, { name: "beyond" }));
+    call(subject, legacyRecord(member.address, 2 ** 30 + 5, { name: "beyond" }));
     stage.check("the out-of-range version is rejected", nameOf(subject, member) === "said");
   },
 );
 
-between("a peer forwards the unknown fields of a record", [1, 0], ({ subject, members, stage }) => {
-  const { address } = nth(members, 0);
-  // Protobuf field 9, as a varint with the value 7.
-  const unknownFields = new Uint8Array([0x48, 7]);
-  call(subject, said(address, OUR_VERSION + 1, { unknownFields }));
-  const record = call(subject).find((each) => each.address === address);
-  stage.check("the unknown fields are passed on", record?.unknownFields?.length === 2);
-});
+scriptedScenario(
+  "a peer forwards the unknown fields of a record",
+  [1, 0],
+  ({ subject, members, stage }) => {
+    const { address } = nth(members, 0);
+    // Protobuf field 9, as a varint with the value 7.
+    const unknownFields = new Uint8Array([0x48, 7]);
+    call(subject, legacyRecord(address, OUR_VERSION + 1, { unknownFields }));
+    const record = call(subject).find((each) => each.address === address);
+    stage.check("the unknown fields are passed on", record?.unknownFields?.length === 2);
+  },
+);
 
-between("a peer lists a reported address that answers pings but not exchanges", [0, 2], (scene) => {
-  const { stage, subject, others } = scene;
-  const [busy, deleted] = [nth(others, 0), nth(others, 1)];
-  busy.answer = undefined;
-  call(subject, said(busy.address, 5, { name: "newest" }), said(busy.address, 4));
-  call(subject, said(deleted.address, 5, { deleted: true }));
-  stage.until("the busy peer is listed", () => lists(subject, busy.address), 5 * SECOND_MS);
-  stage.equal("its name", nameOf(subject, busy), "newest");
-  stage.equal("dials of an address that is reported as deleted", deleted.received.length, 0);
-});
+scriptedScenario(
+  "a peer lists a reported address that answers pings but not exchanges",
+  [0, 2],
+  (scene) => {
+    const { stage, subject, others } = scene;
+    const [busy, deleted] = [nth(others, 0), nth(others, 1)];
+    busy.answer = undefined;
+    call(subject, legacyRecord(busy.address, 5, { name: "newest" }), legacyRecord(busy.address, 4));
+    call(subject, legacyRecord(deleted.address, 5, { deleted: true }));
+    stage.until("the busy peer is listed", () => lists(subject, busy.address), 5 * SECOND_MS);
+    stage.equal("its name", nameOf(subject, busy), "newest");
+    stage.equal("dials of an address that is reported as deleted", deleted.received.length, 0);
+  },
+);
 
-between(
+scriptedScenario(
   "a peer records a member as left when the member's own answer marks it as deleted",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
     const member = nth(members, 0);
-    member.answer = () => [said(member.address, OUR_VERSION + 1, { deleted: true })];
+    member.answer = () => [legacyRecord(member.address, OUR_VERSION + 1, { deleted: true })];
     stage.pass(2 * SECOND_MS);
     stage.equal("status", subject.peer.detail(member.address)?.status, "left");
   },
 );
 
-between(
+scriptedScenario(
   "an answered ping refutes a member's reported deletion, and a deletion with a stale version is ignored",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
     const member = nth(members, 0);
     member.answer = undefined;
-    call(subject, said(member.address, OUR_VERSION + 1, { deleted: true }));
+    call(subject, legacyRecord(member.address, OUR_VERSION + 1, { deleted: true }));
     stage.pass(10 * SECOND_MS);
     member.fallSilent();
-    call(subject, said(member.address, OUR_VERSION, { deleted: true }));
+    call(subject, legacyRecord(member.address, OUR_VERSION, { deleted: true }));
     stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
     stage.equal("status", subject.peer.detail(member.address)?.status, "failed");
   },
 );
 
-between(
+scriptedScenario(
   "a peer backs off its checks of a live member that is repeatedly reported as deleted",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
     const member = nth(members, 0);
     for (let step = 0; step < 100; step += 1) {
-      call(subject, said(member.address, OUR_VERSION + 1, { deleted: true }));
+      call(subject, legacyRecord(member.address, OUR_VERSION + 1, { deleted: true }));
       stage.pass(SOON_MS);
     }
     stage.atMost("exchanges in 5 s", member.received.length, 25);
   },
 );
 
-between(
+scriptedScenario(
   "after a member restarts with a lower version, a peer ignores relayed records up to the old version and accepts higher ones",
   [1, 0],
   (scene) => {
@@ -376,24 +396,24 @@ between(
     const { address } = member;
     member.fallSilent();
     stage.until("the member is dead", () => !lists(subject, address), 10 * SECOND_MS);
-    member.answer = () => [said(address, OUR_VERSION - 7)];
+    member.answer = () => [legacyRecord(address, OUR_VERSION - 7)];
     stage.until("the member is back", () => lists(subject, address), 10 * SECOND_MS);
-    call(subject, said(address, OUR_VERSION, { name: "former" }));
+    call(subject, legacyRecord(address, OUR_VERSION, { name: "former" }));
     stage.equal("name after a former record", nameOf(subject, member), "said");
-    call(subject, said(address, OUR_VERSION + 1, { name: "newer" }));
+    call(subject, legacyRecord(address, OUR_VERSION + 1, { name: "newer" }));
     stage.equal("name after a newer record", nameOf(subject, member), "newer");
   },
 );
 
-between(
+scriptedScenario(
   "a peer does not raise its version because of an answer that is malformed or empty",
   [0, 1],
   (scene) => {
     const { stage, subject, others } = scene;
     const original = nth(others, 0);
     const version = subject.core?.own.version;
-    original.answer = () => [said(original.address, 3), said("no address", 3)];
-    call(subject, said(original.address, 3));
+    original.answer = () => [legacyRecord(original.address, 3), legacyRecord("no address", 3)];
+    call(subject, legacyRecord(original.address, 3));
     stage.pass(3 * SECOND_MS);
     original.answer = () => [];
     stage.pass(3 * SECOND_MS);
@@ -402,7 +422,7 @@ between(
   },
 );
 
-between(
+scriptedScenario(
   "a peer does not make up for the exchanges that it missed during a stall",
   [4, 0],
   (scene) => {
@@ -416,7 +436,7 @@ between(
   },
 );
 
-between("a leave ends at leaveTimeoutMs if a member does not answer", [1, 0], (scene) => {
+scriptedScenario("a leave ends at leaveTimeoutMs if a member does not answer", [1, 0], (scene) => {
   const { stage, subject, members } = scene;
   const member = nth(members, 0);
   member.fallSilent();
@@ -427,37 +447,41 @@ between("a leave ends at leaveTimeoutMs if a member does not answer", [1, 0], (s
   stage.equal("pings", member.pings, 0);
 });
 
-between("a peer never reports the failure of one legacy peer to another", [0, 2], (scene) => {
-  const { stage, subject, others } = scene;
-  const [failed, original] = [nth(others, 0), nth(others, 1)];
-  const records = [said(failed.address, 4), said(original.address, 9)];
-  for (const each of others) each.answer = () => [...records, said(subject.address, 1)];
-  call(subject, ...records);
-  stage.until("both are listed", () => subject.listSize === 3, SECOND_MS);
-  failed.fallSilent();
-  stage.pass(60 * SECOND_MS);
-  stage.check("the failure is detected", !lists(subject, failed.address));
-  stage.check(
-    "no deletion is sent",
-    !original.heardOf(failed.address).some((each) => each.deleted),
-  );
-});
+scriptedScenario(
+  "a peer never reports the failure of one legacy peer to another",
+  [0, 2],
+  (scene) => {
+    const { stage, subject, others } = scene;
+    const [failed, original] = [nth(others, 0), nth(others, 1)];
+    const records = [legacyRecord(failed.address, 4), legacyRecord(original.address, 9)];
+    for (const each of others) each.answer = () => [...records, legacyRecord(subject.address, 1)];
+    call(subject, ...records);
+    stage.until("both are listed", () => subject.listSize === 3, SECOND_MS);
+    failed.fallSilent();
+    stage.pass(60 * SECOND_MS);
+    stage.check("the failure is detected", !lists(subject, failed.address));
+    stage.check(
+      "no deletion is sent",
+      !original.heardOf(failed.address).some((each) => each.deleted),
+    );
+  },
+);
 
-between(
+scriptedScenario(
   "a peer does not ping a reported address that has refused the connection",
   [0, 1],
   (scene) => {
     const { stage, subject } = scene;
     const closed = stage.sim.peer(1);
     stage.sim.crash(closed);
-    call(subject, said(closed.address, 5));
+    call(subject, legacyRecord(closed.address, 5));
     stage.pass(SOON_MS);
     const { exchangesFailed, pingsStarted } = subject.peer.stats();
     stage.equal("failed exchanges and pings", [exchangesFailed, pingsStarted], [1, 0]);
   },
 );
 
-between(
+scriptedScenario(
   "a peer saves a dead member with its remaining retention, and lists it again when it answers a ping",
   [1, 0],
   (scene) => {
@@ -474,20 +498,20 @@ between(
   },
 );
 
-between(
+scriptedScenario(
   "a peer counts an implausible version as either version-out-of-range or version-jump",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
     const { address } = nth(members, 0);
     for (const version of [2 ** 30 + 1, OUR_VERSION + 2 ** 21])
-      call(subject, said(address, version));
+      call(subject, legacyRecord(address, version));
     const { rejected } = subject.peer.stats();
     stage.equal("rejections", [rejected["version-out-of-range"], rejected["version-jump"]], [1, 1]);
   },
 );
 
-between(
+scriptedScenario(
   "`addSeed` fails with SEED_UNREACHABLE if the seed's answer has no record",
   [0, 1],
   async (scene) => {
@@ -500,7 +524,7 @@ between(
   },
 );
 
-between(
+scriptedScenario(
   "a leaving peer notifies each member once, and dials no newly reported address",
   [1, 1],
   (scene) => {
@@ -510,22 +534,22 @@ between(
     stage.sim.leave(subject);
     stage.pass(SOON_MS);
     subject.core?.leave(subject.host.monotonicMs());
-    call(subject, said(stranger.address, 5));
+    call(subject, legacyRecord(stranger.address, 5));
     stage.pass(SOON_MS);
     const notices = member.heardOf(subject.address).filter(({ deleted }) => deleted);
     stage.equal("notices and dials", [notices.length, stranger.received.length], [1, 0]);
   },
 );
 
-between(
+scriptedScenario(
   "a peer emits member-updated for a changed name, but not if only the version changed",
   [1, 0],
   async (scene) => {
     const { stage, subject, members } = scene;
     const { address } = nth(members, 0);
     const events = eventsOf(subject);
-    call(subject, said(address, OUR_VERSION + 1));
-    call(subject, said(address, OUR_VERSION + 2, { name: "renamed" }));
+    call(subject, legacyRecord(address, OUR_VERSION + 1));
+    call(subject, legacyRecord(address, OUR_VERSION + 2, { name: "renamed" }));
     stage.equal("events", await events(), ["member-updated renamed"]);
   },
 );
@@ -548,7 +572,8 @@ scenario(
   (stage) => {
     const subject = stage.sim.peer(0);
     for (const seconds of [1, 2]) {
-      for (let count = 0; count < 25; count += 1) call(subject, said(subject.address, 2 ** 30 + 1));
+      for (let count = 0; count < 25; count += 1)
+        call(subject, legacyRecord(subject.address, 2 ** 30 + 1));
       const warnings = logger.lines.filter(({ level }) => level === "warn");
       stage.equal("warnings", warnings.length, 10 * seconds);
       stage.equal("count", subject.peer.stats().rejected["version-out-of-range"], 25 * seconds);
@@ -594,7 +619,7 @@ scenario(
     const { sim } = stage;
     stage.pass(3 * SECOND_MS);
     const { address } = sim.peer(1);
-    call(sim.peer(0), said(address, 2 ** 29, { name: "forged" }));
+    call(sim.peer(0), legacyRecord(address, 2 ** 29, { name: "forged" }));
     stage.pass(SOON_MS);
     stage.atMost("dials", sim.peer(0).peer.stats().dialsStarted, 0);
   },
@@ -607,12 +632,12 @@ scenario(
     const { sim } = stage;
     const natives = sim.peers.slice(0, 6);
     const listed = () =>
-      natives.map(({ address, native }) => said(address, native?.own.version ?? 0));
+      natives.map(({ address, native }) => legacyRecord(address, native?.own.version ?? 0));
     const originals = sim.peers.slice(6).map((peer) => {
-      return new StandIn(peer, () => [said(peer.address, 9), ...listed()]);
+      return new StandIn(peer, () => [legacyRecord(peer.address, 9), ...listed()]);
     });
     stage.pass(3 * SECOND_MS);
-    const told = originals.map(({ address }) => said(address, 9));
+    const told = originals.map(({ address }) => legacyRecord(address, 9));
     for (const native of natives) call(native, ...told);
     const isKnown = () => natives.every(({ listSize }) => listSize === 12);
     stage.until("all lists are complete", isKnown, 30 * SECOND_MS);

@@ -24,7 +24,7 @@ const YEAR_2024_MS = Date.UTC(2024, 0, 1);
 /** A cluster too large for a full mesh, so that updates are relayed. */
 const RELAYING_PEERS = 16;
 const REPORT_EVERY_MS = 200;
-const LOOK_EVERY_MS = 100;
+const SAMPLE_INTERVAL_MS = 100;
 const WATCHED_MS = 10_000;
 /** Long enough for a false reporter to lose the peers' trust. */
 const WARM_UP_MS = 10_000;
@@ -132,11 +132,11 @@ function absence(
 ): number {
   const pairs = victims.flatMap((of) => honest.filter((by) => by !== of).map((by) => ({ by, of })));
   let missed = 0;
-  for (let ms = 0; ms < durationMs; ms += LOOK_EVERY_MS) {
-    sim.runFor(LOOK_EVERY_MS);
+  for (let ms = 0; ms < durationMs; ms += SAMPLE_INTERVAL_MS) {
+    sim.runFor(SAMPLE_INTERVAL_MS);
     missed += pairs.filter(({ by, of }) => !by.peer.members().has(of.address)).length;
   }
-  return missed / (pairs.length * (durationMs / LOOK_EVERY_MS));
+  return missed / (pairs.length * (durationMs / SAMPLE_INTERVAL_MS));
 }
 
 describe("a forged record of another member", () => {

@@ -7,7 +7,7 @@ import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { HostileMember } from "../../src/verification/faults/hostile-member.js";
 
 const TIMEOUT = { timeout: 60_000 };
-const LOOK_MS = 50;
+const SAMPLE_INTERVAL_MS = 50;
 
 interface Scene {
   readonly sim: Simulator;
@@ -38,8 +38,8 @@ function failed(record: MemberRecord): MemberRecord {
 function shareOf({ sim, honest }: Scene, forMs: number, isSo: (peer: SimPeer) => boolean): number {
   let count = 0;
   let looks = 0;
-  for (let atMs = 0; atMs < forMs; atMs += LOOK_MS) {
-    sim.runFor(LOOK_MS);
+  for (let atMs = 0; atMs < forMs; atMs += SAMPLE_INTERVAL_MS) {
+    sim.runFor(SAMPLE_INTERVAL_MS);
     count += honest.filter(isSo).length;
     looks += honest.length;
   }

@@ -1,10 +1,10 @@
 // Tests the links of the overlay: when a peer dials, and how many links it keeps.
 
 import type { SimPeer } from "../../src/simulator/index.js";
-import { HEARD_MS, LINKED_MS, MINUTE_MS, SECOND_MS } from "./support/durations.js";
-import { Forger, forged, GENERATION, nowhere } from "./support/forger.js";
+import { DELIVERY_MS, LINKED_MS, MINUTE_MS, SECOND_MS } from "./support/durations.js";
+import { Forger, forged, GENERATION, unusedAddressOf } from "./support/forger.js";
 import { alone, nth } from "./support/scene.js";
-import { CALM_MS, type Stage, scenario } from "./support/stage.js";
+import { STABLE_AFTER_MS, type Stage, scenario } from "./support/stage.js";
 
 /** Returns the number of links that a peer has opened, including attempts at addresses where no peer runs. */
 function linksOpened({ native }: SimPeer): number {
@@ -37,7 +37,7 @@ scenario(
 alone("a watcher backs off its dials to a failed member", ({ stage, subject, forger }) => {
   const links = forger.members(subject, 60);
   stage.pass(SECOND_MS);
-  nth(links, 0).tells([forged(nowhere(99), { status: "failed" })]);
+  nth(links, 0).tells([forged(unusedAddressOf(99), { status: "failed" })]);
   const before = linksOpened(subject);
   for (let round = 0; round < 10; round += 1) {
     stage.pass(30 * SECOND_MS);
@@ -78,7 +78,7 @@ function busiest(stage: Stage): number {
 const links = ({ peer }: SimPeer): number => peer.links().length;
 
 /** The number of neighbours to which a peer has no link. */
-function lacking({ peer }: SimPeer): number {
+function missingLinkCount({ peer }: SimPeer): number {
   const linked = new Set(peer.links().map(({ address }) => address));
   return peer.watchersOf(peer.address).filter((address) => !linked.has(address)).length;
 }
@@ -119,12 +119,16 @@ scenario(
     for (const peer of sim.peers.slice(12)) sim.restart(peer);
     stage.untilAgreed(2_000);
     stage.pass(3_000);
-    stage.atMost("missing links per newcomer", Math.max(...sim.peers.slice(12).map(lacking)), 3);
+    stage.atMost(
+      "missing links per newcomer",
+      Math.max(...sim.peers.slice(12).map(missingLinkCount)),
+      3,
+    );
     stage.pass(2_000);
     stage.atMost("dials per peer", mean(sim.peers, dials), 10);
     stage.pass(17_000);
     stage.atMost("links per peer", mean(sim.peers, links), 8.5);
-    stage.atMost("missing links per peer", Math.max(...sim.peers.map(lacking)), 0);
+    stage.atMost("missing links per peer", Math.max(...sim.peers.map(missingLinkCount)), 0);
   },
 );
 
@@ -140,7 +144,7 @@ scenario(
     stage.pass(300);
     stage.check("the newcomer lists all members", newcomer.listSize === 13);
     stage.pass(1_500);
-    stage.atMost("missing links of the newcomer", lacking(newcomer), 0);
+    stage.atMost("missing links of the newcomer", missingLinkCount(newcomer), 0);
   },
 );
 
@@ -152,7 +156,7 @@ scenario(
     for (const [index, peer] of sim.peers.entries()) sim.refuse([peer], sim.peers.slice(index + 1));
     for (const peer of sim.peers) sim.restart(peer);
     stage.pass(12_000);
-    stage.atMost("missing links per peer", Math.max(...sim.peers.map(lacking)), 0);
+    stage.atMost("missing links per peer", Math.max(...sim.peers.map(missingLinkCount)), 0);
   },
 );
 
@@ -161,11 +165,11 @@ scenario(
   { peers: 24 },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     for (const peer of sim.peers.slice(12)) sim.killHost(peer);
     stage.until("the survivors agree", () => sim.agrees, 20_000);
     stage.pass(5_000);
-    stage.atMost("missing links per survivor", Math.max(...sim.running.map(lacking)), 0);
+    stage.atMost("missing links per survivor", Math.max(...sim.running.map(missingLinkCount)), 0);
   },
 );
 
@@ -175,7 +179,7 @@ alone(
     const former = nth(forger.members(subject, 2), 0);
     stage.pass(LINKED_MS);
     const later = forger.links(subject, former.address, { generation: GENERATION + 1_000 });
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     stage.check("the link to the earlier boot is closed", !former.isOpen);
     stage.check("the link to the current boot stays open", later.isOpen);
   },

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { forkRandom } from "../../src/simulator/world/random.js";
 import { errorCodeOf } from "../support/peers.js";
-import { cluster, expectWhole } from "./support/cluster.js";
+import { cluster, expectFullMemberLists } from "./support/cluster.js";
 import { ListWatch } from "./support/removals.js";
 
 const linksOf = (sim: Simulator): number =>
@@ -222,7 +222,7 @@ test("health warns about packet size when a path drops large packets, and the me
   const [others, victim] = [sim.peers.slice(0, 3), sim.peer(3)];
   sim.dropLargePackets(others, [victim], 1_400);
   sim.runFor(20_000);
-  expectWhole(sim, 0);
+  expectFullMemberLists(sim, 0);
   const random = forkRandom(1, "payload");
   const payload = Uint8Array.from({ length: 3_000 }, () => 256 * random());
   sim.peer(0).peer.topic("news").publish(payload);
@@ -231,5 +231,5 @@ test("health warns about packet size when a path drops large packets, and the me
     sim.peers.some(({ peer }) => /packet size/.test(`${peer.health().warnings}`));
   expect(sim.runUntil(isWarned, { withinMs: 45_000 })).toBeDefined();
   sim.heal();
-  expectWhole(sim, 15_000);
+  expectFullMemberLists(sim, 15_000);
 });

@@ -144,7 +144,12 @@ test("`subscribe` waits for members with high latency, and resolves after an ear
  * Subscribes `b` while the member of `a` is paused, so that the subscribe completes without that member's confirmation.
  * Before that, `a` publishes a message that `b` is not entitled to.
  */
-async function skipping({ peers = 3, method = "subscribe", name = "job:1", pausedMs = 0 }) {
+async function subscribePastPausedMember({
+  peers = 3,
+  method = "subscribe",
+  name = "job:1",
+  pausedMs = 0,
+}) {
   const rig = await cluster({ peers });
   const { sim, a, b, after } = rig;
   const gaps = [];
@@ -168,7 +173,7 @@ test.each([
 ])(
   "when `subscribe` did not wait for a paused member (%j), that member's publish on %s causes %i gap events",
   async (options, channel, count) => {
-    const { sim, a, gaps, got, publisher } = await skipping(options);
+    const { sim, a, gaps, got, publisher } = await subscribePastPausedMember(options);
     void a.publish(channel, "lost");
     sim.resume(publisher);
     await sim.runForAsync(8_000);
@@ -177,7 +182,7 @@ test.each([
 );
 
 test("a subscriber gets a gap event if a member that `subscribe` did not wait for never answers", async () => {
-  const { sim, gaps, publisher } = await skipping({});
+  const { sim, gaps, publisher } = await subscribePastPausedMember({});
   await sim.runForAsync(30_000);
   expect(gaps).toEqual([publisher.address]);
 });
@@ -192,7 +197,7 @@ test("a subscriber sends no request to a newly started member to ask what it has
 });
 
 test("`leave` cancels a pending request to a member that `subscribe` did not wait for", async () => {
-  const { sim, after, gaps } = await skipping({});
+  const { sim, after, gaps } = await subscribePastPausedMember({});
   const { peer } = sim.peer(1);
   await after(10, peer.leave());
   expect([peer.stats().requestsSent.cancelled, gaps]).toEqual([1, []]);

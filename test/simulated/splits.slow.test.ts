@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { HOUR_MS } from "./support/durations.js";
 import { ListWatch } from "./support/removals.js";
-import { CALM_MS, scenario } from "./support/stage.js";
+import { STABLE_AFTER_MS, scenario } from "./support/stage.js";
 
 const PEERS = 6;
 const FAST = { pingPeriodMs: 200, probeTimeoutMs: 500 };
@@ -77,7 +77,7 @@ scenario(
   { peers: 16 },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     const [one, other] = [sim.peers.slice(0, 8), sim.peers.slice(8)];
     const watch = new ListWatch(sim);
     sim.partition(one, other);
@@ -115,7 +115,7 @@ scenario(
   { peers: 6, options: FAST },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     const lone = sim.peer(3);
     const others = sim.peers.filter((peer) => peer !== lone);
     const watch = new ListWatch(sim);

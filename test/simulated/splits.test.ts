@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { forkRandom } from "../../src/simulator/world/random.js";
-import { cluster, expectWhole } from "./support/cluster.js";
+import { cluster, expectFullMemberLists } from "./support/cluster.js";
 import { ListWatch } from "./support/removals.js";
 
 const SEEDS = [1, 2, 3, 4, 5];
@@ -20,7 +20,7 @@ test.each(SEEDS)(
       sim.heal();
       // Let the failure declarations that were in flight at the heal take effect first.
       sim.runFor(1_500);
-      expectWhole(sim, 1_500);
+      expectFullMemberLists(sim, 1_500);
       sim.runFor(6_000);
     }
     const isMinority = (name: string) => name === "peer-0" || name === "peer-1";
@@ -87,7 +87,7 @@ test.each(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as const)))(
       sim.partition(sim.peers.slice(0, side), sim.peers.slice(side));
       sim.runFor(10_000);
       sim.heal();
-      expectWhole(sim, 3_000);
+      expectFullMemberLists(sim, 3_000);
       sim.runFor(6_000);
     }
     const isLeft = (name: string) => Number(name.slice("peer-".length)) < side;
@@ -100,12 +100,12 @@ test.each(SEEDS)(
   (seed) => {
     const sim = cluster(seed, 42);
     for (const peer of sim.peers.slice(2)) sim.crash(peer);
-    expectWhole(sim, 60_000);
+    expectFullMemberLists(sim, 60_000);
     sim.partition([sim.peer(0)], [sim.peer(1)]);
     sim.runFor(30_000);
     expect(sim.peer(0).listSize).toBe(1);
     sim.heal();
-    expectWhole(sim, 10_000);
+    expectFullMemberLists(sim, 10_000);
   },
 );
 
@@ -118,7 +118,7 @@ function cutOff(sim: Simulator, peers: readonly SimPeer[]): void {
 }
 
 /** Makes each peer alternate between stalling and running, for random periods of at most `turnMs`. */
-function takeTurns(sim: Simulator, turnMs: number): void {
+function stallRandomly(sim: Simulator, turnMs: number): void {
   const random = forkRandom(sim.seed, "turns");
   const takeTurn = (peer: SimPeer) => {
     sim.pause(peer);
@@ -140,7 +140,7 @@ function expectCleanHeal(sim: Simulator, lists: ListWatch, withinMs: number): vo
     cutOff(sim, sim.peers.slice(index + 1));
     sim.runFor(200);
   }
-  expectWhole(sim, withinMs);
+  expectFullMemberLists(sim, withinMs);
   sim.runFor(8_000);
   for (const parity of [0, 1]) {
     expect(lists.removalsAmong(sim.peers.filter(({ index }) => index % 2 === parity))).toBe(0);
@@ -154,7 +154,7 @@ test.each([2, 3, 7, 12, 14, 15])(
     const lists = new ListWatch(sim);
     cutOff(sim, sim.peers);
     sim.runFor(30_000);
-    takeTurns(sim, 1_200);
+    stallRandomly(sim, 1_200);
     expectCleanHeal(sim, lists, 5_000);
   },
 );
@@ -164,10 +164,10 @@ test.each([5, 22, 23, 24, 25])(
   (seed) => {
     const network = { latency: { oneWayMs: 40, jitterMs: 30 } };
     const sim = new Simulator({ seed, peers: 6, network, seedsOf: () => [0, 1] });
-    expectWhole(sim, 5_000);
+    expectFullMemberLists(sim, 5_000);
     sim.runFor(500);
     const lists = new ListWatch(sim);
-    takeTurns(sim, 250);
+    stallRandomly(sim, 250);
     cutOff(sim, sim.peers);
     sim.runUntil(() => sim.peers.every(({ listSize }) => listSize === 3), { withinMs: 30_000 });
     expectCleanHeal(sim, lists, 3_000);
@@ -207,6 +207,6 @@ test.each([9, 24, 40])(
     sim.runFor(15_000);
     expect(lone.peer.health().isCutOff).toBe(true);
     sim.heal();
-    expectWhole(sim, 30_000);
+    expectFullMemberLists(sim, 30_000);
   },
 );

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
-import { cluster, expectWhole } from "./support/cluster.js";
+import { cluster, expectFullMemberLists } from "./support/cluster.js";
 import { isListedByNone, type ListChange, ListWatch } from "./support/removals.js";
 
 /** Eight ping periods; see nativeTiming. */
@@ -153,7 +153,7 @@ test.each(SEEDS)(
       sim.runFor(7_000);
       expect(sim.peer(0).listSize).toBe(3);
       sim.resume(sim.peer(3));
-      expectWhole(sim, 2_000);
+      expectFullMemberLists(sim, 2_000);
       sim.runFor(3_000);
     }
   },
@@ -170,7 +170,7 @@ test.each(SEEDS)(
       for (const peer of busy) sim.resume(peer);
       sim.runFor(500);
     }
-    expectWhole(sim, 5_000);
+    expectFullMemberLists(sim, 5_000);
   },
 );
 

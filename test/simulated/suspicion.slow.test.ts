@@ -1,14 +1,14 @@
 // Tests how a peer suspects other members and reacts to being suspected. In most tests its watchers are scripted.
 
 import { MEASURED_COSTS } from "../../src/simulator/world/costs.js";
-import { HEARD_MS, LINKED_MS, SECOND_MS } from "./support/durations.js";
+import { DELIVERY_MS, LINKED_MS, SECOND_MS } from "./support/durations.js";
 import { type ForgedLink, Forger, forged, GENERATION } from "./support/forger.js";
 import { alone, lists, nth, type Scene } from "./support/scene.js";
-import { CALM_MS, scenario } from "./support/stage.js";
+import { STABLE_AFTER_MS, scenario } from "./support/stage.js";
 
 scenario("a suspected member stops being a watcher", { peers: 24 }, (stage) => {
   const { sim } = stage;
-  stage.pass(CALM_MS);
+  stage.pass(STABLE_AFTER_MS);
   const dead = sim.peer(7);
   sim.killHost(dead);
   const suspecting = () => sim.running.find(({ native }) => (native?.sizes.suspected ?? 0) > 0);
@@ -36,7 +36,7 @@ function suspected({ stage, subject, forger }: Scene, finds?: ForgedLink["finds"
 }
 
 /** Sends the subject a rumor over each of `links` that declares the subject itself failed. */
-function condemn({ stage, subject }: Scene, links: readonly ForgedLink[]): void {
+function declareSubjectFailed({ stage, subject }: Scene, links: readonly ForgedLink[]): void {
   const { incarnation = 0 } = subject.native?.own ?? {};
   const status = forged(subject.address, {
     generation: subject.native?.own.generation ?? GENERATION,
@@ -78,9 +78,9 @@ alone(
     );
     stage.pass(4 * SECOND_MS);
     stage.check("the member stays listed for a while", lists(subject, address));
-    const isLookedAt = (link: ForgedLink) =>
+    const isProbed = (link: ForgedLink) =>
       link.got("probe").some(({ fingerprint }) => fingerprint === undefined);
-    stage.check("the silent watchers are probed", others.some(isLookedAt));
+    stage.check("the silent watchers are probed", others.some(isProbed));
     const isDeclaredFailed = () =>
       others.some((link) => link.got("rumors").some(({ unconfirmed }) => unconfirmed));
     stage.until("all watchers receive the failure report", isDeclaredFailed, 18 * SECOND_MS);
@@ -263,7 +263,7 @@ alone(
     stage.pass(2 * SECOND_MS);
     for (const link of links) link.answers = false;
     stage.until("the peer lists only itself", () => subject.listSize === 1, 20 * SECOND_MS);
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     const records = links.flatMap((link) => link.got("rumors").flatMap((each) => each.records));
     stage.check(
       "no failure is reported",
@@ -309,7 +309,7 @@ alone("a peer that is itself declared failed does not report other members as fa
   // After repeated failures the subject takes ten seconds to rejoin.
   for (let time = 0; time < 6 && subject.native?.own.status === "live"; time += 1) {
     outage(scene, links);
-    condemn(scene, links.slice(6));
+    declareSubjectFailed(scene, links.slice(6));
     stage.pass(LINKED_MS);
   }
   for (const link of links) link.finds = "silent";

@@ -1,20 +1,22 @@
 // Tests how long dead members are remembered, and how often they are dialled.
 
 import type { SimPeer, Simulator } from "../../src/simulator/index.js";
-import { DAY_MINUTES, forged, GENERATION, nowhere } from "./support/forger.js";
-import { alone, tell, twoOf } from "./support/scene.js";
-import { CALM_MS, scenario } from "./support/stage.js";
+import { DAY_MINUTES, forged, GENERATION, unusedAddressOf } from "./support/forger.js";
+import { alone, deliverRumor, twoNeighbours } from "./support/scene.js";
+import { STABLE_AFTER_MS, scenario } from "./support/stage.js";
 
 const NOW_MINUTES = GENERATION / 60_000;
 alone(
   "a peer forwards a known tombstone again only if its expiry has become much later",
   (scene) => {
-    const [reporter, other] = twoOf(scene, 2);
+    const [reporter, other] = twoNeighbours(scene, 2);
     for (const days of [1, 3, 2]) {
       const expiresAt = NOW_MINUTES + (days * DAY_MINUTES) / 4;
-      tell(scene, reporter, forged(nowhere(9), { status: "left", expiresAt }));
+      deliverRumor(scene, reporter, forged(unusedAddressOf(9), { status: "left", expiresAt }));
     }
-    const passedOn = other.heardOf(nowhere(9)).map(({ expiresAt }) => expiresAt - NOW_MINUTES);
+    const passedOn = other
+      .heardOf(unusedAddressOf(9))
+      .map(({ expiresAt }) => expiresAt - NOW_MINUTES);
     scene.stage.equal("expiries passed on, in minutes", passedOn, [360, 1_080]);
   },
 );
@@ -28,7 +30,7 @@ scenario(
   { peers: 12 },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     const dead = sim.peer(7);
     sim.killHost(dead);
     stage.until("the member is dead", () => sim.agrees, 14_000);
@@ -47,7 +49,7 @@ scenario(
 
 scenario("a member that left is rarely dialled", { peers: 6 }, (stage) => {
   const { sim } = stage;
-  stage.pass(CALM_MS);
+  stage.pass(STABLE_AFTER_MS);
   sim.leave(sim.peer(3));
   stage.pass(15_000);
   const before = dialsOf(sim);
@@ -57,7 +59,7 @@ scenario("a member that left is rarely dialled", { peers: 6 }, (stage) => {
 
 scenario("a failed member is dialled at a bounded rate", { peers: 24 }, (stage) => {
   const { sim } = stage;
-  stage.pass(CALM_MS);
+  stage.pass(STABLE_AFTER_MS);
   sim.killHost(sim.peer(3));
   stage.pass(20_000);
   const before = dialsOf(sim);
@@ -77,7 +79,7 @@ scenario(
   },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     for (const index of [3, 5, 7]) {
       sim.killHost(sim.peer(index));
       stage.pass(14_000);

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { NativeRules } from "../../src/simulator/checkers/native-rules.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { forged, LoneNode } from "../support/lone-node.js";
-import { cluster, expectWhole } from "./support/cluster.js";
+import { cluster, expectFullMemberLists } from "./support/cluster.js";
 import { isListedByAll, isListedByNone, ListWatch } from "./support/removals.js";
 
 const [SUBJECT, OTHER] = ["10.0.0.9:7946", "10.0.0.2:7946"];
@@ -14,7 +14,7 @@ test("detail() still returns the metadata of a member that has failed", () => {
   sim.peer(2).peer.update({ metadata: { role: "api", "gossip.own": "x" } });
   sim.runFor(2_000);
   sim.crash(sim.peer(2));
-  expectWhole(sim, 5_000);
+  expectFullMemberLists(sim, 5_000);
   expect(sim.peer(0).peer.detail(sim.peer(2).address)).toMatchObject({
     status: "failed",
     info: { metadata: { role: "api", "gossip.own": "x" } },

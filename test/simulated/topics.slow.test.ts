@@ -29,7 +29,7 @@ function publish(
 }
 
 /** Declares a scenario with four linked peers. `limits` applies only to peer 0, which is passed to `play` first. */
-function few(
+function fourPeerScenario(
   name: string,
   play: (stage: Stage, subscriber: SimPeer, publisher: SimPeer) => Promise<void>,
   limits: Partial<Limits> = {},
@@ -45,7 +45,7 @@ function copiesAt({ topicLogs }: SimPeer): number {
   return Array.from(topicLogs).reduce((sum, { copies }) => sum + copies, 0);
 }
 
-few(
+fourPeerScenario(
   "a restarted subscriber gets the retained messages until they expire",
   async (stage, publisher, subscriber) => {
     publish(publisher, [1, 2, 3, 4], 1, { retain: { messages: 2, forMs: 9_000 } });
@@ -59,7 +59,7 @@ few(
   },
 );
 
-few(
+fourPeerScenario(
   "a large message reaches a subscriber in a single copy, and large messages are delivered even if the publisher leaves immediately",
   async (stage, subscriber, publisher) => {
     const got = read(subscriber);
@@ -73,7 +73,7 @@ few(
   },
 );
 
-few(
+fourPeerScenario(
   "an occasional message is flooded over all links, while under steady load each message arrives about once",
   async (stage, subscriber, publisher) => {
     const got = read(subscriber);
@@ -92,7 +92,7 @@ few(
   },
 );
 
-few(
+fourPeerScenario(
   "a peer retains no more than maxRetainedBytes, and still delivers every message",
   async (stage, subscriber) => {
     const got = read(subscriber);

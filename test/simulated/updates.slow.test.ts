@@ -3,10 +3,10 @@
 import { expect, test } from "vitest";
 import type { SimPeer } from "../../src/simulator/index.js";
 import { Simulator } from "../../src/simulator/index.js";
-import { HEARD_MS, LINKED_MS } from "./support/durations.js";
-import { forged, GENERATION, nowhere } from "./support/forger.js";
-import { alone, nth, type Scene, tell, twoOf } from "./support/scene.js";
-import { CALM_MS, type Stage, scenario } from "./support/stage.js";
+import { DELIVERY_MS, LINKED_MS } from "./support/durations.js";
+import { forged, GENERATION, unusedAddressOf } from "./support/forger.js";
+import { alone, deliverRumor, nth, type Scene, twoNeighbours } from "./support/scene.js";
+import { STABLE_AFTER_MS, type Stage, scenario } from "./support/stage.js";
 
 /** Long enough for the subject to probe each neighbour. */
 const PROBED_MS = 12_000;
@@ -37,7 +37,7 @@ scenario(
   { peers: 12 },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     for (let round = 0; round < 20; round += 1) {
       for (const { peer, name } of sim.peers) {
         const metadata =
@@ -56,7 +56,7 @@ scenario(
   { peers: 8 },
   (stage) => {
     const { sim } = stage;
-    stage.pass(CALM_MS);
+    stage.pass(STABLE_AFTER_MS);
     const [writer, lone] = [sim.peer(2), sim.peer(5)];
     const others = sim.peers.filter((peer) => peer !== lone);
     for (let round = 0; round < 6; round += 1) {
@@ -78,7 +78,7 @@ scenario(
 /** Builds `count` records of failed members. */
 function tombstones(count: number, from = 1_000) {
   return Array.from({ length: count }, (_, index) =>
-    forged(nowhere(from + index), { status: "failed" }),
+    forged(unusedAddressOf(from + index), { status: "failed" }),
   );
 }
 
@@ -107,14 +107,14 @@ alone(
     const [reporter, listener, third] = [nth(links, 0), nth(links, 1), nth(links, 2)];
     stage.pass(5_000);
     reporter.tells(tombstones(1));
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     const [untimed] = listener.got("rumors").slice(-1);
     stage.check(
       "the relayed update has no age",
       (untimed?.agesMs ?? []).every((age) => age === undefined),
     );
     reporter.tells([forged(reporter.address, { status: "left" })], { first: true });
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     const said = listener.heardOf(reporter.address).at(-1);
     stage.check("the leave is passed on", said?.status === "left");
     const before = third.received.length;
@@ -126,7 +126,7 @@ alone(
       qualityCheck: 0,
     });
     const heard = listener.heardOf(reporter.address).length;
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     stage.check(
       "an indirect probe of a leaver is answered with its leave",
       listener.heardOf(reporter.address).length > heard,
@@ -147,7 +147,7 @@ alone(
     stage.sim.pause(subject);
     stage.pass(400);
     stage.sim.resume(subject);
-    stage.pass(HEARD_MS);
+    stage.pass(DELIVERY_MS);
     const last = link.got("rumors").findLast(({ records }) => records[0]?.name === "two");
     stage.check("the rumor carries its delay", (last?.agesMs?.[0] ?? 0) > 300);
   },
@@ -161,10 +161,10 @@ function nameOf({ subject }: Scene, address: string): string | undefined {
  * Waits until the subject probes one neighbour, and returns that neighbour's link and the link of a second neighbour.
  */
 function justProbed(scene: Scene, count: number) {
-  const [member, other] = twoOf(scene, count);
+  const [member, other] = twoNeighbours(scene, count);
   const before = member.got("probe").length;
   scene.stage.until("the member is probed", () => member.got("probe").length > before, PROBED_MS);
-  scene.stage.pass(HEARD_MS);
+  scene.stage.pass(DELIVERY_MS);
   return [member, other] as const;
 }
 
@@ -172,7 +172,7 @@ alone(
   "in a large cluster, a name change relayed by another member is accepted immediately",
   (scene) => {
     const [member, other] = justProbed(scene, 24);
-    tell(scene, other, forged(member.address, { version: 6, name: "renamed" }));
+    deliverRumor(scene, other, forged(member.address, { version: 6, name: "renamed" }));
     scene.stage.equal("the member's name", nameOf(scene, member.address), "renamed");
   },
 );
@@ -180,22 +180,22 @@ alone(
 alone(
   "a peer ignores relayed name changes of a member that has refuted three false names",
   (scene) => {
-    const [member, liar] = twoOf(scene, 24);
+    const [member, liar] = twoNeighbours(scene, 24);
     for (const version of [6, 8, 10]) {
-      tell(scene, liar, forged(member.address, { version, name: `lie ${version}` }));
-      tell(scene, member, forged(member.address, { version: version + 1 }));
+      deliverRumor(scene, liar, forged(member.address, { version, name: `lie ${version}` }));
+      deliverRumor(scene, member, forged(member.address, { version: version + 1 }));
     }
-    tell(scene, liar, forged(member.address, { version: 12, name: "lie" }));
+    deliverRumor(scene, liar, forged(member.address, { version: 12, name: "lie" }));
     scene.stage.equal("the member's name", nameOf(scene, member.address), "forged");
   },
 );
 
 alone("a peer rate-limits a member's large updates, and eventually accepts the latest", (scene) => {
-  const [member] = twoOf(scene, 2);
+  const [member] = twoNeighbours(scene, 2);
   const taken = new Set<string | undefined>();
   for (let version = 6; version < 16; version += 1) {
     const metadata = new Map([["long", { value: new Uint8Array(60_000).fill(version), version }]]);
-    tell(scene, member, forged(member.address, { version, name: `${version}`, metadata }));
+    deliverRumor(scene, member, forged(member.address, { version, name: `${version}`, metadata }));
     taken.add(nameOf(scene, member.address));
   }
   scene.stage.atMost("versions accepted at once", taken.size, 6);
@@ -226,7 +226,7 @@ for (const [peers, mostCopies] of [
       const copies = () => meanOf(stage, (each) => each.peer.stats().rumorsReceived);
       const bytes = () => meanOf(stage, ({ counters }) => counters.bytesSent);
       peer.updateInfo({ name: "large", metadata });
-      stage.pass(2 * CALM_MS);
+      stage.pass(2 * STABLE_AFTER_MS);
       const [copiesBefore, bytesBefore] = [copies(), bytes()];
       peer.updateInfo({ name: "changed", metadata: { ...metadata, "key-7": "changed" } });
       stage.pass(30);

@@ -6,7 +6,7 @@ import { writeSent } from "../../src/membership/codec/native-record-codec.js";
 import {
   FRAME_BYTES,
   frameBatches,
-  mostBytesOf,
+  maxBytesOf,
 } from "../../src/membership/core/replication/frame-batches.js";
 import type { SentRecord } from "../../src/membership/core/table/member-record.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
@@ -44,11 +44,11 @@ test("the propagation delay that peers report for an update is close to the true
   sim.runFor(60_000);
   const before = arrivalsAt(others);
 
-  const toldAtMs = sim.nowMs;
+  const updatedAtMs = sim.nowMs;
   const tookMs: number[] = [];
   sim.observe({
     onTableChange: (observer, { address }) => {
-      if (address === owner.address && observer !== owner) tookMs.push(sim.nowMs - toldAtMs);
+      if (address === owner.address && observer !== owner) tookMs.push(sim.nowMs - updatedAtMs);
     },
   });
   owner.peer.updateInfo({ name: "news" });
@@ -57,11 +57,11 @@ test("the propagation delay that peers report for an update is close to the true
 
   const after = arrivalsAt(others);
   expect(after.count - before.count).toBe(others.length);
-  const saidMs = (after.sumMs - before.sumMs) / others.length;
+  const reportedMs = (after.sumMs - before.sumMs) / others.length;
   const trueMs = tookMs.reduce((sum, ms) => sum + ms, 0) / others.length;
   expect(trueMs).toBeGreaterThan(ONE_WAY_MS);
-  expect(saidMs).toBeGreaterThan(0.7 * trueMs);
-  expect(saidMs).toBeLessThan(1.3 * trueMs);
+  expect(reportedMs).toBeGreaterThan(0.7 * trueMs);
+  expect(reportedMs).toBeLessThan(1.3 * trueMs);
 });
 
 test("a peer records no propagation delay for an update if it does not know the link's round-trip time", () => {
@@ -91,7 +91,7 @@ function sentBytes(records: readonly SentRecord[]): number {
 test("deleted keys count towards the size of a record", () => {
   const record = withoutKeys(1, 20);
   expect(sentBytes([record])).toBeGreaterThan(20 * 200);
-  expect(mostBytesOf(record)).toBeGreaterThanOrEqual(sentBytes([record]));
+  expect(maxBytesOf(record)).toBeGreaterThanOrEqual(sentBytes([record]));
 });
 
 test("records with many deleted keys are split across frames", () => {

@@ -4,7 +4,7 @@ import { linkSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "no
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { isLocked, lockDataDir } from "../../src/peer/storage/data-dir-lock.js";
-import { answerOf, holdSocket } from "../../src/peer/storage/local-socket.js";
+import { holdSocket, probeSocket } from "../../src/peer/storage/local-socket.js";
 import { testFolder } from "../support/folder.js";
 import { startPeer } from "../support/peers.js";
 import { needsPosix } from "../support/platform.js";
@@ -40,7 +40,7 @@ describe.each(["linux", "darwin"] as const)(
       await earlier?.release();
 
       const lock = await lockDataDir(dir);
-      expect(await answerOf(join(short, "lock"))).toBe("held");
+      expect(await probeSocket(join(short, "lock"))).toBe("held");
       await lock?.release();
       expect(await isLocked(dir)).toBe(false);
     });

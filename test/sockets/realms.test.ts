@@ -173,13 +173,13 @@ describe("in another realm, errors from Node", () => {
 });
 
 /** Matches `instanceof` checks for built-in and web classes, of which each realm has its own copy. */
-const DOUBLED =
+const PER_REALM_INSTANCEOF =
   /instanceof (\w*Error|\w+Array|ArrayBuffer|DataView|Map|Set|WeakMap|Promise|RegExp|Date|Function|Object|Array|URL|AbortSignal|Headers|Buffer)\b/g;
 /**
  * Error classes that are safe to use with `instanceof`: the package's own, and those of libraries that check a brand,
  * as GossipError does.
  */
-const TOLD_BY_BRAND: readonly string[] = [
+const BRANDED_ERRORS: readonly string[] = [
   "CommanderError",
   "ConnectError",
   "GossipError",
@@ -195,8 +195,8 @@ test("no source file uses instanceof with a built-in class that differs between 
   });
   const found = files.flatMap((name) => {
     const text = readFileSync(join(root, name), "utf8");
-    return Array.from(text.matchAll(DOUBLED), ([, asked = ""]) => ({ name, asked }));
+    return Array.from(text.matchAll(PER_REALM_INSTANCEOF), ([, asked = ""]) => ({ name, asked }));
   });
   expect(files.length).toBeGreaterThan(200);
-  expect(found.filter(({ asked }) => !TOLD_BY_BRAND.includes(asked))).toEqual([]);
+  expect(found.filter(({ asked }) => !BRANDED_ERRORS.includes(asked))).toEqual([]);
 });

@@ -16,7 +16,7 @@ export class EventLog {
 
   /** The events so far as lines such as `member-joined peer1`, without suspicions, refutations and warnings. */
   get lines(): string[] {
-    return this.events.filter((event) => !isOfDoubt(event)).map(lineOf);
+    return this.events.filter((event) => !isTimingDependent(event)).map(lineOf);
   }
 
   /** Like `lines`, but only for the member with the given address. */
@@ -24,7 +24,7 @@ export class EventLog {
     const events = this.events.filter(
       (event) => event.type !== "events-dropped" && event.member.address === address,
     );
-    return events.filter((event) => !isOfDoubt(event)).map(lineOf);
+    return events.filter((event) => !isTimingDependent(event)).map(lineOf);
   }
 
   /** Waits for an event with the given line, and returns that event. */
@@ -52,7 +52,7 @@ export class EventLog {
 }
 
 /** Returns whether an event is a suspicion, refutation or warning. Whether these occur depends on timing. */
-function isOfDoubt({ type }: PeerEvent): boolean {
+function isTimingDependent({ type }: PeerEvent): boolean {
   return (
     type === "member-suspected" ||
     type === "suspicion-cleared" ||

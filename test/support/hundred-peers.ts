@@ -101,7 +101,7 @@ async function runSuddenEnd(): Promise<void> {
 }
 
 /** Ends peers immediately after they have started. */
-async function runStillborn(): Promise<void> {
+async function runImmediateStops(): Promise<void> {
   const seeds = ["127.0.0.1:1", "localhost:1"];
   for (const end of [stop, leave]) {
     await Promise.all((await startMany(10, { seeds })).map(end));
@@ -142,7 +142,7 @@ async function run(): Promise<void> {
   await new Promise<void>((resolve) => silentHost.listen(0, "127.0.0.1", resolve));
   const bound = silentHost.address();
   const port = typeof bound === "object" ? bound?.port : undefined;
-  await Promise.all([runCluster(), runSuddenEnd(), runStillborn(), runFailures()]);
+  await Promise.all([runCluster(), runSuddenEnd(), runImmediateStops(), runFailures()]);
   await runMidDial(`127.0.0.1:${port}`);
   await new Promise((resolve) => silentHost.close(resolve));
 }

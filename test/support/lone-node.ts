@@ -63,17 +63,17 @@ export class ForgedPeer {
   readonly linkId: number;
   /** The frames received from the core, in order. */
   readonly received: Frame[] = [];
-  readonly #say: (frame: Frame) => void;
+  readonly #send: (frame: Frame) => void;
 
   constructor(address: string, linkId: number, say: (frame: Frame) => void) {
     this.address = address;
     this.linkId = linkId;
-    this.#say = say;
+    this.#send = say;
   }
 
   /** Sends records as rumors. */
   tells(...records: readonly MemberRecord[]): void {
-    this.#say({
+    this.#send({
       type: "rumors",
       records: records.map(wholeRecord),
       first: false,
@@ -83,19 +83,19 @@ export class ForgedPeer {
 
   /** Sends records as the last frame of an anti-entropy exchange. */
   exchanges(...records: readonly MemberRecord[]): void {
-    this.#say({ type: "records", seq: 0, records, last: true });
+    this.#send({ type: "records", seq: 0, records, last: true });
   }
 
   /** Sends an arbitrary frame. */
   sends(frame: Frame): void {
-    this.#say(frame);
+    this.#send(frame);
   }
 
   /** Records a frame from the core, and immediately answers it if it is a probe. */
   onFrame(frame: Frame): void {
     this.received.push(frame);
     if (frame.type !== "probe") return;
-    this.#say({ type: "probe-answer", seq: frame.seq, comparison: { type: "same" } });
+    this.#send({ type: "probe-answer", seq: frame.seq, comparison: { type: "same" } });
   }
 
   /** Returns the latest record about `address` that was received from the core. */
@@ -225,11 +225,11 @@ export class LoneNode {
   }
 
   #settle(): void {
-    for (const effect of this.core.takeEffects()) this.#note(effect);
+    for (const effect of this.core.takeEffects()) this.#recordEffect(effect);
   }
 
   /** Records or carries out one effect. An outbound link stays unanswered unless {@link joins} answers it. */
-  #note(effect: NodeEffect): void {
+  #recordEffect(effect: NodeEffect): void {
     switch (effect.type) {
       case "send":
         this.#peers.get(effect.linkId)?.onFrame(effect.frame);

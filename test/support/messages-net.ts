@@ -52,7 +52,7 @@ export class MessagesNet {
 
   /** Starts a node without links, and returns its index. */
   add() {
-    this.#boot(this.nodes.length);
+    this.#startNode(this.nodes.length);
     return this.nodes.length - 1;
   }
 
@@ -66,7 +66,7 @@ export class MessagesNet {
   restart(index) {
     const linked = [...this.nodes[index].pipes.keys()];
     this.crash(index);
-    this.#boot(index);
+    this.#startNode(index);
     for (const other of linked) this.link(index, other);
   }
 
@@ -149,7 +149,7 @@ export class MessagesNet {
     return topics.subscribe({ name: "t", isPattern: false }, from, () => {}, this.now);
   }
 
-  #boot(index) {
+  #startNode(index) {
     const node = {
       index,
       address: `n${index}:1`,

@@ -23,7 +23,7 @@ export interface TestPeerOptions extends Partial<PeerOptions> {
  * because of such a stall. A member that is really dead refuses connections, and is still detected immediately. Tests
  * of unresponsive members set their own timeouts.
  */
-const PATIENCE = { probeTimeoutMs: 2_000, exchangeTimeoutMs: 10_000, pingTimeoutMs: 10_000 };
+const LONG_TIMEOUTS = { probeTimeoutMs: 2_000, exchangeTimeoutMs: 10_000, pingTimeoutMs: 10_000 };
 
 /**
  * The `worker` project in vitest.config.ts runs the tests a second time, with each peer's engine in a worker thread.
@@ -64,7 +64,7 @@ export async function startPeer({ name, ...options }: TestPeerOptions = {}): Pro
     address: "127.0.0.1:0",
     pingPeriodMs: 50,
     info: { name: name ?? "" },
-    ...PATIENCE,
+    ...LONG_TIMEOUTS,
     failureDetection,
     ...options,
   });

@@ -11,14 +11,14 @@ const STAGES: readonly Stage[] = ["join", "update", "pause", "resume", "crash"];
 const REPETITIONS = 5;
 /** Simulated runs are cheap, so make several for each real run. */
 const SIMULATED_PER_REPETITION = 10;
-const MOST_APART = 0.25;
+const MAX_DEVIATION = 0.25;
 /**
  * The tolerance for the resume stage, which is wider than for the other stages. The peers of a resumed process return
  * after about 60 ms, or one round later, after about 200 ms, if the first answer is late. That holds for both real and
  * simulated runs, and the four peers are not independent. So only the first peer to return is compared, and the median
  * of five runs can only show an error by a large factor.
  */
-const MOST_APART_RESUMED = 1;
+const MAX_DEVIATION_RESUMED = 1;
 
 let processes: RealProcesses;
 beforeAll(async () => {
@@ -52,8 +52,8 @@ test("each stage of a scenario takes about as long in the simulator as with real
   console.table(rows.map(rounded));
   for (const { stage, ratio } of rows) {
     if (stage === "resume")
-      expectApart(stage, ratio, 1 / (1 + MOST_APART_RESUMED), 1 + MOST_APART_RESUMED);
-    else expectApart(stage, ratio, 1 - MOST_APART, 1 + MOST_APART);
+      expectApart(stage, ratio, 1 / (1 + MAX_DEVIATION_RESUMED), 1 + MAX_DEVIATION_RESUMED);
+    else expectApart(stage, ratio, 1 - MAX_DEVIATION, 1 + MAX_DEVIATION);
   }
 });
 

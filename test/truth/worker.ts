@@ -11,7 +11,7 @@ function nowMs(): number {
   return performance.timeOrigin + performance.now();
 }
 
-function tell(report: WorkerReport): void {
+function sendReport(report: WorkerReport): void {
   process.send?.(report);
 }
 
@@ -20,7 +20,7 @@ async function watch(index: number, peer: Peer): Promise<void> {
     if (event.type === "events-dropped") throw new Error("events were dropped");
     const { address, info, status } = event.member;
     const name = status === "live" ? info.name : undefined;
-    tell({ type: "listed", index, address, name, atMs: nowMs() });
+    sendReport({ type: "listed", index, address, name, atMs: nowMs() });
   }
 }
 
@@ -48,9 +48,9 @@ async function carryOut(request: WorkerRequest): Promise<void> {
     default:
       request satisfies never;
   }
-  tell({ type: "done", index, address: peer?.address ?? "", atMs });
+  sendReport({ type: "done", index, address: peer?.address ?? "", atMs });
 }
 
 process.on("message", (request: WorkerRequest) => void carryOut(request));
 process.on("disconnect", () => process.exit());
-tell({ type: "ready" });
+sendReport({ type: "ready" });

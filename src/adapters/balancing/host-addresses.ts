@@ -5,7 +5,7 @@ import { isIP } from "node:net";
 import type { Peer } from "../../peer/peer.js";
 
 /** How long a DNS result is cached before the name is resolved again. */
-const KEPT_MS = 30_000;
+const CACHE_TTL_MS = 30_000;
 
 interface Answer {
   readonly addresses: readonly string[];
@@ -17,7 +17,7 @@ export class HostAddresses {
   readonly #peer: Peer;
   readonly #onFound: () => void;
   readonly #answers = new Map<string, Answer>();
-  readonly #asked = new Set<string>();
+  readonly #pendingLookups = new Set<string>();
 
   /** `onFound` is called when a host is first resolved, and whenever its addresses change. */
   constructor(peer: Peer, onFound: () => void) {
@@ -33,15 +33,15 @@ export class HostAddresses {
     if (isIP(host) !== 0) return [host];
     const answer = this.#answers.get(host);
     const now = this.#peer.environment.now();
-    if (answer === undefined || now - answer.atMs > KEPT_MS) this.#ask(host);
+    if (answer === undefined || now - answer.atMs > CACHE_TTL_MS) this.#lookUp(host);
     return answer?.addresses;
   }
 
-  #ask(host: string): void {
-    if (this.#asked.has(host)) return;
-    this.#asked.add(host);
+  #lookUp(host: string): void {
+    if (this.#pendingLookups.has(host)) return;
+    this.#pendingLookups.add(host);
     this.#peer.environment.lookup(host, (found) => {
-      this.#asked.delete(host);
+      this.#pendingLookups.delete(host);
       const before = this.#answers.get(host)?.addresses;
       // If the lookup finds nothing, keep the previous addresses or pass on the name itself. The code that connects may
       // be able to resolve the name, or else reports the error.

@@ -71,7 +71,10 @@ export class RoutedRequest {
     const body = this.#watchedBody(this.#options.body);
     // undici consumes a stream body, so a request with such a body cannot be retried.
     const isRepeatable = typeof body !== "object" || body === null || !("pipe" in body);
-    const handler = this.#handler.onRequestStart === undefined ? this.#older() : this.#newer();
+    const handler =
+      this.#handler.onRequestStart === undefined
+        ? this.#legacyHandler()
+        : this.#controllerHandler();
     const sendToNext = (): boolean => {
       const backend = targets.shift() as Backend;
       this.#address = backend.member.address;
@@ -140,7 +143,7 @@ export class RoutedRequest {
     return true;
   }
 
-  #newer(): Handler {
+  #controllerHandler(): Handler {
     const inner = this.#handler;
     return this.#withProgress({
       onRequestStart: (controller, context) => {
@@ -167,7 +170,7 @@ export class RoutedRequest {
     });
   }
 
-  #older(): Handler {
+  #legacyHandler(): Handler {
     const inner = this.#handler;
     let isAborted = false;
     return this.#withProgress({

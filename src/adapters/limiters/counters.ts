@@ -16,7 +16,7 @@ import {
 } from "../common/starting-peer.js";
 import { openStore, type StoreAdapterOptions } from "../stores/adapter-store.js";
 import { DEFAULT_STORES } from "../stores/default-stores.js";
-import { fittingKey, hashOf } from "../stores/store-keys.js";
+import { hashOf, toStoreKey } from "../stores/store-keys.js";
 import { allowanceOf, type Hits } from "./core/hit-tally.js";
 import { LocalCounts } from "./local-counts.js";
 import { RecentBlocks } from "./recent-blocks.js";
@@ -124,7 +124,7 @@ export class Counters {
   }
 
   async read(key: string): Promise<Hits> {
-    const stored = fittingKey(key);
+    const stored = toStoreKey(key);
     const hits = hitsOf(await this.store.entry(stored));
     return this.#local?.counts.withUnsent(stored, hits) ?? hits;
   }
@@ -143,12 +143,12 @@ export class Counters {
     const isSteady = host.hasJoined && !host.isClosing;
     const allowance = isSteady ? allowanceOf(limit, this.#tolerance, peer.members().size) : 0;
     const rule = { limit, windowMs: lifetimeOf(windowMs), allowance, isBlocking };
-    return counts.hit(this.store, fittingKey(key), rule) ?? this.add(key, windowMs);
+    return counts.hit(this.store, toStoreKey(key), rule) ?? this.add(key, windowMs);
   }
 
   async add(key: string, windowMs: number, by = 1): Promise<Hits> {
     if (windowMs <= 0) return { current: by, ttl: 0 };
-    return hitsOf(await this.store.increment(fittingKey(key), by, { ttlMs: lifetimeOf(windowMs) }));
+    return hitsOf(await this.store.increment(toStoreKey(key), by, { ttlMs: lifetimeOf(windowMs) }));
   }
 
   /**
@@ -156,7 +156,7 @@ export class Counters {
    * the read or concurrent refunds came first.
    */
   async refund(key: string): Promise<Hits> {
-    const local = this.#local?.counts.refund(fittingKey(key));
+    const local = this.#local?.counts.refund(toStoreKey(key));
     if (local !== undefined) return local;
     const hits = await this.read(key);
     if (hits.current <= 0) return hits;
@@ -165,12 +165,12 @@ export class Counters {
   }
 
   async endWindowIn(key: string, durationMs: number): Promise<void> {
-    await this.store.touch(fittingKey(key), lifetimeOf(durationMs));
+    await this.store.touch(toStoreKey(key), lifetimeOf(durationMs));
   }
 
   async reset(key: string): Promise<void> {
-    this.#local?.counts.forget(fittingKey(key));
-    await this.store.delete(fittingKey(key));
+    this.#local?.counts.forget(toStoreKey(key));
+    await this.store.delete(toStoreKey(key));
   }
 
   resetAll(prefix: string): Promise<void> {

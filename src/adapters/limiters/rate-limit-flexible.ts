@@ -5,7 +5,7 @@ import { checkOption } from "../common/option-checks.js";
 import type { PeerOrPromise } from "../common/starting-peer.js";
 import { openStore } from "../stores/adapter-store.js";
 import { DEFAULT_STORES } from "../stores/default-stores.js";
-import { fittingKey } from "../stores/store-keys.js";
+import { toStoreKey } from "../stores/store-keys.js";
 import { type RateLimitOptions, ruleOf } from "./counters.js";
 
 /** The exports of rate-limiter-flexible that {@link flexibleRateLimiter} needs. */
@@ -93,7 +93,7 @@ export function flexibleRateLimiter<Settings, Limiter>(
     }
 
     #keyOf(key: string): string {
-      return fittingKey(this.#prefix + key);
+      return toStoreKey(this.#prefix + key);
     }
   }
   return RateLimiterGossip as new (

@@ -13,7 +13,7 @@ import {
   type StoreAdapterOptions,
 } from "../stores/adapter-store.js";
 import { DEFAULT_STORES } from "../stores/default-stores.js";
-import { fittingKey } from "../stores/store-keys.js";
+import { toStoreKey } from "../stores/store-keys.js";
 import { buildOf } from "./next-build.js";
 import { decodeEntry, encodeEntry } from "./next-entries.js";
 import {
@@ -186,6 +186,6 @@ class SharedCache {
 
   /** Keys include the build, because a page from another build references scripts that this server does not have. */
   async #keyOf(key: string): Promise<string> {
-    return fittingKey(`${await this.#build}:${key}`);
+    return toStoreKey(`${await this.#build}:${key}`);
   }
 }

@@ -6,7 +6,7 @@ import { pause } from "../../base/platform-timers.js";
 import { json } from "../../base/values/payload-encoding.js";
 import type { SharedMap } from "../../maps/shared-map.js";
 import type { Peer } from "../../peer/peer.js";
-import { fittingKey } from "../stores/store-keys.js";
+import { toStoreKey } from "../stores/store-keys.js";
 import type { TagManifest, TagTimes } from "./next-host.js";
 
 /** A revalidation expires from the map after this time, which bounds the map's size. */
@@ -48,7 +48,7 @@ export class SharedTags {
   async publish(tags: readonly string[]): Promise<void> {
     const write = async (tag: string): Promise<void> =>
       await this.#map.set(
-        fittingKey(tag),
+        toStoreKey(tag),
         { tag, times: this.#manifest.get(tag) ?? {} },
         { seenBy: "all" },
       );

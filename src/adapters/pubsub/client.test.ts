@@ -5,7 +5,7 @@ import { ScriptedPeer } from "../../../test/support/pubsub-peer.js";
 import { encodeMessage } from "../../pubsub/channel-messages.js";
 import { piecesOf } from "../../topics/pieces.js";
 import { pubSubClient } from "../pubsub.js";
-import { otherCommands } from "./other-commands.js";
+import { unsupportedCommands } from "./other-commands.js";
 
 const LIFE = ["connect", "ready", "error", "close", "end"];
 const BUFFERS = ["messageBuffer", "pmessageBuffer"];
@@ -171,7 +171,8 @@ test("logs a failed call that has no callback, and logs nothing for a successful
 
 test("an unsupported command fails with an error that names its replacement, and libraries can overwrite its method", async () => {
   const { client } = rig();
-  for (const [name, refuse] of otherCommands()) expect(refuse, name).toThrow(/has no \w+: use \w/);
+  for (const [name, refuse] of unsupportedCommands())
+    expect(refuse, name).toThrow(/has no \w+: use \w/);
   for (const name of ["multi", "pipeline", "scanStream", "defineCommand"])
     expect(() => client[name]()).toThrow(name);
   await expect(client.get("key")).rejects.toThrow("peer.store(name).get");

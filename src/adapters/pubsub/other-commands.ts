@@ -32,7 +32,7 @@ export const SYNCHRONOUS_COMMANDS: readonly string[] = [
 
 /** Throws the error for an unsupported command. */
 export function refuseCommand(command: string): never {
-  new Map(otherCommands()).get(command)?.();
+  new Map(unsupportedCommands()).get(command)?.();
   refuse(command, "the client's methods, or PUBSUB NUMSUB");
 }
 
@@ -42,7 +42,7 @@ function refuse(command: string, counterpart: string): never {
 }
 
 /** Returns each unsupported command with a function that throws its error. */
-export function otherCommands(): [string, () => never][] {
+export function unsupportedCommands(): [string, () => never][] {
   return Object.entries(COMMANDS_BY_COUNTERPART).flatMap(([counterpart, commands]) =>
     commands
       .split(/\s+/)

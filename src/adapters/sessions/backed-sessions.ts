@@ -15,7 +15,7 @@ import type { Store } from "../../store/store.js";
 import type { StoreEntry } from "../../store/store-types.js";
 import type { PeerOrPromise } from "../common/starting-peer.js";
 import type { Report } from "../stores/adapter-store.js";
-import { fittingKey } from "../stores/store-keys.js";
+import { toStoreKey } from "../stores/store-keys.js";
 import { Backing } from "./backing-store.js";
 import type { BackingStore, HostObject, ReadFrom } from "./host-types.js";
 import { extendedTtlOf, maxAgeOf, sessionOf, ttlOf, withTtl } from "./session-lifetimes.js";
@@ -101,7 +101,7 @@ export class BackedSessions implements SessionStorage {
   forwardTouch(id: string, session: HostObject): Promise<void> {
     const touch = async (): Promise<void> => {
       await this.backing.touch(id, session);
-      if (await this.#hasEnded(id)) await this.#end(id);
+      if (await this.#hasLogoutMarker(id)) await this.#end(id);
     };
     if (!this.backing.canTouch) return Promise.resolve();
     return this.#queues.add(id, "touch", touch).catch((error: unknown) => {
@@ -120,13 +120,13 @@ export class BackedSessions implements SessionStorage {
 
   async read(id: string): Promise<StoredSession | undefined> {
     if (this.readFrom !== "backing") {
-      const entry = await this.#store.entry(fittingKey(id));
+      const entry = await this.#store.entry(toStoreKey(id));
       if (entry !== undefined) return entry;
     }
     const value = await this.load(id);
     if (value === undefined) return undefined;
     if (this.readFrom === "backing") return { value, version: undefined };
-    return (await this.#store.entry(fittingKey(id))) ?? { value, version: undefined };
+    return (await this.#store.entry(toStoreKey(id))) ?? { value, version: undefined };
   }
 
   async write(id: string, session: HostObject, stored: StoredSession): Promise<boolean> {
@@ -141,20 +141,20 @@ export class BackedSessions implements SessionStorage {
     if (await this.#replaceUnlessEnded(id, session, stored.version)) return true;
     // If the conflict was a regeneration, this save will not be retried. So repair the row here, because it holds the
     // old generation.
-    const copy = await this.#store.get(fittingKey(id));
+    const copy = await this.#store.get(toStoreKey(id));
     if (copy && generationOf(copy, id) !== generationOf(stored.value, id)) await this.#repair(id);
     return false;
   }
 
   async #save(id: string, sessionFor: (entry: Entry | undefined) => HostObject): Promise<void> {
     for (let attempt = 1; ; attempt += 1) {
-      const entry = await this.#store.entry(fittingKey(id));
+      const entry = await this.#store.entry(toStoreKey(id));
       const session = sessionFor(entry);
       const isLastAttempt = attempt === MAX_ATTEMPTS;
       if (isLastAttempt && this.readFrom === "cluster") throw this.#tooManyConflicts(id);
       if (this.readFrom === "backing" || hasExpired(session) || isLastAttempt) {
         await this.#writeRowAndUnmark(id, session);
-        return void (await this.#store.delete(fittingKey(id)));
+        return void (await this.#store.delete(toStoreKey(id)));
       }
       if (entry === undefined) {
         if (await this.#create(id, session)) return;
@@ -199,19 +199,19 @@ export class BackedSessions implements SessionStorage {
   async #replaceUnlessEnded(id: string, session: HostObject, version?: number): Promise<boolean> {
     await this.backing.set(id, session);
     // A logout that begins after this check destroys the row after the write above.
-    if (await this.#hasEnded(id)) {
+    if (await this.#hasLogoutMarker(id)) {
       await this.#end(id);
       return false;
     }
     if (version === undefined || hasExpired(session)) {
-      await this.#store.delete(fittingKey(id));
+      await this.#store.delete(toStoreKey(id));
       return true;
     }
     return await this.#replaceCopy(id, session, version);
   }
 
   async #end(id: string): Promise<void> {
-    const key = fittingKey(id);
+    const key = toStoreKey(id);
     // A full or unreachable cluster must not prevent the logout from reaching the backing store.
     const marking = this.#store
       .set(markerKeyOf(id), null, { ttlMs: MARKER_TTL_MS })
@@ -244,10 +244,10 @@ export class BackedSessions implements SessionStorage {
 
   /** Brings the row and the copy back in sync after a write whose effect on the row is unknown. */
   async #repair(id: string): Promise<void> {
-    if (await this.#hasEnded(id)) return await this.#end(id);
-    if (this.readFrom === "backing") return void (await this.#store.delete(fittingKey(id)));
+    if (await this.#hasLogoutMarker(id)) return await this.#end(id);
+    if (this.readFrom === "backing") return void (await this.#store.delete(toStoreKey(id)));
     for (;;) {
-      const entry = await this.#store.entry(fittingKey(id));
+      const entry = await this.#store.entry(toStoreKey(id));
       if (entry === undefined || (await this.#reconcile(id, entry))) return;
     }
   }
@@ -264,7 +264,7 @@ export class BackedSessions implements SessionStorage {
   async #readRow(id: string): Promise<HostObject> {
     const row = await this.backing.get(id);
     if (row === undefined) return undefined;
-    if (await this.#hasEnded(id)) {
+    if (await this.#hasLogoutMarker(id)) {
       // The row survived a logout. That logout may have failed in a process that has since exited, so repair it here.
       this.#repairs.add(id);
       this.#repairs.start();
@@ -278,7 +278,7 @@ export class BackedSessions implements SessionStorage {
     return extended;
   }
 
-  async #hasEnded(id: string): Promise<boolean> {
+  async #hasLogoutMarker(id: string): Promise<boolean> {
     return (await this.#store.get(markerKeyOf(id))) !== undefined;
   }
 
@@ -289,7 +289,7 @@ export class BackedSessions implements SessionStorage {
     };
     // Allow twice the timeout: the loader makes one call to each store, and their own timeout errors identify the cause
     // better.
-    return this.#store.fill(fittingKey(id), loadEntry, 2 * this.backing.timeoutMs);
+    return this.#store.fill(toStoreKey(id), loadEntry, 2 * this.backing.timeoutMs);
   }
 
   #replaceCopy(id: string, session: HostObject, version: number): Promise<boolean> {
@@ -297,7 +297,7 @@ export class BackedSessions implements SessionStorage {
   }
 
   #setCopy(id: string, session: HostObject, ifVersion: number): Promise<boolean> {
-    return this.#store.set(fittingKey(id), session, { ...lifetimeOf(session), ifVersion });
+    return this.#store.set(toStoreKey(id), session, { ...lifetimeOf(session), ifVersion });
   }
 
   /**
@@ -307,7 +307,7 @@ export class BackedSessions implements SessionStorage {
   async #dropCopy(id: string, cause: unknown): Promise<true> {
     try {
       if (this.readFrom === "cluster") throw cause;
-      await this.#store.delete(fittingKey(id));
+      await this.#store.delete(toStoreKey(id));
     } catch (error) {
       this.#repairs.add(id);
       throw error;
@@ -324,7 +324,7 @@ export class BackedSessions implements SessionStorage {
 }
 
 function markerKeyOf(id: string): string {
-  return fittingKey(MARKER_PREFIX + id);
+  return toStoreKey(MARKER_PREFIX + id);
 }
 
 function hasExpired(session: HostObject): boolean {

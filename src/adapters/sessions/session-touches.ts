@@ -73,7 +73,7 @@ export class SessionTouches {
    * dropped. `onSent` runs after the store has applied the touch.
    */
   defer(read: SessionRead, ttlMs: number, onSent?: () => void): boolean {
-    if (this.#peer === undefined || !canWait(read, ttlMs)) return false;
+    if (this.#peer === undefined || !canDefer(read, ttlMs)) return false;
     const host = new AdapterHost(this.#peer);
     if (host.isClosing) return false;
     if (this.#touchAfterMs > 0 && addedMsOf(read, ttlMs) < this.#touchAfterMs) return true;
@@ -152,7 +152,7 @@ function addedMsOf({ entry }: SessionRead, ttlMs: number): number {
  * Whether a touch may be deferred. A crash loses a deferred touch, so the session must have at least half of its
  * lifetime left without it.
  */
-function canWait({ entry, atMs }: SessionRead, ttlMs: number): boolean {
+function canDefer({ entry, atMs }: SessionRead, ttlMs: number): boolean {
   const nowMs = Date.now();
   const leftMs = (entry.expiresAt ?? Infinity) - nowMs;
   const isFarOff = leftMs >= Math.max(MIN_LEFT_MS, ttlMs / 2);

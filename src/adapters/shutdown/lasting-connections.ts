@@ -11,7 +11,7 @@ export function responseOf(socket: Socket): ServerResponse | null | undefined {
 }
 
 /** Whether the socket carries a WebSocket, a stream of server-sent events, or a socket.io long poll. */
-export function isLasting(socket: Socket): boolean {
+export function isLongLived(socket: Socket): boolean {
   // Node removes the HTTP parser from a socket after an upgrade, such as to a WebSocket.
   if (Reflect.get(socket, "parser") === null) return true;
   const response = responseOf(socket);

@@ -4,11 +4,11 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { pause } from "../../base/platform-timers.js";
-import { isLasting } from "./lasting-connections.js";
+import { isLongLived } from "./lasting-connections.js";
 
 const STARTED = "http.server.request.start";
 const FINISHED = "http.server.response.finish";
-const LOOK_PERIOD_MS = 50;
+const POLL_PERIOD_MS = 50;
 
 /** The message that Node publishes on both diagnostics channels. */
 interface Exchange {
@@ -56,9 +56,9 @@ export class RunningRequests {
       response !== undefined &&
       !response.writableFinished &&
       !socket.destroyed &&
-      !isLasting(socket);
+      !isLongLived(socket);
     // Poll, because no event signals that a response's headers have made it an event stream.
-    while (!signal.aborted && awaited.some(isRunning)) await pause(LOOK_PERIOD_MS, signal);
+    while (!signal.aborted && awaited.some(isRunning)) await pause(POLL_PERIOD_MS, signal);
   }
 
   readonly #onStarted = (message: unknown): void => {

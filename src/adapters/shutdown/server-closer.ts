@@ -5,9 +5,9 @@ import type { ServerResponse } from "node:http";
 import { Server, type Socket } from "node:net";
 import { clearInterval, monotonicMs, setInterval } from "../../base/platform-timers.js";
 import type { Peer } from "../../peer/peer.js";
-import { isLasting, responseOf } from "./lasting-connections.js";
+import { isLongLived, responseOf } from "./lasting-connections.js";
 
-const LOOK_PERIOD_MS = 50;
+const POLL_PERIOD_MS = 50;
 /**
  * Connections that have sent nothing by this time after the server was closed, such as a browser's preconnected
  * sockets, are destroyed.
@@ -67,13 +67,14 @@ export class ServerCloser {
       const look = (): void => {
         this.#closeIdle(monotonicMs() - startMs >= silentMs);
         this.#http?.getConnections((error, count) => {
-          if (!error && count > 0 && count <= [...this.#sockets].filter(isLasting).length) onDone();
+          if (!error && count > 0 && count <= [...this.#sockets].filter(isLongLived).length)
+            onDone();
         });
       };
       // Keep-alive connections outlast their last response, so close idle ones repeatedly.
       timer = setInterval(
         () => void this.#guard.callOut("closing idle connections", look),
-        LOOK_PERIOD_MS,
+        POLL_PERIOD_MS,
       );
       // Bypass the HTTP server's own `close` while a response is being flushed, because it first calls
       // `closeIdleConnections`.
@@ -86,7 +87,7 @@ export class ServerCloser {
   }
 
   cutRequests(): void {
-    const requests = [...this.#sockets].filter((socket) => !isLasting(socket));
+    const requests = [...this.#sockets].filter((socket) => !isLongLived(socket));
     void this.#guard.callOut("closing the connections of a server", () => {
       if (requests.length === this.#sockets.size) this.#server.closeAllConnections?.();
       for (const socket of requests) socket.destroy();

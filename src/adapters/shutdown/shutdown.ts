@@ -118,7 +118,7 @@ export class Shutdown {
     this.#noticeEndMs = monotonicMs();
     const answered = requests && this.#awaitRequests(requests);
     const drains = this.#closers.map((closer) => closer.drain(isHurried ? 0 : undefined));
-    await this.#inTime(Promise.all([this.#starting, ...drains]), DEADLINES_MS.requests);
+    await this.#withDeadline(Promise.all([this.#starting, ...drains]), DEADLINES_MS.requests);
     for (const closer of this.#closers) closer.cutRequests();
     // Hand over before `onShutdown`, which may close the database that a shard's `close` writes to.
     if (this.peer !== undefined) await this.#handOver(this.peer);
@@ -126,9 +126,9 @@ export class Shutdown {
     // short.
     await answered;
     const cleanUp = this.callOut("onShutdown", async () => await onShutdown?.());
-    await this.#inTime(cleanUp, DEADLINES_MS.onShutdown);
+    await this.#withDeadline(cleanUp, DEADLINES_MS.onShutdown);
     const left = this.peer?.leave() ?? Promise.resolve();
-    await (timeoutMs === undefined ? this.#inTime(left, DEADLINES_MS.leave) : left);
+    await (timeoutMs === undefined ? this.#withDeadline(left, DEADLINES_MS.leave) : left);
     // If the leave timed out, `stop` reports the shards that were not handed over. Process warnings need one more
     // event-loop iteration to be printed.
     void this.peer?.stop();
@@ -158,17 +158,17 @@ export class Shutdown {
 
   async #handOver(peer: Peer): Promise<void> {
     const host = new AdapterHost(peer);
-    if (!(await this.#inTime(peer.handlersSettled(), DEADLINES_MS.requests)))
+    if (!(await this.#withDeadline(peer.handlersSettled(), DEADLINES_MS.requests)))
       host.abandonShardHandlers();
     const handedOver = peer.handOver();
     // Shards accept requests until they move, so new handlers may have started since the previous wait.
-    if (!(await this.#inTime(handedOver, DEADLINES_MS.requests, HANDLERS_SHARE)))
+    if (!(await this.#withDeadline(handedOver, DEADLINES_MS.requests, HANDLERS_SHARE)))
       host.abandonShardHandlers();
-    await this.#inTime(handedOver, DEADLINES_MS.handOver, 1 - HANDLERS_SHARE);
+    await this.#withDeadline(handedOver, DEADLINES_MS.handOver, 1 - HANDLERS_SHARE);
   }
 
   /** Waits for `work` until the step's deadline. Resolves with false on a timeout. */
-  async #inTime(work: Promise<unknown>, deadlineMs: number, share = 1): Promise<boolean> {
+  async #withDeadline(work: Promise<unknown>, deadlineMs: number, share = 1): Promise<boolean> {
     const { timeoutMs } = this.#options;
     const ended = work.then(() => true);
     if (timeoutMs === Infinity) return await ended;

@@ -29,7 +29,7 @@ const SHORTEST_WATCHDOG_MS = 1_500;
 const REMOVERS = Symbol.for("gossip.shutdown.removers");
 
 /** The running shutdowns of all peers in this process. The last to finish exits the process. */
-const underWay = new Set<Promise<void>>();
+const runningShutdowns = new Set<Promise<void>>();
 const sharedListeners = new Map<NodeJS.Signals, SharedListener>();
 /**
  * The default SIGINT listener. If there are other listeners, it runs first and removes itself, so that they behave as
@@ -61,20 +61,20 @@ export function shutDownOnSignal(peer: PeerOrPromise, options: ShutdownOptions =
   // as signal-exit end the process if their listener is the only one.
   const onSignal = (signal: NodeJS.Signals): void => {
     if (monotonicMs() < echoUntilMs) return;
-    if (hasBegun) endBy(signal, exit);
+    if (hasBegun) exitWithSignal(signal, exit);
     hasBegun = true;
     // Save `process.exit` now, because the Next.js adapter replaces it during the shutdown.
     ({ exit } = process);
     if (signal === "SIGINT") echoUntilMs = monotonicMs() + ECHO_MS;
-    if (underWay.size === 0) {
+    if (runningShutdowns.size === 0) {
       process.on("uncaughtException", ignoreEndedWait);
       dropRepeat(signal);
     }
     const ending = shutdown.run(requests).finally(() => {
-      underWay.delete(ending);
-      if (underWay.size === 0) endBy(signal, exit);
+      runningShutdowns.delete(ending);
+      if (runningShutdowns.size === 0) exitWithSignal(signal, exit);
     });
-    underWay.add(ending);
+    runningShutdowns.add(ending);
   };
   const listeners = [...new Set(signals)].map(listenerFor);
   if (options.signals === undefined) listeners.push(defaultInterrupt);
@@ -155,7 +155,7 @@ function ignoreEndedWait(error: unknown): void {
  * Runs the `exit` listeners, and then kills the process with the signal. PID 1 cannot be killed that way, and exits
  * with 128 plus the signal number.
  */
-function endBy(signal: NodeJS.Signals, exit: typeof process.exit): never {
+function exitWithSignal(signal: NodeJS.Signals, exit: typeof process.exit): never {
   expectedRepeat = undefined;
   process.once("exit", () => {
     process.removeAllListeners(signal);

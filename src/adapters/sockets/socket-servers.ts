@@ -107,7 +107,7 @@ export class SocketServers {
   }
 
   /** Resolves with the addresses of the other servers that have the namespace `name`. */
-  async having(name: string): Promise<Set<string>> {
+  async serversWith(name: string): Promise<Set<string>> {
     const peer = this.#peer;
     if (peer.isEnding) return new Set();
     const having = new Set(this.#namespaces.ownersOf(keyOf(name)));
@@ -206,11 +206,11 @@ export class SocketServers {
       peer.handle(RESPONSE, {}, (piece, { from }) => this.#onResponses(from, piece)),
       this.#namespaces.observe((key, owner, value) => {
         if (value === undefined) this.#receivers.get(key)?.onGone(owner);
-        else if (owner !== peer.address) this.#greet();
+        else if (owner !== peer.address) this.#warmUpTopic();
       }),
     ];
     this.#host.setShared(LATEST, this);
-    if (!this.#namespaces.isEmpty()) this.#greet();
+    if (!this.#namespaces.isEmpty()) this.#warmUpTopic();
     this.#open = new AbortController();
     const { signal } = this.#open;
     signal.addEventListener("abort", () => {
@@ -234,7 +234,7 @@ export class SocketServers {
    * Sends an empty message. A new peer's first message waits for a confirmation from all members, and this spares the
    * first real emit that delay.
    */
-  #greet(): void {
+  #warmUpTopic(): void {
     if (this.#hasGreeted) return;
     this.#hasGreeted = true;
     queueMicrotask(() => void this.#topic.send(NOTHING).catch(() => {}));

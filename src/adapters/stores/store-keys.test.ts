@@ -1,11 +1,11 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
-import { fittingKey, hashOf } from "./store-keys.js";
+import { hashOf, toStoreKey } from "./store-keys.js";
 
 test("truncates a long key to well-formed text, even if the cut splits a surrogate pair", () => {
   const key = `\ufeff${"😀".repeat(1_000)}`;
-  expect(fittingKey(key)).toBe(`\ufeff${"😀".repeat(149)}\ufffd#${hashOf(key)}`);
+  expect(toStoreKey(key)).toBe(`\ufeff${"😀".repeat(149)}\ufffd#${hashOf(key)}`);
 });
 
 test("a shortened key does not keep the original key in memory", () => {
@@ -16,6 +16,6 @@ test("a shortened key does not keep the original key in memory", () => {
   };
   const length = 100_000;
   const before = heapBytes();
-  const keys = Array.from({ length: 200 }, (_, index) => fittingKey(`${index}`.padEnd(length)));
+  const keys = Array.from({ length: 200 }, (_, index) => toStoreKey(`${index}`.padEnd(length)));
   expect((heapBytes() - before) / keys.length).toBeLessThan(length / 2);
 });

@@ -8,7 +8,7 @@ import { nextTick } from "../../base/platform-timers.js";
  * Returns a valid store key for any string. A library's key may be a whole URL or query, so a long key is truncated and
  * its hash is appended.
  */
-export function fittingKey(given: string): string {
+export function toStoreKey(given: string): string {
   // The key may not be a string: libraries pass on whatever the application's key function returns.
   const key = String(given);
   // Fast path: a UTF-16 code unit takes at most three bytes in UTF-8.

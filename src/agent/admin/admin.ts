@@ -86,7 +86,7 @@ export class Admin implements AsyncDisposable {
       tls?.close();
       shutdown.abort();
       await events.close();
-      logger.tellRepeats?.();
+      logger.flushRepeats?.();
     };
     try {
       const address = await port.listen(options.address);

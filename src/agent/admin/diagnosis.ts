@@ -13,7 +13,7 @@ import { type DiagnoseResponse, DiagnoseResponseSchema } from "../gen/gossip/adm
 import { type Examination, findingsOf } from "./findings.js";
 import { isWithoutHandler, MAX_EXAMINED, NUMBER } from "./member-reports.js";
 import { listStores } from "./store-list.js";
-import { memoryLimitsOf, roomFindings, workFindings } from "./work-findings.js";
+import { capacityFindings, memoryLimitsOf, workFindings } from "./work-findings.js";
 
 const MAX_AT_ONCE = 128;
 const TIMEOUT_MS = 12_000;
@@ -82,7 +82,7 @@ export class Diagnosis {
     });
     for (const [subject, finding] of workFindings(this.#peer))
       if (before.has(subject)) findings.push(finding);
-    findings.push(...roomFindings(this.#peer, stores));
+    findings.push(...capacityFindings(this.#peer, stores));
     findings.sort((a, b) => a.severity.localeCompare(b.severity));
     return create(DiagnoseResponseSchema, {
       findings,

@@ -16,7 +16,7 @@ const COARSE_PERIOD_MS = 10_000;
 /** An hour of coarse samples. */
 const MAX_COARSE_SAMPLES = 360;
 /** How long a client counts as watching after its last request. */
-const LOOKING_MS = 5_000;
+const WATCHING_MS = 5_000;
 
 interface FigureSample {
   readonly atMs: number;
@@ -24,10 +24,10 @@ interface FigureSample {
 }
 
 /** Reads the current figures. Figures that need continuous measurement are read only while a client is watching. */
-type ReadFigures = (isLookedAt: boolean) => readonly number[];
+type ReadFigures = (isWatched: boolean) => readonly number[];
 
 /** Past samples, oldest first, and the cursor to resume from. */
-export interface ToldSamples {
+export interface SamplePage {
   readonly samples: readonly FigureSample[];
   readonly cursor: string;
 }
@@ -45,7 +45,7 @@ export class FigureHistory {
   #takenAtMs = Number.NEGATIVE_INFINITY;
   #coarseAtMs = Number.NEGATIVE_INFINITY;
   /** How many more samples to take at the fast rate. */
-  #looks = 0;
+  #fastSamplesLeft = 0;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(read: ReadFigures) {
@@ -59,7 +59,7 @@ export class FigureHistory {
   start(): void {
     clearTimeout(this.#timer);
     this.take(Date.now());
-    const periodMs = this.#looks > 0 ? SAMPLE_PERIOD_MS : COARSE_PERIOD_MS;
+    const periodMs = this.#fastSamplesLeft > 0 ? SAMPLE_PERIOD_MS : COARSE_PERIOD_MS;
     this.#timer = setTimeout(() => this.start(), periodMs).unref();
   }
 
@@ -76,16 +76,16 @@ export class FigureHistory {
     this.#takenAtMs = nowMs + this.#setBackMs;
     const isCoarse = this.#takenAtMs - this.#coarseAtMs > COARSE_PERIOD_MS - SAMPLE_PERIOD_MS / 2;
     if (isCoarse) this.#coarseAtMs = this.#takenAtMs;
-    const sample = { atMs: this.#takenAtMs, values: this.#read(this.#looks > 0) };
+    const sample = { atMs: this.#takenAtMs, values: this.#read(this.#fastSamplesLeft > 0) };
     if (isCoarse) this.#coarse.append(sample);
     this.#latest.append(sample);
-    this.#looks = Math.max(0, this.#looks - 1);
+    this.#fastSamplesLeft = Math.max(0, this.#fastSamplesLeft - 1);
   }
 
   /** Returns the samples after `cursor`, or all samples if the cursor is empty, too old, or from another agent. */
-  since(cursor: string): ToldSamples {
-    const wasIdle = this.#looks === 0;
-    this.#looks = LOOKING_MS / SAMPLE_PERIOD_MS;
+  since(cursor: string): SamplePage {
+    const wasIdle = this.#fastSamplesLeft === 0;
+    this.#fastSamplesLeft = WATCHING_MS / SAMPLE_PERIOD_MS;
     if (wasIdle && this.#timer !== undefined) this.start();
     const log = this.#latest;
     const position = log.positionOf(cursor) ?? -1;

@@ -80,7 +80,7 @@ export class HttpServers {
     forgetOnceClosed(session);
     session.on("stream", (stream, headers) => {
       calls += 1;
-      endInTime(stream, requestTimeoutMs, headers[":path"] === HANDLE_PATH);
+      enforceRequestTimeout(stream, requestTimeoutMs, headers[":path"] === HANDLE_PATH);
       stream.once("close", () => {
         calls -= 1;
       });
@@ -92,7 +92,11 @@ export class HttpServers {
 }
 
 /** Enforces the request timeout on HTTP/2, because Node enforces it only on HTTP/1.1. */
-function endInTime(stream: ServerHttp2Stream, timeoutMs: number, isHandler: boolean): void {
+function enforceRequestTimeout(
+  stream: ServerHttp2Stream,
+  timeoutMs: number,
+  isHandler: boolean,
+): void {
   if (stream.endAfterHeaders) return;
   const timer = setTimeout(() => {
     // Exempt a `Handle` stream while the agent is serving it: its client keeps the request open to send answers.

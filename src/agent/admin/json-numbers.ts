@@ -2,7 +2,7 @@
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { UniversalServerRequest } from "@connectrpc/connect/protocol";
-import { isInPieces } from "./request-bodies.js";
+import { isStreamedBody } from "./request-bodies.js";
 
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.eE+-]*/g;
 
@@ -32,7 +32,7 @@ export function refusingChangedNumbers(call: UniversalServerRequest): UniversalS
   const { body, header } = call;
   const [type = ""] = (header.get("content-type") ?? "").split(";");
   const offset = JSON_OFFSETS.get(type.trim().toLowerCase());
-  return offset === undefined || !isInPieces(body)
+  return offset === undefined || !isStreamedBody(body)
     ? call
     : { ...call, body: checked(body, offset) };
 }

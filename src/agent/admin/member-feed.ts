@@ -148,7 +148,7 @@ export class MemberFeed {
 /** Applies one client's filter, and remembers which members that client has been sent. */
 class Selection {
   readonly #isPicked: ((member: MemberDetail) => boolean) | undefined;
-  readonly #told = new Set<string>();
+  readonly #sentAddresses = new Set<string>();
 
   constructor(isPicked: ((member: MemberDetail) => boolean) | undefined) {
     this.#isPicked = isPicked;
@@ -157,7 +157,7 @@ class Selection {
   takes(member: MemberDetail): boolean {
     if (this.#isPicked === undefined) return true;
     const isPicked = this.#isPicked(member);
-    if (isPicked) this.#told.add(member.address);
+    if (isPicked) this.#sentAddresses.add(member.address);
     return isPicked;
   }
 
@@ -166,7 +166,7 @@ class Selection {
    * know any member.
    */
   drops(address: string): boolean {
-    return this.#isPicked === undefined || this.#told.delete(address);
+    return this.#isPicked === undefined || this.#sentAddresses.delete(address);
   }
 }
 

@@ -38,7 +38,7 @@ import {
   MemberStatus as WireStatus,
   type MetadataValue as WireValue,
 } from "../gen/gossip/admin/v1/admin_pb.js";
-import type { ToldSamples } from "./figure-history.js";
+import type { SamplePage } from "./figure-history.js";
 import { namedFigures } from "./kept-figures.js";
 import { stepText } from "./step-text.js";
 
@@ -143,7 +143,7 @@ export function stepMessage(step: ExplainedStep): Step {
   });
 }
 
-export function historyMessage({ samples, cursor }: ToldSamples): GetStatsHistoryResponse {
+export function historyMessage({ samples, cursor }: SamplePage): GetStatsHistoryResponse {
   return create(GetStatsHistoryResponseSchema, {
     samples: samples.map(({ atMs, values }) => {
       return { at: timestampOf(atMs), figures: namedFigures(values) };

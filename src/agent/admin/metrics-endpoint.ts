@@ -10,7 +10,7 @@ import { sendBody } from "./responses.js";
 const PATH = "/metrics";
 
 /** How long the text is cached for all scrapes. */
-const KEPT_MS = 1_000;
+const CACHE_TTL_MS = 1_000;
 
 /** Returns the responder for `/metrics`. It collects the metrics at most once per second. */
 export function metricsEndpoint(peer: Peer): Responder {
@@ -19,7 +19,7 @@ export function metricsEndpoint(peer: Peer): Responder {
   let readAtMs = Number.NEGATIVE_INFINITY;
   const answer = async (response: AdminResponse): Promise<void> => {
     const now = monotonicMs();
-    if (text === undefined || now - readAtMs >= KEPT_MS) {
+    if (text === undefined || now - readAtMs >= CACHE_TTL_MS) {
       readAtMs = now;
       text = registry.metrics();
     }

@@ -28,7 +28,7 @@ export class OpenCalls {
    * there are too many calls.
    */
   begin({ socket }: AdminRequest, response: AdminResponse): (() => void) | undefined {
-    if (this.#calls.size >= this.#limits.maxCalls && !this.#letGoUnread()) return undefined;
+    if (this.#calls.size >= this.#limits.maxCalls && !this.#evictUnread()) return undefined;
     const call: OpenCall = { response, connection: connectionName(socket), isAnswered: false };
     this.#calls.add(call);
     let timer: NodeJS.Timeout | undefined;
@@ -50,7 +50,7 @@ export class OpenCalls {
     return busy;
   }
 
-  #letGoUnread(): boolean {
+  #evictUnread(): boolean {
     for (const call of this.#calls) {
       if (!call.isAnswered) continue;
       this.#calls.delete(call);

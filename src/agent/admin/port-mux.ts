@@ -55,7 +55,7 @@ export class PortMux {
         socket.destroy();
         return acceptance.onFailed(`the admin service cannot be loaded: ${thrownText(error)}`);
       }
-      if (this.#sockets.size < limits.maxConnections || this.#letGoIdle(calls)) {
+      if (this.#sockets.size < limits.maxConnections || this.#evictIdle(calls)) {
         return this.#onConnection(socket);
       }
       socket.destroy();
@@ -105,7 +105,7 @@ export class PortMux {
    * Closes the oldest idle connection to free a slot; its client can reconnect. Returns false if all connections are
    * busy.
    */
-  #letGoIdle(calls: OpenCalls): boolean {
+  #evictIdle(calls: OpenCalls): boolean {
     const busy = calls.busyConnections();
     for (const socket of this.#sockets) {
       if (busy.has(connectionName(socket))) continue;

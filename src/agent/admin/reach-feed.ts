@@ -19,7 +19,7 @@ const ASK_TIMEOUT_MS = 2_000;
 const ROUND_PERIOD_MS = 2_000;
 
 /** The longest time that a round-trip measurement may wait for the rate limit. */
-const LONGEST_TURN_MS = 2_000;
+const MAX_RATE_LIMIT_WAIT_MS = 2_000;
 
 /** A request name without a handler: the "no-handler" reply is enough to time a round trip. */
 const NOTHING = "gossip.nothing";
@@ -60,11 +60,11 @@ export class ReachFeed {
    */
   async roundTrip(address: string): Promise<number> {
     // Bound the backlog, because a caller that disconnects still uses its slot in the rate limit.
-    if (this.#nextAskAtMs - monotonicMs() > LONGEST_TURN_MS) {
+    if (this.#nextAskAtMs - monotonicMs() > MAX_RATE_LIMIT_WAIT_MS) {
       const message = `too many members are being asked (maxReachAsksPerSecond is ${this.#limits.maxReachAsksPerSecond}): try again`;
       throw new ConnectError(message, Code.ResourceExhausted);
     }
-    await this.#turn();
+    await this.#waitForRateLimit();
     // The first request is not timed, because it may open the link, which then stays open for a while.
     await this.#answer(address);
     const askedAtMs = monotonicMs();
@@ -105,7 +105,7 @@ export class ReachFeed {
 
   async #ask(address: string, signal: AbortSignal): Promise<Reach> {
     if (address === this.#peer.address) return { address, links: this.#peer.links() };
-    await this.#turn(signal);
+    await this.#waitForRateLimit(signal);
     try {
       return { address, links: await this.#peer.askLinks(address, { timeoutMs: ASK_TIMEOUT_MS }) };
     } catch {
@@ -115,7 +115,7 @@ export class ReachFeed {
   }
 
   /** Waits until the rate limit allows another request. */
-  async #turn(signal?: AbortSignal): Promise<void> {
+  async #waitForRateLimit(signal?: AbortSignal): Promise<void> {
     const now = monotonicMs();
     const at = Math.max(now, this.#nextAskAtMs);
     this.#nextAskAtMs = at + 1_000 / this.#limits.maxReachAsksPerSecond;

@@ -21,7 +21,7 @@ export class RequestBodies {
   ): Promise<UniversalServerResponse> {
     const held = { bytes: 0 };
     try {
-      const body = isInPieces(call.body) ? this.#each(call.body, held) : call.body;
+      const body = isStreamedBody(call.body) ? this.#each(call.body, held) : call.body;
       return await answer({ ...call, body });
     } finally {
       this.#bytes -= held.bytes;
@@ -47,7 +47,7 @@ export class RequestBodies {
   }
 }
 
-export function isInPieces(
+export function isStreamedBody(
   body: UniversalServerRequest["body"],
 ): body is AsyncIterable<Uint8Array> {
   return typeof body === "object" && body !== null && Symbol.asyncIterator in body;

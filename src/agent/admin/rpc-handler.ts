@@ -27,7 +27,7 @@ import { addToolServices } from "./tool-services.js";
 import type { WatcherSlots } from "./watcher-slots.js";
 
 /** The size limit of a read request, which holds only a filter or an address. */
-const MAX_QUESTION_BYTES = 262_144;
+const MAX_READ_REQUEST_BYTES = 262_144;
 
 export interface RpcHandlerParts {
   readonly methods: AdminMethods;
@@ -58,7 +58,7 @@ export class RpcHandler {
     this.#guard = guard;
     this.#callers = callers;
     this.#acting = new RequestBodies(limits.maxBodyBytes);
-    this.#reading = new RequestBodies(limits.maxBodyBytes / 4, MAX_QUESTION_BYTES);
+    this.#reading = new RequestBodies(limits.maxBodyBytes / 4, MAX_READ_REQUEST_BYTES);
     this.#subscribing = new RequestBodies(limits.maxBodyBytes / 4);
     this.#logger = logger;
     const router = createConnectRouter({
@@ -67,7 +67,7 @@ export class RpcHandler {
       jsonOptions: { ignoreUnknownFields: false },
       readMaxBytes: limits.maxRequestBytes,
       shutdownSignal,
-      interceptors: [telling(logger)],
+      interceptors: [errorInterceptor(logger)],
     });
     router.service(AdminService, methods);
     // Register the methods of the first release again, with lenient parsing. The later handler for a path wins.
@@ -153,7 +153,7 @@ function isAction({ parent, idempotency }: DescMethod): boolean {
 }
 
 /** Converts failures to protocol errors, and logs unexpected ones. */
-function telling(logger: Logger): Interceptor {
+function errorInterceptor(logger: Logger): Interceptor {
   const told = (error: unknown, method: string): ConnectError => {
     const failure = adminError(error);
     if (failure.code === Code.Internal) logger.error({ error, method }, "an admin call failed");
@@ -164,14 +164,17 @@ function telling(logger: Logger): Interceptor {
     try {
       const response = await next(request);
       if (!response.stream) return response;
-      return { ...response, message: tellingStream(response.message, (e) => told(e, method)) };
+      return {
+        ...response,
+        message: withConvertedErrors(response.message, (e) => told(e, method)),
+      };
     } catch (error) {
       throw told(error, method);
     }
   };
 }
 
-async function* tellingStream<T>(
+async function* withConvertedErrors<T>(
   stream: AsyncIterable<T>,
   told: (error: unknown) => ConnectError,
 ): AsyncGenerator<T> {

@@ -24,11 +24,11 @@ export function refuseCaller(
   // Close the connection, because any remaining body bytes would be parsed as the next request.
   response.setHeader("Connection", "close");
   // Drain first: a client that is still sending would hit a closed connection and never read the error.
-  letGo(request, () => answer(error, request, response, isLast));
+  drainBody(request, () => answer(error, request, response, isLast));
 }
 
 /** Discards the rest of a body, for at most `LINGER_MS`. */
-function letGo(request: AdminRequest, onEnd: () => void): void {
+function drainBody(request: AdminRequest, onEnd: () => void): void {
   const end = (): void => {
     clearTimeout(timer);
     request.off("end", end).off("close", end);

@@ -49,7 +49,7 @@ export function workFindings(peer: Peer): Map<string, Finding> {
  * Yields a finding for each member that is short of memory, and for the fullest holder of each nearly full store that
  * does not evict.
  */
-export function* roomFindings(
+export function* capacityFindings(
   peer: Pick<Peer, "detail">,
   stores: readonly StoreSummary[],
 ): Generator<Finding> {

@@ -27,7 +27,7 @@ import { storesCommand } from "./commands/stores.js";
 import { subscribeCommand } from "./commands/subscribe.js";
 import { topCommand } from "./commands/top.js";
 import { versionCommand } from "./commands/version.js";
-import { teach } from "./common/help.js";
+import { addHelp } from "./common/help.js";
 import { rootCommand } from "./common/root-command.js";
 import { demoCommand } from "./demo/demo.js";
 import { simulateCommand } from "./simulate/simulate.js";
@@ -82,7 +82,7 @@ function addCompletion(root: Command): void {
   tab(root, { completionCommandName: "completion" });
   const command = root.commands.find((known) => known.name() === "completion");
   if (command === undefined) return;
-  teach(command.description("print a script that completes commands and flags in a shell"), {
+  addHelp(command.description("print a script that completes commands and flags in a shell"), {
     examples: [
       ["source <(gossip completion bash)", "in ~/.bashrc"],
       ["source <(gossip completion zsh)", "in ~/.zshrc"],

@@ -1,6 +1,6 @@
 // The frame around the views: navigation, the agent's details, and its connection state.
 
-import { lookAtDiagnosis } from "./model/diagnosis.js";
+import { pollDiagnosis } from "./model/diagnosis.js";
 import { WHOLE_LIST } from "./model/member-list.js";
 import { route } from "./model/route.js";
 import { ActionDialogs } from "./parts/action-dialogs.js";
@@ -8,7 +8,7 @@ import { ConnectionBanner } from "./parts/connection-banner.js";
 import { JoinStateBanner } from "./parts/join-state-banner.js";
 import { Notices } from "./parts/notice.js";
 import { Sidebar } from "./parts/sidebar.js";
-import { useLooking } from "./parts/use-looking.js";
+import { useWhileVisible } from "./parts/use-looking.js";
 import { ChartsView } from "./views/charts-view.js";
 import { GraphView } from "./views/graph-view.js";
 import { MemberPage } from "./views/member-page.js";
@@ -23,7 +23,7 @@ import { TopicsView } from "./views/topics-view.js";
 
 /** The root component of the dashboard. */
 export function App() {
-  useLooking(lookAtDiagnosis);
+  useWhileVisible(pollDiagnosis);
   return (
     <>
       <button type="button" class="skip" onClick={skip}>

@@ -81,7 +81,7 @@ export class CallerAccounts {
     this.#limits = limits;
     this.#onHeldBack = onHeldBack;
     const shares = (limit: number, resource: SharedResource): CallerShares =>
-      new CallerShares(limit, (caller) => this.#note(caller, resource));
+      new CallerShares(limit, (caller) => this.#recordThrottled(caller, resource));
     this.inboundConnections = shares(limits.maxInboundConnections, "inboundConnections");
     this.inboundLinks = shares(Math.floor(limits.maxLinks * INBOUND_LINKS), "inboundLinks");
     this.unfinishedBytes = shares(limits.maxUnfinishedBytes, "unfinishedBytes");
@@ -95,7 +95,7 @@ export class CallerAccounts {
   /** Charges a caller for a request. Returns false if the request must not be answered. */
   takeRequest(caller: string, cost: number, now: number): boolean {
     const isTaken = this.#rates.requests.take(caller, cost, now);
-    if (!isTaken) this.#note(caller, "requests");
+    if (!isTaken) this.#recordThrottled(caller, "requests");
     return isTaken;
   }
 
@@ -105,7 +105,7 @@ export class CallerAccounts {
     return {
       isOpen: () => {
         const isOpen = inflatedBytes.isOpenTo(caller, now());
-        if (!isOpen) this.#note(caller, "inflatedBytes");
+        if (!isOpen) this.#recordThrottled(caller, "inflatedBytes");
         return isOpen;
       },
       onInflated: (bytes) => inflatedBytes.use(caller, bytes, now()),
@@ -134,7 +134,7 @@ export class CallerAccounts {
     return { ...this.#heldBack };
   }
 
-  #note(caller: string, resource: SharedResource): void {
+  #recordThrottled(caller: string, resource: SharedResource): void {
     this.#heldBack[resource] += 1;
     this.#onHeldBack(caller, resource);
   }

@@ -43,7 +43,7 @@ export class CallerShares {
     this.total += growth;
     if (held.holders.size === 0) this.#callers.delete(caller);
     else this.#callers.set(caller, held);
-    if (growth > 0) this.#takeBack();
+    if (growth > 0) this.#evictToLimit();
   }
 
   /**
@@ -57,25 +57,25 @@ export class CallerShares {
     const callers = Array.from(this.#callers).sort(([, a], [, b]) => b.amount - a.amount);
     for (const [name, { holders }] of callers) {
       const spare = Array.from(holders.keys()).find(({ isSpare }) => isSpare === true);
-      if (spare !== undefined) return this.#letGo(name, spare);
+      if (spare !== undefined) return this.#evict(name, spare);
     }
     const [name = "", heaviest] = callers[0] ?? [];
     const newest = Array.from(heaviest?.holders.keys() ?? []).at(-1);
     const own = this.#callers.get(caller)?.amount ?? 0;
     if (newest === undefined || (heaviest?.amount ?? 0) <= own + 1) return "none";
-    return this.#letGo(name, newest);
+    return this.#evict(name, newest);
   }
 
   /** While the total exceeds the limit, evicts the largest holder of the caller that holds the most. */
-  #takeBack(): void {
+  #evictToLimit(): void {
     while (this.total > this.limit) {
       const [name, caller] = largest(this.#callers, ({ amount }) => amount);
       const [holder] = largest(caller.holders, (amount) => amount);
-      this.#letGo(name, holder);
+      this.#evict(name, holder);
     }
   }
 
-  #letGo(caller: string, holder: Holder): "made" {
+  #evict(caller: string, holder: Holder): "made" {
     this.hold(holder, caller, 0);
     this.#onHeldBack(caller);
     holder.letGo();

@@ -85,7 +85,7 @@ export class LaneHash {
   #d = 0xc2b2_ae35 | 0;
 
   get lanes(): readonly [number, number, number, number] {
-    return [ended(this.#a), ended(this.#b), ended(this.#c), ended(this.#d)];
+    return [finalMix(this.#a), finalMix(this.#b), finalMix(this.#c), finalMix(this.#d)];
   }
 
   add(text: string): void {
@@ -117,14 +117,14 @@ export function hashText(text: string, seed: number): number {
   for (let index = 0; index < text.length; index += 1) {
     hash = mixed(hash, text.charCodeAt(index));
   }
-  return ended(hash);
+  return finalMix(hash);
 }
 
 /** Returns the same hash as {@link hashText} would for these bytes read as Latin-1 text. */
 export function hashBytes(bytes: Uint8Array, start: number, end: number, seed: number): number {
   let hash = seed | 0;
   for (let index = start; index < end; index += 1) hash = mixed(hash, bytes[index] as number);
-  return ended(hash);
+  return finalMix(hash);
 }
 
 function mixed(before: number, unit: number): number {
@@ -132,7 +132,7 @@ function mixed(before: number, unit: number): number {
   return hash ^ (hash >>> 15);
 }
 
-function ended(before: number): number {
+function finalMix(before: number): number {
   const hash = Math.imul(before ^ (before >>> 13), 0xc2b2_ae35);
   return (hash ^ (hash >>> 16)) >>> 0;
 }

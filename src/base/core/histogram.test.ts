@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { addedUp, Histogram } from "./histogram.js";
+import { Histogram, mergeHistograms } from "./histogram.js";
 
 test("counts a duration in the first bucket whose upper bound it does not exceed", () => {
   const histogram = new Histogram([1, 10]);
@@ -31,7 +31,7 @@ test("the sum of two histograms equals one histogram of all their durations", ()
       for (const duration of some) one.add(duration);
       for (const duration of others) other.add(duration);
       for (const duration of [...some, ...others]) all.add(duration);
-      expect(addedUp(one.figures, other.figures)).toEqual(all.figures);
+      expect(mergeHistograms(one.figures, other.figures)).toEqual(all.figures);
     }),
   );
 });

@@ -53,7 +53,7 @@ export class Histogram {
 }
 
 /** Merges the snapshots of two histograms that have the same bucket bounds. */
-export function addedUp(a: HistogramFigures, b: HistogramFigures): HistogramFigures {
+export function mergeHistograms(a: HistogramFigures, b: HistogramFigures): HistogramFigures {
   return {
     boundsMs: a.boundsMs,
     counts: a.counts.map((count, bucket) => count + (b.counts[bucket] ?? 0)),

@@ -5,7 +5,7 @@ import type { BackoffRange, Timing } from "./shared-timing.js";
 
 /** The durations that the native core works with, in milliseconds. */
 export interface NativeTiming {
-  /** The base period of the exchange schedule. See `TURN_PERIODS`. */
+  /** The base period of the exchange schedule. See `PROBE_INTERVAL_PERIODS`. */
   readonly pingPeriodMs: number;
   /** How long to wait for the answer to a probe. The timeout is extended while this peer's local health is poor. */
   readonly probeTimeoutMs: number;
@@ -150,7 +150,7 @@ export const REJOIN_BACKOFF_BASE_MS = 10_000;
  * The rejoin backoff after the first failure, for a member that has detected that its own network connection is
  * unreliable.
  */
-export const BAD_LINE_REJOIN_MS = 3_000;
+export const BAD_NETWORK_REJOIN_MS = 3_000;
 export const MAX_REJOIN_BACKOFF_MS = 300_000;
 /** The timeout for reconciling two member lists that differ. */
 export const DIFFERENCE_TIMEOUT_MS = 10_000;
@@ -204,7 +204,7 @@ export const UNPROVEN_RETENTION_MS = 10 * 60_000;
 export const SAME_CLOCK_MS = 60 * 60_000;
 
 /** The minimum interval between a peer's refutations of another process that claims the same address. */
-export const RISE_PERIOD_MS = 500;
+export const REFUTATION_INTERVAL_MS = 500;
 /**
  * An address conflict that occurs within this time of the last refutation counts as part of the same series of
  * conflicts.
@@ -221,7 +221,7 @@ export const LONGEST_ADDRESS_CHECK_MS = 5 * 60_000;
  * A change to a member's info that is reverted within this time counts as refuted. This is long enough because the
  * member receives the change at once, and may refute twice per second.
  */
-export const TAKEN_BACK_MS = 2_000;
+export const REVERT_WINDOW_MS = 2_000;
 /**
  * If a member's info is reverted repeatedly within this window, the info counts as disputed: another peer may be
  * forging it.
@@ -243,10 +243,10 @@ export const CANDIDATE_REDIAL_MS = 5_000;
 
 /**
  * The minimum interval between our answers to one link's requests for our list of links. We send such requests at most
- * half as often (`LINKS_ASKED_PERIOD_MS`).
+ * half as often (`LINKS_REQUEST_INTERVAL_MS`).
  */
-export const LINKS_TOLD_PERIOD_MS = 100;
-export const LINKS_ASKED_PERIOD_MS = 2 * LINKS_TOLD_PERIOD_MS;
+export const LINKS_ANSWER_INTERVAL_MS = 100;
+export const LINKS_REQUEST_INTERVAL_MS = 2 * LINKS_ANSWER_INTERVAL_MS;
 
 /** How long a quality check waits for results after its last probe. */
 export const QUALITY_CHECK_END_MS = 5_000;
@@ -258,7 +258,7 @@ export const ISOLATION_PAUSE_MS = 4_000;
  * The interval, in ping periods, at which a member is probed by one of its watchers, which probe it in rotation. It
  * must be below 2, because a peer that has received nothing for two periods suspects its own network.
  */
-export const TURN_PERIODS = 1.9;
+export const PROBE_INTERVAL_PERIODS = 1.9;
 
 /**
  * For this many ping periods after a member has failed or left, a peer allows for the possibility that another member

@@ -24,7 +24,7 @@ export function thrownCode(thrown: unknown): string | undefined {
 }
 
 /** Rethrows the error, unless it means that a file or its directory does not exist. */
-export function unlessMissing(error: unknown): undefined {
+export function rethrowUnlessMissing(error: unknown): undefined {
   if (!["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "")) throw error;
 }
 

@@ -13,10 +13,10 @@ const MAX_SLOTS = 2 ** 15;
 const SLOTS_EACH = 16;
 
 /** An unused value is evicted after at least this many lookups, and at most twice as many. */
-const FORGOTTEN_AFTER = 2 ** 12;
+const EVICT_AFTER_LOOKUPS = 2 ** 12;
 
 /** The size limits of a cache. */
-export interface MemoryBounds {
+export interface CacheBounds {
   /** The size of the largest message that is cached. Longer messages are decoded each time. */
   readonly maxBytesEach: number;
   /** The total size of all cached messages. */
@@ -24,7 +24,7 @@ export interface MemoryBounds {
 }
 
 /** A value and the bytes it was decoded from. */
-export interface Remembered<Value> {
+export interface CacheEntry<Value> {
   /** The encoded bytes as a string with one character per byte. A typed array would take 200 bytes more. */
   readonly bytes: string;
   readonly hash: number;
@@ -40,18 +40,18 @@ export interface Remembered<Value> {
 
 /** A bounded hash table with CLOCK eviction. On a collision, the new value evicts the old one. */
 export class DecodeCache<Value> {
-  readonly #bounds: MemoryBounds;
-  #slots: (Remembered<Value> | undefined)[] = newSlots(FIRST_SLOTS);
+  readonly #bounds: CacheBounds;
+  #slots: (CacheEntry<Value> | undefined)[] = newSlots(FIRST_SLOTS);
   #heldCount = 0;
   #heldBytes = 0;
   /** The clock hand: the next slot to consider for eviction. */
   #hand = 0;
   /**
-   * How many slots the hand still has to advance, multiplied by {@link FORGOTTEN_AFTER} to keep the count an integer.
+   * How many slots the hand still has to advance, multiplied by {@link EVICT_AFTER_LOOKUPS} to keep the count an integer.
    */
   #handDue = 0;
 
-  constructor(bounds: MemoryBounds) {
+  constructor(bounds: CacheBounds) {
     this.#bounds = bounds;
   }
 
@@ -60,9 +60,9 @@ export class DecodeCache<Value> {
     source: Uint8Array,
     start: number,
     end: number,
-    previous: Remembered<Value> | undefined,
-  ): Remembered<Value> | undefined {
-    this.#forgetUnused();
+    previous: CacheEntry<Value> | undefined,
+  ): CacheEntry<Value> | undefined {
+    this.#evictUnused();
     const guess = previous === undefined ? undefined : this.#slots[previous.nextSlot];
     if (guess !== undefined && sameBytes(guess.bytes, source, start, end)) {
       guess.isInUse = true;
@@ -83,8 +83,8 @@ export class DecodeCache<Value> {
     start: number,
     end: number,
     value: Value,
-    previous: Remembered<Value> | undefined,
-  ): Remembered<Value> | undefined {
+    previous: CacheEntry<Value> | undefined,
+  ): CacheEntry<Value> | undefined {
     if (end - start > this.#bounds.maxBytesEach) return undefined;
     if (SLOTS_EACH * this.#heldCount >= this.#slots.length) this.#grow();
     const hash = hashBytes(source, start, end);
@@ -104,13 +104,13 @@ export class DecodeCache<Value> {
   }
 
   /**
-   * Advances the CLOCK hand and evicts unused values, sweeping all slots once per {@link FORGOTTEN_AFTER} lookups.
+   * Advances the CLOCK hand and evicts unused values, sweeping all slots once per {@link EVICT_AFTER_LOOKUPS} lookups.
    * Eviction is eager because a rumor is looked up a few times and then never again.
    */
-  #forgetUnused(): void {
+  #evictUnused(): void {
     this.#handDue += this.#slots.length;
-    while (this.#handDue >= FORGOTTEN_AFTER) {
-      this.#handDue -= FORGOTTEN_AFTER;
+    while (this.#handDue >= EVICT_AFTER_LOOKUPS) {
+      this.#handDue -= EVICT_AFTER_LOOKUPS;
       const remembered = this.#slots[this.#hand];
       if (remembered?.isInUse === true) remembered.isInUse = false;
       else this.#empty(this.#hand);
@@ -118,7 +118,7 @@ export class DecodeCache<Value> {
     }
   }
 
-  #put(slot: number, remembered: Remembered<Value>): void {
+  #put(slot: number, remembered: CacheEntry<Value>): void {
     this.#empty(slot);
     this.#slots[slot] = remembered;
     this.#heldCount += 1;
@@ -171,8 +171,8 @@ export class DecodeCache<Value> {
   }
 }
 
-function newSlots<Value>(count: number): (Remembered<Value> | undefined)[] {
-  return new Array<Remembered<Value> | undefined>(count);
+function newSlots<Value>(count: number): (CacheEntry<Value> | undefined)[] {
+  return new Array<CacheEntry<Value> | undefined>(count);
 }
 
 function hashBytes(source: Uint8Array, start: number, end: number): number {

@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { describe, expect, it, vi } from "vitest";
 import { SILENT_LOGGER } from "../logger.js";
 import { decodeHeaders, encodeHeaders } from "./headers.js";
-import { checkCodec, jsonIn, payloadOf, sentValue } from "./payload-encoding.js";
+import { checkCodec, decodePayload, jsonIn, payloadOf } from "./payload-encoding.js";
 import type { StandardSchema } from "./standard-schema.js";
 
 const LIMIT = 1_000;
@@ -14,7 +14,7 @@ const invalid = (code: string, text: string) =>
 function sender(schema: StandardSchema | undefined) {
   const warn = vi.fn();
   const use = { subject: "the test", schema, logger: { ...SILENT_LOGGER, warn } };
-  return { warn, send: (value: unknown) => sentValue(payloadOf(value, LIMIT, undefined, use)) };
+  return { warn, send: (value: unknown) => decodePayload(payloadOf(value, LIMIT, undefined, use)) };
 }
 
 describe("JSON", () => {
@@ -89,12 +89,14 @@ describe("a codec", () => {
 
   it("round-trips values that JSON cannot represent", () => {
     const value = new Map([[1n, new Date(0)]]);
-    expect(sentValue(payloadOf(value, LIMIT, codec), codec)).toEqual(value);
+    expect(decodePayload(payloadOf(value, LIMIT, codec), codec)).toEqual(value);
   });
 
   it("causes an error if it throws, does not return bytes, or lacks encode and decode", () => {
     expect(() => payloadOf(() => {}, LIMIT, codec)).toThrow(invalid("INVALID_VALUE", "encode"));
-    expect(() => sentValue(payloadOf(1, LIMIT), codec)).toThrow(invalid("INVALID_VALUE", "decode"));
+    expect(() => decodePayload(payloadOf(1, LIMIT), codec)).toThrow(
+      invalid("INVALID_VALUE", "decode"),
+    );
     expect(() => payloadOf(1, LIMIT, { ...codec, encode: String as never })).toThrow("Uint8Array");
     expect(() => checkCodec(JSON as never)).toThrow(invalid("INVALID_OPTION", "encode and decode"));
   });

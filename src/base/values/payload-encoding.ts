@@ -86,7 +86,7 @@ export function borrowedPayloadOf(
 }
 
 /** Decodes a payload. Throws if it is malformed. */
-export function sentValue({ encoding, data, json }: BorrowedPayload, codec?: Codec): unknown {
+export function decodePayload({ encoding, data, json }: BorrowedPayload, codec?: Codec): unknown {
   if (encoding === "none") return undefined;
   if (codec !== undefined) return decoded(data, codec);
   return encoding === "bytes" ? data : JSON.parse(json ?? FROM_UTF8.decode(data));
@@ -114,7 +114,7 @@ export async function checkedValue(
   schema: StandardSchema,
   codec?: Codec,
 ): Promise<unknown> {
-  return outputOf(await validate(schema, sentValue(payload, codec)));
+  return outputOf(await validate(schema, decodePayload(payload, codec)));
 }
 
 /** @throws GossipError INVALID_VALUE with the schema's issues. */

@@ -13,7 +13,7 @@ import { type KindLogger, type Logger, warnOnce } from "../logger.js";
 import { isTooLong } from "../protobuf/utf8.js";
 import { quotingError } from "../refusals.js";
 import { typeText } from "../wrong-input.js";
-import { borrowedPayloadOf, type Codec, checkCodec, sentValue } from "./payload-encoding.js";
+import { borrowedPayloadOf, type Codec, checkCodec, decodePayload } from "./payload-encoding.js";
 import { checkSchema, issuesText, type StandardSchema, validate } from "./standard-schema.js";
 import { checkName } from "./value-options.js";
 
@@ -126,7 +126,7 @@ export class StateValues<Value> {
 
   #read(payload: Payload): unknown {
     if (this.#isBytes) return payload.data;
-    const value = sentValue(payload, this.#codec);
+    const value = decodePayload(payload, this.#codec);
     const result = this.#schema === undefined ? { value } : validate(this.#schema, value);
     if ("then" in result) {
       void kept(result);

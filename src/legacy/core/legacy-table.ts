@@ -54,7 +54,7 @@ export class LegacyTable {
    * Live members that have not answered since this machine slept or stalled. They are not advertised, because other
    * peers may have already forgotten them.
    */
-  readonly #unheard = new Set<string>();
+  readonly #unconfirmedAfterSleep = new Set<string>();
   readonly #sum = new RecordSum();
 
   constructor({ own, limits, onEvent, onRecordChange, base }: LegacyTableOptions) {
@@ -124,7 +124,7 @@ export class LegacyTable {
   /** Notes that the member answered us. */
   touch(address: string, now: number): void {
     if (this.live(address) === undefined) return;
-    this.#unheard.delete(address);
+    this.#unconfirmedAfterSleep.delete(address);
     this.rotation.touch(address, now);
   }
 
@@ -137,13 +137,13 @@ export class LegacyTable {
     if (forMs < AWAY_MS) return;
     for (const address of this.liveAddresses()) {
       const heardAtMs = this.rotation.lastContactMs(address) ?? Number.NEGATIVE_INFINITY;
-      if (heardAtMs < sinceMs) this.#unheard.add(address);
+      if (heardAtMs < sinceMs) this.#unconfirmedAfterSleep.add(address);
     }
   }
 
   withoutUnheard(records: readonly PeerRecord[]): readonly PeerRecord[] {
-    if (this.#unheard.size === 0) return records;
-    return records.filter(({ address }) => !this.#unheard.has(address));
+    if (this.#unconfirmedAfterSleep.size === 0) return records;
+    return records.filter(({ address }) => !this.#unconfirmedAfterSleep.has(address));
   }
 
   /** Picks a dead member uniformly at random. */
@@ -213,7 +213,7 @@ export class LegacyTable {
     this.#sum.subtract(before);
     this.#onRecordChange?.({ address, before, after: undefined, wasDead: false });
     this.rotation.remove(address);
-    this.#unheard.delete(address);
+    this.#unconfirmedAfterSleep.delete(address);
     entry.status = entry.saidToLeave ? "left" : "failed";
     entry.deadAtMs = now;
     this.#dead.set(address, entry);

@@ -7,7 +7,7 @@ export class Rotation {
   /** The time of each member's last answer, oldest first. */
   readonly #contacts = new Map<string, number>();
   /** The members that have never been contacted. */
-  readonly #untouched = new Set<string>();
+  readonly #neverContacted = new Set<string>();
   readonly #base: BaseRotation | undefined;
 
   /**
@@ -20,20 +20,20 @@ export class Rotation {
 
   /** Adds a member that was never contacted. It is chosen before all contacted members. */
   addUntouched(address: string): void {
-    if (!this.#contacts.has(address)) this.#untouched.add(address);
+    if (!this.#contacts.has(address)) this.#neverContacted.add(address);
   }
 
   /** Notes that the member answered our call. */
   touch(address: string, now: number): void {
     this.#base?.skip(address);
-    this.#untouched.delete(address);
+    this.#neverContacted.delete(address);
     this.#contacts.delete(address);
     this.#contacts.set(address, now);
   }
 
   remove(address: string): void {
     this.#base?.skip(address);
-    this.#untouched.delete(address);
+    this.#neverContacted.delete(address);
     this.#contacts.delete(address);
   }
 
@@ -43,7 +43,7 @@ export class Rotation {
 
   /** Returns the next member in the rotation for which `isBusy` is false. */
   next(isBusy: (address: string) => boolean): string | undefined {
-    for (const address of this.#untouched) if (!isBusy(address)) return address;
+    for (const address of this.#neverContacted) if (!isBusy(address)) return address;
     const fromBase = this.#base?.next(isBusy);
     if (fromBase !== undefined) return fromBase;
     for (const address of this.#contacts.keys()) if (!isBusy(address)) return address;

@@ -8,7 +8,7 @@ import { CLOCK_SLACK_MS } from "./sleep-watch.js";
 const CORRECTED_WITHIN_MS = 300_000;
 
 /** Keeps the loaded maps whose keys expire, for as long as the wall clock may still be corrected. */
-export class BootClock {
+export class StartupClockCorrection {
   readonly untilMs: number;
   /**
    * Set while the wall clock is behind the timestamp of a loaded entry. Entries that were written before this time

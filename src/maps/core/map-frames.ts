@@ -79,7 +79,7 @@ export function sizeOf({ key, value }: Pick<MapEntry, "key" | "value">): number 
 }
 
 /** Converts a map id to a string that can be used as a lookup key. */
-export function textOf({ name, lifetimeMs }: MapId): string {
+export function mapIdKey({ name, lifetimeMs }: MapId): string {
   return `${lifetimeMs}:${name}`;
 }
 

@@ -11,9 +11,9 @@ import {
   type MapFrame,
   type MapHead,
   type MapId,
+  mapIdKey,
   pagesOf,
   sizeOf,
-  textOf,
 } from "./map-frames.js";
 import type { MapStore } from "./map-store.js";
 import { HEAD_BYTES, type MapTable, TABLE_BYTES } from "./map-table.js";
@@ -82,7 +82,7 @@ export class MapLink extends ReplicaLink<Fetch> {
    * The offers that {@link hasSupplied} waits for. At first this is the marker. Once the marker is answered, it is the
    * offers that were still outstanding at that time.
    */
-  #owed: Set<Offer> | undefined;
+  #awaitedOffers: Set<Offer> | undefined;
   #lastFetch: Fetch | undefined;
   #askedBytes = 0;
   #unansweredBytes = 0;
@@ -104,11 +104,11 @@ export class MapLink extends ReplicaLink<Fetch> {
    * while fetching is paused because a map exceeded the size limit.
    */
   hasSupplied(now: number): boolean {
-    if (this.#owed === undefined) {
-      this.#owed = new Set([this.#marker]);
+    if (this.#awaitedOffers === undefined) {
+      this.#awaitedOffers = new Set([this.#marker]);
       this.#unchecked.add(this.#marker);
     }
-    return this.#owed.size === 0 || now < this.pausedUntilMs;
+    return this.#awaitedOffers.size === 0 || now < this.pausedUntilMs;
   }
 
   /**
@@ -123,13 +123,13 @@ export class MapLink extends ReplicaLink<Fetch> {
   }
 
   onOffer(id: MapId, heads: readonly MapHead[]): void {
-    const known = this.#offers.get(textOf(id));
+    const known = this.#offers.get(mapIdKey(id));
     const offer = known ?? { id, seqs: new Map<number, number>() };
     if (this.#offeredBytes > MAX_OFFERED_BYTES) return this.#context.onRefused(id);
     const countBefore = offer.seqs.size;
     for (const { writer, seq } of heads) offer.seqs.set(writer, seq);
     this.#offeredBytes += HEAD_BYTES * (offer.seqs.size - countBefore) + (known ? 0 : TABLE_BYTES);
-    this.#offers.set(textOf(id), offer);
+    this.#offers.set(mapIdKey(id), offer);
     const table = this.#context.store.get(id);
     const isAhead = heads.some(({ writer, seq }) => seq > (table?.seqOf(writer) ?? 0));
     if (isAhead || table?.unsureBeforeMs !== undefined) this.#unchecked.add(offer);
@@ -153,14 +153,14 @@ export class MapLink extends ReplicaLink<Fetch> {
       const isHeldBack = this.#lastFetch?.offer.wasDropped === true;
       if (isHeldBack || this.#askedBytes >= MAX_ASKED_BYTES) return;
       const { id, seqs } = offer;
-      const text = textOf(id);
+      const text = mapIdKey(id);
       if (this.fetches.has(text) || (offer !== this.#marker && isBusy(text))) continue;
       this.#unchecked.delete(offer);
       const table = this.#context.store.get(id);
       const isAhead = [...seqs].some(([writer, seq]) => seq > (table?.seqOf(writer) ?? 0));
       const isWhole = table?.unsureBeforeMs !== undefined;
       if (!isAhead && !isWhole && offer !== this.#marker) {
-        if (this.#owed?.delete(offer)) this.#context.onProgress();
+        if (this.#awaitedOffers?.delete(offer)) this.#context.onProgress();
         continue;
       }
       // Omitting some of our heads is safe: the remote peer then just resends those writers' entries.
@@ -185,7 +185,7 @@ export class MapLink extends ReplicaLink<Fetch> {
   /** Adds a page to its pending fetch. Returns the complete delta when the last page has arrived. */
   onPage(page: MapFrame, now: number): Fetch | undefined {
     const { id, heads, entries } = page;
-    const fetch = this.fetches.get(textOf(id));
+    const fetch = this.fetches.get(mapIdKey(id));
     if (fetch === undefined) return undefined;
     this.onAnswered(now);
     for (const earlier of this.fetches.values()) {
@@ -204,14 +204,14 @@ export class MapLink extends ReplicaLink<Fetch> {
     if (isTooLarge) return void this.refuse(id, now);
     if (fetch.offer === this.#marker) {
       const fetched = Array.from(this.fetches.values(), ({ offer }) => offer);
-      this.#owed = new Set([...this.#unchecked, ...fetched]);
-    } else this.#owed?.delete(fetch.offer);
+      this.#awaitedOffers = new Set([...this.#unchecked, ...fetched]);
+    } else this.#awaitedOffers?.delete(fetch.offer);
     return fetch;
   }
 
   /** Abandons a transfer that exceeds the size limit, and schedules a retry after a pause. */
   refuse(id: MapId, now: number): void {
-    const offer = this.#offers.get(textOf(id));
+    const offer = this.#offers.get(mapIdKey(id));
     if (offer !== undefined) this.#unchecked.add(offer);
     this.pausedUntilMs = now + REFUSED_MS;
     this.#context.onRefused(id);
@@ -256,7 +256,7 @@ export class MapLink extends ReplicaLink<Fetch> {
   }
 
   #endFetch({ id, askedBytes }: Fetch): void {
-    this.fetches.delete(textOf(id));
+    this.fetches.delete(mapIdKey(id));
     this.#askedBytes -= askedBytes;
     if (this.fetches.size === 0) this.#lastFetch = undefined;
   }

@@ -3,7 +3,7 @@
 
 import { GossipError } from "../../base/core/errors.js";
 import { DEFAULT_LIMITS } from "../../base/core/limits.js";
-import { type MapDelta, type MapEntry, type MapId, sizeOf, textOf } from "./map-frames.js";
+import { type MapDelta, type MapEntry, type MapId, mapIdKey, sizeOf } from "./map-frames.js";
 import { HEAD_BYTES, MapTable, TABLE_BYTES } from "./map-table.js";
 
 /** Local writes may fill all maps together up to this multiple of the limit for a single map. */
@@ -29,7 +29,7 @@ export interface MapStoreContext {
 
 /** The map tables of one peer. */
 export class MapStore {
-  /** The tables, keyed by the {@link textOf} of their id. */
+  /** The tables, keyed by the {@link mapIdKey} of their id. */
   readonly tables = new Map<string, MapTable>();
   /** The hard limit on the size of all maps together, up to which replicated entries are accepted. */
   readonly maxBytes: number;
@@ -47,7 +47,7 @@ export class MapStore {
   }
 
   get(id: MapId): MapTable | undefined {
-    return this.tables.get(textOf(id));
+    return this.tables.get(mapIdKey(id));
   }
 
   /**
@@ -135,7 +135,7 @@ export class MapStore {
       },
       onChanged: (key) => this.#listener.onChanged(table, key),
     });
-    this.tables.set(textOf(id), table);
+    this.tables.set(mapIdKey(id), table);
     this.byteLength += TABLE_BYTES;
     this.#listener.onCreated(id);
     return table;

@@ -13,8 +13,8 @@ import {
   type MapEntry,
   type MapHead,
   type MapId,
+  mapIdKey,
   sizeOf,
-  textOf,
 } from "./map-frames.js";
 
 /**
@@ -78,7 +78,7 @@ export class MapTable {
 
   constructor(id: MapId, ownWriter: number, listener: TableListener) {
     this.id = id;
-    this.text = textOf(id);
+    this.text = mapIdKey(id);
     this.ownWriter = ownWriter;
     this.#listener = listener;
   }
@@ -163,7 +163,7 @@ export class MapTable {
       const order = held === undefined ? 1 : compare(told, held);
       if (told.seq > this.seqOf(told.writer) || order < 0) continue;
       const isAged = this.id.lifetimeMs === 0 || told.writtenAtMs !== undefined;
-      const entry = isAged ? told : dated(told, now - Math.max(0, wallMs - told.ms));
+      const entry = isAged ? told : withWriteTime(told, now - Math.max(0, wallMs - told.ms));
       if (order > 0 && this.#expiryOf(entry) > now) this.#put(entry, held);
       else if (order === 0 && held !== undefined && told.writtenAtMs !== undefined) {
         this.#setWrittenAt(held, told.writtenAtMs);
@@ -264,7 +264,10 @@ export class MapTable {
  * Copies an entry with a write time. The fields are listed explicitly, because an object built with spread syntax takes
  * more memory.
  */
-function dated({ key, value, ms, counter, writer, seq }: MapEntry, writtenAtMs: number): MapEntry {
+function withWriteTime(
+  { key, value, ms, counter, writer, seq }: MapEntry,
+  writtenAtMs: number,
+): MapEntry {
   return { key, value, ms, counter, writer, seq, writtenAtMs };
 }
 

@@ -12,15 +12,15 @@ import type {
   ServiceFacts,
   ServiceFrames,
 } from "../../mesh/core/service.js";
-import { BootClock } from "./boot-clock.js";
+import { StartupClockCorrection } from "./boot-clock.js";
 import {
   type MapDelta,
   type MapEntry,
   type MapFrame,
   type MapId,
+  mapIdKey,
   PAGE_BYTES,
   sizeOf,
-  textOf,
 } from "./map-frames.js";
 import { type Fetch, MapLink } from "./map-link.js";
 import type { StoreListener } from "./map-store.js";
@@ -63,14 +63,14 @@ export class Maps implements Service<MapFrame> {
   #pruneAtMs = 0;
   #pagesTaken = 0;
   #isAwaited = false;
-  #boot: BootClock | undefined;
+  #startupClock: StartupClockCorrection | undefined;
 
   readonly frames: ServiceFrames<MapFrame> = {
     "map-heads": this.#handler((link, { id, heads }) => link.onOffer(id, heads)),
     "map-push": this.#handler((link, frame, now, lateMs) => {
       // Treat a push that seems late as an announcement, and fetch its entries. Only a fetch's round trip shows whether
       // the frame was delayed or the sender's clock was paused.
-      const isLate = this.#date(frame, lateMs, now) > CLOCK_SLACK_MS;
+      const isLate = this.#convertWriteTimes(frame, lateMs, now) > CLOCK_SLACK_MS;
       if (isLate) link.onOffer(frame.id, frame.heads);
       else this.#onPush(link, frame, now);
     }),
@@ -80,8 +80,8 @@ export class Maps implements Service<MapFrame> {
       link.onPageTaken(now);
     }),
     "map-page": this.#handler((link, frame, now, lateMs) => {
-      const askedAtMs = link.fetches.get(textOf(frame.id))?.askedAtMs ?? now;
-      this.#date(frame, Math.min(lateMs, now - askedAtMs), now);
+      const askedAtMs = link.fetches.get(mapIdKey(frame.id))?.askedAtMs ?? now;
+      this.#convertWriteTimes(frame, Math.min(lateMs, now - askedAtMs), now);
       const delta = link.onPage(frame, now);
       if (delta !== undefined) this.#onFetched(link, delta, now);
     }),
@@ -125,10 +125,10 @@ export class Maps implements Service<MapFrame> {
   load(saved: readonly MapDelta[], now: number): boolean {
     const expiring = saved.filter(({ id }) => id.lifetimeMs > 0);
     if (expiring.length > 0) {
-      this.#boot = new BootClock(expiring, this.#wallMs(now), now);
+      this.#startupClock = new StartupClockCorrection(expiring, this.#wallMs(now), now);
       // Postpone pruning while the clock may still be corrected, so that a map that a wrong clock has emptied is not
       // dropped.
-      this.#pruneAtMs = this.#boot.untilMs;
+      this.#pruneAtMs = this.#startupClock.untilMs;
     }
     return this.#merge(saved, now);
   }
@@ -216,7 +216,7 @@ export class Maps implements Service<MapFrame> {
     this.#pushWrites(now);
     if (now >= this.#pruneAtMs) {
       this.#pruneAtMs = now + PRUNE_PERIOD_MS;
-      this.#boot = undefined;
+      this.#startupClock = undefined;
       this.store.prune(now);
       for (const link of this.#links.used.values()) link.prune();
     }
@@ -227,7 +227,7 @@ export class Maps implements Service<MapFrame> {
     this.#nextAtMs = Math.min(
       this.#announceAtMs,
       this.store.expire(now),
-      this.#boot?.untilMs ?? NEVER,
+      this.#startupClock?.untilMs ?? NEVER,
     );
     const isBusy = (text: string): boolean => this.#links.isFetching(text, now);
     for (const link of this.#links.used.values()) {
@@ -260,7 +260,7 @@ export class Maps implements Service<MapFrame> {
    * is increased by up to `lateMs`, but not beyond the age that its wall-clock stamp implies. Returns the largest
    * increase.
    */
-  #date({ entries }: MapFrame, lateMs: number, now: number): number {
+  #convertWriteTimes({ entries }: MapFrame, lateMs: number, now: number): number {
     const wallMs = this.#wallMs(now);
     let mostMs = 0;
     for (const entry of entries) {
@@ -276,7 +276,7 @@ export class Maps implements Service<MapFrame> {
     if (frame.id.lifetimeMs === 0) return this.#context.send(linkId, frame);
     const unsureBeforeMs = Math.max(
       this.store.get(frame.id)?.unsureBeforeMs ?? Number.NEGATIVE_INFINITY,
-      this.#boot?.tooYoungBeforeMs ?? Number.NEGATIVE_INFINITY,
+      this.#startupClock?.tooYoungBeforeMs ?? Number.NEGATIVE_INFINITY,
     );
     this.#context.send(linkId, { ...frame, clockMs: now, unsureBeforeMs });
   }
@@ -284,7 +284,7 @@ export class Maps implements Service<MapFrame> {
   #onClockStep(byMs: number, now: number): void {
     const tables = this.store.expiring();
     if (tables.length === 0) return;
-    const redated = this.#boot?.onStep(byMs, this.#wallMs(now), now) ?? [];
+    const redated = this.#startupClock?.onStep(byMs, this.#wallMs(now), now) ?? [];
     // A forward jump that corrects the clock after startup must not be mistaken for a sleep.
     if (redated.length === 0 || byMs < 0) this.#sleep.onJump(byMs, now);
     // Fetch the expiring maps again: under the old wall-clock time, entries that arrived without an age may have been

@@ -1,7 +1,7 @@
 // Recovers a journal whose map file is missing or has been replaced. Such a journal's heads claim earlier writes that
 // were only in that file. If the heads were kept, those writes would never be fetched from other members.
 
-import { type MapDelta, textOf } from "./map-frames.js";
+import { type MapDelta, mapIdKey } from "./map-frames.js";
 
 /**
  * Returns the journal's changes that `held` lacks, renumbered as the writes of a new writer, whose head covers only
@@ -14,10 +14,10 @@ export function adoptedChanges(
 ): MapDelta[] {
   const heldSeqs = new Map<string, Map<number, number>>();
   for (const { id, heads } of held)
-    heldSeqs.set(textOf(id), new Map(heads.map((head) => [head.writer, head.seq])));
+    heldSeqs.set(mapIdKey(id), new Map(heads.map((head) => [head.writer, head.seq])));
   let seq = 0;
   return changes.flatMap(({ id, entries: all }) => {
-    const seqs = heldSeqs.get(textOf(id));
+    const seqs = heldSeqs.get(mapIdKey(id));
     const entries = all
       .filter((entry) => entry.seq > (seqs?.get(entry.writer) ?? 0))
       .map((entry) => ({ ...entry, writer, seq: ++seq }));

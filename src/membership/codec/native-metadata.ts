@@ -18,7 +18,7 @@ let latest = NO_METADATA;
  * identical metadata, even if it is only their capabilities.
  */
 function shared(entries: ReadonlyMap<string, MetadataEntry>): ReadonlyMap<string, MetadataEntry> {
-  if (!isLatest(entries)) latest = entries;
+  if (!equalsPreviousMetadata(entries)) latest = entries;
   return latest;
 }
 
@@ -26,7 +26,7 @@ function shared(entries: ReadonlyMap<string, MetadataEntry>): ReadonlyMap<string
  * Whether the entries equal the most recently decoded metadata, in the same key order. Byte values never compare equal
  * and so are never shared: an application that mutates such a value affects only one record.
  */
-function isLatest(entries: ReadonlyMap<string, MetadataEntry>): boolean {
+function equalsPreviousMetadata(entries: ReadonlyMap<string, MetadataEntry>): boolean {
   const keys = latest.keys();
   for (const [key, { value, version }] of entries) {
     const entry = keys.next().value === key ? latest.get(key) : undefined;

@@ -6,7 +6,7 @@ import type { RejectionCounter } from "../../base/core/rejection.js";
 import { thrownText } from "../../base/core/thrown.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../base/protobuf/byte-writer.js";
-import { DecodeCache, type Remembered } from "../../base/protobuf/decode-cache.js";
+import { type CacheEntry, DecodeCache } from "../../base/protobuf/decode-cache.js";
 import type { MemberRecord, SentRecord } from "../core/table/member-record.js";
 import type { NativeLimits } from "./native-limits.js";
 import { readRecord, writeSent, writeWhole } from "./native-record-codec.js";
@@ -23,7 +23,7 @@ export interface ReadRecords {
   /** The number of records encountered, including malformed ones. */
   count: number;
   /** The previous record's cache entry, which the cache uses to predict the next record. */
-  previous: Remembered<SentRecord> | undefined;
+  previous: CacheEntry<SentRecord> | undefined;
 }
 
 /** The initial state for reading a frame's records. */
@@ -89,7 +89,7 @@ export class NativeRecordCache {
     reader.position = end;
   }
 
-  #add(remembered: Remembered<SentRecord>, into: ReadRecords): void {
+  #add(remembered: CacheEntry<SentRecord>, into: ReadRecords): void {
     into.records.push(remembered.value);
     into.previous = remembered;
   }

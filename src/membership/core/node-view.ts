@@ -116,7 +116,7 @@ export class NodeView {
    * obtained no ids since.
    */
   get keptClusterIds(): readonly number[] | undefined {
-    const { clusterIds, isMemoryWithoutIds } = this.#parts.identity;
+    const { clusterIds, isSnapshotWithoutIds: isMemoryWithoutIds } = this.#parts.identity;
     return clusterIds.isEmpty && isMemoryWithoutIds ? undefined : clusterIds.all;
   }
 

@@ -107,7 +107,7 @@ export class Node extends NodeView {
   }
 
   /** Notifies all linked peers that a legacy peer does not answer us, so that each of them probes it too. */
-  tellSilentLegacyPeer(address: string): void {
+  reportSilentLegacyPeer(address: string): void {
     for (const to of this.#parts.links.readyAddresses()) {
       const link = this.#parts.links.readyTo(to);
       if (link !== undefined) this.#parts.control.send(link, { type: "silent-original", address });

@@ -100,7 +100,7 @@ function identityOf(options: NodeOptions): Identity {
     cluster: options.cluster,
     process: options.uniqueId(),
     clusterIds: new ClusterIds(options.clusterIds ?? (base ? BASE_IDS : [])),
-    isMemoryWithoutIds: options.clusterIds === undefined && formerMembers.length > 0,
+    isSnapshotWithoutIds: options.clusterIds === undefined && formerMembers.length > 0,
     legacyPeers: options.legacyPeers ?? (() => []),
   };
 }

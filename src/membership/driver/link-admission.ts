@@ -54,7 +54,7 @@ export function linkRefusal(
     const text = `${address} is outside of the allowedAddresses of this peer`;
     return { reason: "not-allowed", text };
   }
-  if (remoteIp !== undefined && leadsAstray(address, remoteIp)) {
+  if (remoteIp !== undefined && isRemoteLoopbackClaim(address, remoteIp)) {
     const text = `${address} cannot be dialled from another machine: give the peer at ${remoteIp} an address by which others reach it (advertiseAddress; --advertise of gossip agent)`;
     return { reason: "not-allowed", text };
   }
@@ -65,7 +65,7 @@ export function linkRefusal(
 }
 
 /** True if another machine claims a loopback address. */
-function leadsAstray(address: string, from: string): boolean {
+function isRemoteLoopbackClaim(address: string, from: string): boolean {
   const remoteIp = bareIp(from);
   if (!isLoopback(parseAddress(address)?.host ?? "") || isLoopback(remoteIp)) return false;
   const own = Object.values(networkInterfaces()).flatMap((interfaces) => interfaces ?? []);

@@ -178,7 +178,7 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
     const linkId = this.#lastInboundId;
     const makeRoom = (): void =>
       this.#refuseLink(linkId, "the link made room for another caller (limits.maxLinks)");
-    if (!this.links.takePlace(linkId, link, makeRoom)) {
+    if (!this.links.reserveSlot(linkId, link, makeRoom)) {
       link.refuse("this peer has too many links already (limits.maxLinks): try another");
       return this.#listenerOf(linkId);
     }

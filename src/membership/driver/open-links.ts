@@ -77,7 +77,7 @@ export class OpenLinks {
    * Reserves a slot for an inbound link, and returns false if none is available. The link keeps the slot until
    * `release` is called, or until it is evicted through `letGo`.
    */
-  takePlace(id: number, { caller }: Link, letGo: () => void): boolean {
+  reserveSlot(id: number, { caller }: Link, letGo: () => void): boolean {
     // Without addresses, callers cannot be distinguished, and only the core's limit applies.
     if (caller === undefined) return true;
     const { inboundLinks } = this.#options.accounts;

@@ -7,7 +7,7 @@ import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { FIRST_TUNNEL_ID, LINK_CHECK_MS } from "./ready-links.js";
 import type { Service, ServiceContext, ServiceFacts, ServiceFrames } from "./service.js";
 import { Tunnel, type TunnelFrame } from "./tunnel.js";
-import { WAYS_TRIED_AT_ONCE, waysToTry } from "./ways.js";
+import { routesToTry, WAYS_TRIED_AT_ONCE } from "./ways.js";
 
 /**
  * Routes through other members are tried after this long without a link to a live member, and then retried at this
@@ -154,7 +154,7 @@ export class Paths implements Service<TunnelFrame> {
     if ((membership.capabilitiesOf(address) & CAPABILITIES.tunnels) === 0) return;
     // Keep the previous round's offers, because their acceptance may still arrive over a slow connection.
     search.offers = search.offers.slice(-WAYS_TRIED_AT_ONCE);
-    for (const [link, way] of waysToTry(this.#context, address, CAPABILITIES.tunnels)) {
+    for (const [link, way] of routesToTry(this.#context, address, CAPABILITIES.tunnels)) {
       const id = Math.floor(random() * 2 ** 52);
       search.offers.push(id);
       send(link.linkId, { type: "tunnel-offer", id, route: [membership.address, ...way, address] });

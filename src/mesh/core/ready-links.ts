@@ -16,7 +16,7 @@ export const FIRST_TUNNEL_ID = 2 ** 48;
 
 type UseLink = (address: string, isAwaited: boolean, now: number) => void;
 
-interface Wish {
+interface LinkDemand {
   /** The number of callers that are waiting for the member. */
   waiting: number;
   /** The number of callers that only keep the link open as part of their overlay. */
@@ -36,7 +36,7 @@ export class ReadyLinks {
   readonly #byAddress = new Map<string, ReadyLink[]>();
   /** For each member, the link on which its latest request arrived. */
   readonly #askedOver = new Map<string, ReadyLink>();
-  readonly #wishes = new Map<string, Wish>();
+  readonly #demands = new Map<string, LinkDemand>();
   #dueAtMs = Number.POSITIVE_INFINITY;
 
   /** `use` opens a link to a member, or keeps it open. */
@@ -66,7 +66,7 @@ export class ReadyLinks {
    * if that link ends. It may already have closed any other link before sending the request, and would then never
    * notice that the answer was lost.
    */
-  backTo(address: string): ReadyLink | undefined {
+  replyLinkTo(address: string): ReadyLink | undefined {
     return this.#askedOver.get(address) ?? this.to(address);
   }
 
@@ -87,7 +87,7 @@ export class ReadyLinks {
     const others = this.#byAddress.get(link.address) ?? [];
     this.#byAddress.set(link.address, [...others, link]);
     // Another wanted link may have been waiting for this one's slot.
-    if (this.#wishes.size > 0) this.#dueAtMs = now;
+    if (this.#demands.size > 0) this.#dueAtMs = now;
   }
 
   delete(linkId: number, now: number): ReadyLink | undefined {
@@ -98,7 +98,7 @@ export class ReadyLinks {
     const others = this.#byAddress.get(link.address)?.filter((other) => other !== link) ?? [];
     if (others.length > 0) this.#byAddress.set(link.address, others);
     else this.#byAddress.delete(link.address);
-    const wish = others.some(isDirect) ? undefined : this.#wishes.get(link.address);
+    const wish = others.some(isDirect) ? undefined : this.#demands.get(link.address);
     if (wish !== undefined) {
       wish.dueAtMs = now;
       this.#dueAtMs = now;
@@ -112,8 +112,8 @@ export class ReadyLinks {
    * matched by a {@link release}.
    */
   want(address: string, now: number, role: "waiting" | "keeping" = "waiting"): void {
-    const wish = this.#wishes.get(address) ?? { waiting: 0, keeping: 0, dueAtMs: Infinity };
-    this.#wishes.set(address, wish);
+    const wish = this.#demands.get(address) ?? { waiting: 0, keeping: 0, dueAtMs: Infinity };
+    this.#demands.set(address, wish);
     wish[role] += 1;
     if (wish[role] > 1) return;
     const atMs = this.directTo(address) === undefined ? now : nextUseOf(wish, now);
@@ -122,10 +122,10 @@ export class ReadyLinks {
   }
 
   release(address: string, role: "waiting" | "keeping" = "waiting"): void {
-    const wish = this.#wishes.get(address);
+    const wish = this.#demands.get(address);
     if (wish === undefined) return;
     wish[role] -= 1;
-    if (wish.waiting + wish.keeping === 0) this.#wishes.delete(address);
+    if (wish.waiting + wish.keeping === 0) this.#demands.delete(address);
   }
 
   /**
@@ -141,7 +141,7 @@ export class ReadyLinks {
     if (now < this.#dueAtMs) return;
     this.#dueAtMs = Number.POSITIVE_INFINITY;
     let missing = 0;
-    for (const [address, wish] of this.#wishes) {
+    for (const [address, wish] of this.#demands) {
       const isThere = this.#byAddress.has(address);
       if (!isThere) missing += 1;
       if (!isThere && missing > MAX_LINKS_WANTED) continue;
@@ -159,6 +159,6 @@ function isDirect({ linkId }: ReadyLink): boolean {
   return linkId < FIRST_TUNNEL_ID;
 }
 
-function nextUseOf({ waiting }: Wish, now: number): number {
+function nextUseOf({ waiting }: LinkDemand, now: number): number {
   return waiting > 0 ? now + LINK_CHECK_MS : nextTickMs(now, LINK_REFRESH_MS);
 }

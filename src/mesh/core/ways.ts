@@ -11,7 +11,7 @@ export type Way = readonly string[];
 export const WAYS_TRIED_AT_ONCE = 3;
 
 /** The shortest route to each member that is reachable from the `linked` members, nearest first. */
-export function shortestWays(
+export function shortestRoutes(
   linked: Iterable<string>,
   overlay: Overlay,
   isUsable: (address: string) => boolean,
@@ -33,7 +33,7 @@ export function shortestWays(
  * Yields a few routes to a member, each starting on a different random link. Only members that have the capability are
  * used as relays.
  */
-export function* waysToTry(
+export function* routesToTry(
   { membership, links, random }: ServiceContext,
   address: string,
   capability: number,
@@ -44,7 +44,7 @@ export function* waysToTry(
   const linked = links.addressesWhere((link) => link.address !== address && canRelay(link.address));
   for (let tried = 0; tried < WAYS_TRIED_AT_ONCE && linked.length > 0; tried++) {
     const first = linked.splice(randomIndex(linked.length, random), 1);
-    const way = shortestWays(first, overlay, (each) => each === address || canRelay(each)).get(
+    const way = shortestRoutes(first, overlay, (each) => each === address || canRelay(each)).get(
       address,
     );
     const link = links.directTo(way?.[0] ?? "");

@@ -4,7 +4,7 @@ import type { CallerAccounts } from "../../base/core/caller-accounts.js";
 import type { SharedPeers } from "../../legacy/core/shared-peers.js";
 import type { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
 import type { NativeCodec } from "../../membership/codec/native-dialect.js";
-import type { Beginning } from "../../membership/core/discovery/snapshot.js";
+import type { InitialState } from "../../membership/core/discovery/snapshot.js";
 import type { SharedMembers } from "../../membership/core/table/shared-members.js";
 import type { EngineListener } from "../../membership/driver/driver.js";
 import type { MessageSide } from "../../membership/driver/message-links.js";
@@ -27,7 +27,7 @@ export interface EngineSetup {
   readonly base?: SharedPeers | undefined;
   readonly nativeBase?: SharedMembers | undefined;
   readonly listener: EngineListener;
-  readonly beginning: Beginning;
+  readonly beginning: InitialState;
   /** Observes each step of the peer. The simulator's checkers use it. */
   readonly observer?: PeerObserver | undefined;
 }

@@ -1,6 +1,6 @@
 // Adds the statistics of the legacy protocol to those of the native protocol.
 
-import { addedUp } from "../../base/core/histogram.js";
+import { mergeHistograms } from "../../base/core/histogram.js";
 import { REJECTION_REASONS } from "../../base/core/rejection.js";
 import type { LegacyDriver } from "../../legacy/legacy-driver.js";
 import type { NativeStats } from "./engine.js";
@@ -22,7 +22,7 @@ export function withLegacyStats(legacy: LegacyDriver, native: NativeStats): Engi
     ...counters,
     ...native,
     ...held,
-    roundTrips: addedUp(native.roundTrips, roundTrips),
+    roundTrips: mergeHistograms(native.roundTrips, roundTrips),
     callsUnderWay: sizes.calls,
     queues,
     rejected,

@@ -45,7 +45,7 @@ export class CoalescedChanges<Value, Item> implements AsyncItems<Item> {
       if (!present.has(key)) this.#note(key, before, undefined);
     }
     this.#known = present;
-    this.#give();
+    this.#deliverPending();
   }
 
   /** Ends the iteration. If `fault` is given, it is thrown to the reader once. */
@@ -94,7 +94,7 @@ export class CoalescedChanges<Value, Item> implements AsyncItems<Item> {
     }
   }
 
-  #give(): void {
+  #deliverPending(): void {
     while (this.#waiting.length > 0) {
       const item = this.#take();
       if (item === undefined) return;

@@ -8,7 +8,7 @@ import type { ResolvedOptions } from "../options/options.js";
 import type { Seeds } from "./seeds.js";
 import { ipv6Advice } from "./seeking-advice.js";
 
-const LOOK_PERIOD_MS = 250;
+const CHECK_PERIOD_MS = 250;
 
 export const GONE_ALONE =
   "this peer goes on alone, because it met no member within aloneAfterMs: if members run elsewhere, singletons may run twice, and deleted keys may return. It keeps dialling its seeds";
@@ -60,7 +60,7 @@ export class GoingAlone {
     // Any answer restarts the timer, even a refusal, because the member that refused this peer may only be restarting.
     if (isAnswered || this.#absentSinceMs === undefined) this.#absentSinceMs = now;
     if (isAnswered || !seeds.areAllTried || now < this.#absentSinceMs + aloneAfterMs)
-      return this.#timer.set(now + LOOK_PERIOD_MS);
+      return this.#timer.set(now + CHECK_PERIOD_MS);
     const causes = [seeds.faults, ipv6Advice(seeds, options) ?? []].flat();
     warnOnce(logger, `${GONE_ALONE} (${causes.join("; ")})`);
     join.goAlone();

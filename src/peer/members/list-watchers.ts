@@ -66,7 +66,7 @@ export class ListWatchers {
   readonly #context: WatchersContext;
   readonly #watchers = new Set<Watcher>();
   readonly #waits: Waits;
-  #isAsked = false;
+  #isCheckScheduled = false;
   #isOver = false;
 
   constructor(context: WatchersContext) {
@@ -79,10 +79,10 @@ export class ListWatchers {
    * step.
    */
   onChanged(): void {
-    if (this.#isAsked || this.#watchers.size + this.#waits.size === 0) return;
-    this.#isAsked = true;
+    if (this.#isCheckScheduled || this.#watchers.size + this.#waits.size === 0) return;
+    this.#isCheckScheduled = true;
     queueMicrotask(() => {
-      this.#isAsked = false;
+      this.#isCheckScheduled = false;
       for (const watcher of [...this.#watchers]) watcher.look();
       this.#waits.look();
     });

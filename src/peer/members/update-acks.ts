@@ -31,12 +31,16 @@ export interface UpdateAcksContext extends FeatureContext {
 /** Maximum number of confirmation requests that may wait at this member for an update to arrive. */
 const CONCURRENCY = 1_024;
 /** Maximum number of waiting confirmation requests from a single sender. */
-const MOST_OF_ONE = 64;
+const MAX_WAITING_PER_MEMBER = 64;
 /**
  * The failure reasons that mean a member may not have the update. Any other reason means that the member is dead or
  * cannot acknowledge updates, so the call does not wait for it.
  */
-const LATE: ReadonlySet<string> = new Set(["timed-out", "refused", "handler-failed"]);
+const UNCONFIRMED_REASONS: ReadonlySet<string> = new Set([
+  "timed-out",
+  "refused",
+  "handler-failed",
+]);
 
 /** Asks other members to confirm this peer's updates, and confirms their updates when they ask. */
 export class UpdateAcks {
@@ -57,7 +61,7 @@ export class UpdateAcks {
       async (version: Uint8Array, { from, signal }) => {
         const wanted = Number(Buffer.from(version).toString());
         const count = waiting.get(from) ?? 0;
-        if (count >= MOST_OF_ONE) {
+        if (count >= MAX_WAITING_PER_MEMBER) {
           throw new GossipError(
             "NOT_READY",
             "the member has too many updates of this peer to confirm: wait for earlier ones",
@@ -105,7 +109,7 @@ export class UpdateAcks {
       value: Buffer.from(String(versionOf(address))),
       members,
       count: typeof seenBy === "number" ? seenBy : undefined,
-      isExcused: (reason: string) => !LATE.has(reason),
+      isExcused: (reason: string) => !UNCONFIRMED_REASONS.has(reason),
     };
     const leftMs = Math.max(1, endsAtMs - environment.now());
     await askMembers.ask(question, { timeoutMs: leftMs, signal });

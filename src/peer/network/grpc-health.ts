@@ -6,7 +6,7 @@ import type { ServingStatus } from "../../transport/services/health-check.js";
 import type { PeerHealth } from "./peer-health.js";
 
 /** How often a `Watch` call polls the health status. No client needs it more often. */
-const LOOK_PERIOD_MS = 250;
+const POLL_PERIOD_MS = 250;
 
 /** Reports a peer as serving from the time it is part of a cluster until it leaves. */
 export class HealthChecks {
@@ -49,7 +49,7 @@ export class HealthChecks {
     const wake = new AbortController();
     const sources = this.#shutdown.aborted ? [signal] : [signal, this.#shutdown];
     const removals = sources.map((source) => onAbort(source, () => wake.abort()));
-    await pause(LOOK_PERIOD_MS, wake.signal);
+    await pause(POLL_PERIOD_MS, wake.signal);
     for (const remove of removals) remove();
   }
 }

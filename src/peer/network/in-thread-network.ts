@@ -12,7 +12,7 @@ import { sourcesOf } from "../../transport/dns/custom-lookup.js";
 import { NameResolver } from "../../transport/dns/name-resolver.js";
 import { GrpcTransport } from "../../transport/grpc/grpc-transport.js";
 import { type Environment, realEnvironment } from "../../transport/host/environment.js";
-import { DEAF, FaultBarrier } from "../../transport/host/fault-barrier.js";
+import { FaultBarrier, NO_OP_LISTENER } from "../../transport/host/fault-barrier.js";
 import type { ListenOptions } from "../../transport/transport.js";
 import type { Engine } from "../engine/engine.js";
 import type { EngineOrder, NewMesh } from "../engine/engine-setup.js";
@@ -97,7 +97,7 @@ export class InThreadNetwork implements PeerNetwork {
   /** Starts listening, and resolves with the bound port. */
   async listen(address: string): Promise<number> {
     const port = await this.environment.transport.listen(this.#listenOptions(address));
-    this.tls?.beAt(advertisedAddress(this.#options, port));
+    this.tls?.setAddress(advertisedAddress(this.#options, port));
     if (this.keys) this.keys.handshakes.address = advertisedAddress(this.#options, port);
     return port;
   }
@@ -162,7 +162,7 @@ export class InThreadNetwork implements PeerNetwork {
     const { limits, isSeedDialectOff, failureDetection } = this.#options;
     const onLink = this.barrier.onLink((link) => {
       if (this.#engine === undefined) link.refuse("this peer is still starting");
-      return this.#engine?.links?.onLink(link) ?? DEAF;
+      return this.#engine?.links?.onLink(link) ?? NO_OP_LISTENER;
     });
     return {
       address,

@@ -3,7 +3,7 @@
 import type { Callbacks } from "../../base/callbacks.js";
 import { CallerAccounts } from "../../base/core/caller-accounts.js";
 import type { MapFile } from "../../maps/map-file.js";
-import type { Beginning } from "../../membership/core/discovery/snapshot.js";
+import type { InitialState } from "../../membership/core/discovery/snapshot.js";
 import type { StoreFolder } from "../../store/disk/store-folder.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { CallHandler, LinkService } from "../../transport/transport.js";
@@ -28,7 +28,7 @@ export interface PeerSetup {
   readonly workerPorts?: { release(): void } | undefined;
   readonly network: PeerNetwork;
   /** The initial state, as saved by an earlier run of the process. By default it is derived from the clock. */
-  readonly beginning?: Beginning | undefined;
+  readonly beginning?: InitialState | undefined;
   /** Saves snapshots that the peer reads after a restart. */
   readonly keeper?: SnapshotKeeper | undefined;
   /** Stores the cordon across restarts. */

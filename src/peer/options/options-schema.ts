@@ -36,7 +36,7 @@ const LOGGER_METHODS = ["debug", "info", "warn", "error"] as const;
 const HIGHEST_MAX_VERSION = 2 ** 31 - 2;
 
 /** The minimum values of the limits whose minimum is not 1. */
-const LEAST_LIMITS: Readonly<Record<string, number>> = {
+const LIMIT_MINIMUMS: Readonly<Record<string, number>> = {
   maxDeadMembers: 0,
   maxLinks: 32,
   maxUnsentBytes: 65_536,
@@ -44,7 +44,7 @@ const LEAST_LIMITS: Readonly<Record<string, number>> = {
 };
 
 /** The maximum values of the limits whose maximum is below `Number.MAX_SAFE_INTEGER`. */
-const MOST_LIMITS: Readonly<Record<string, number>> = {
+const LIMIT_MAXIMUMS: Readonly<Record<string, number>> = {
   maxVersion: HIGHEST_MAX_VERSION,
   maxPayloadBytes: MAX_PAYLOAD_BYTES,
 };
@@ -52,8 +52,8 @@ const MOST_LIMITS: Readonly<Record<string, number>> = {
 const limitEntries = Object.fromEntries(
   Object.keys(DEFAULT_LIMITS).map((name) => {
     const current = RENAMED_LIMITS[name as keyof typeof RENAMED_LIMITS] ?? name;
-    const least = LEAST_LIMITS[current] ?? 1;
-    const most = MOST_LIMITS[current] ?? Number.MAX_SAFE_INTEGER;
+    const least = LIMIT_MINIMUMS[current] ?? 1;
+    const most = LIMIT_MAXIMUMS[current] ?? Number.MAX_SAFE_INTEGER;
     const message = `must be a whole number from ${least} to ${most}`;
     return [
       name,

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { renewTimers } from "../../base/platform-timers.js";
-import { CertificateExpiry, endedText } from "./certificate-expiry.js";
+import { CertificateExpiry, expiredMessage } from "./certificate-expiry.js";
 
 const START_MS = Date.UTC(2030, 0, 1);
 const HOUR_MS = 3_600_000;
@@ -49,6 +49,6 @@ test("the expiry callback does not fire for a certificate that had already expir
 });
 
 test("endedText returns a message from the moment of expiry, and none before", () => {
-  expect(endedText(START_MS, START_MS - 1)).toBeUndefined();
-  expect(endedText(START_MS, START_MS)).toMatch(/expired \(2030-01-01T00:00:00.000Z\).*renew/);
+  expect(expiredMessage(START_MS, START_MS - 1)).toBeUndefined();
+  expect(expiredMessage(START_MS, START_MS)).toMatch(/expired \(2030-01-01T00:00:00.000Z\).*renew/);
 });

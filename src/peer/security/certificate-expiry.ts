@@ -3,7 +3,7 @@
 import { setAlarm } from "../../base/alarm.js";
 
 /** The message for an expired certificate; undefined if it has not expired. */
-export function endedText(expiresAtMs: number, nowMs: number): string | undefined {
+export function expiredMessage(expiresAtMs: number, nowMs: number): string | undefined {
   if (nowMs < expiresAtMs) return undefined;
   const at = new Date(expiresAtMs).toISOString();
   return `our certificate has expired (${at}), others refuse it: renew it with gossip certs renew, and reload`;

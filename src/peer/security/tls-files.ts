@@ -9,7 +9,7 @@ import { readGiven } from "../../base/read-given.js";
 import { savedText, strictPem } from "../../base/typed-text.js";
 import { isSignedBy } from "../../transport/tls/tls-identity.js";
 import { certificatesOf, type TlsMaterial } from "../../transport/tls/transport-tls.js";
-import { endedText } from "./certificate-expiry.js";
+import { expiredMessage } from "./certificate-expiry.js";
 import { readSecretFile } from "./secrets.js";
 
 /** PEM data, given as the path of a file, as text (recognised by `-----BEGIN`), or as bytes. */
@@ -70,7 +70,7 @@ export function isTlsOptions(value: unknown): value is TlsOptions {
  */
 export function tlsWarning({ ca, cert }: TlsMaterial, now: number): string | undefined {
   const own = new X509Certificate(cert);
-  const ended = endedText(Date.parse(own.validTo), now);
+  const ended = expiredMessage(Date.parse(own.validTo), now);
   if (ended !== undefined) return ended;
   if (Date.parse(own.validFrom) > now) {
     return `our certificate is not valid yet (from ${own.validFrom}), others refuse it: wait, or set the clock`;

@@ -4,7 +4,7 @@ import { GossipError } from "../../base/core/errors.js";
 import { thrownText } from "../../base/core/thrown.js";
 import type { KindLogger } from "../../base/logger.js";
 import { type TlsMaterial, TransportTls } from "../../transport/tls/transport-tls.js";
-import { CertificateExpiry, endedText } from "./certificate-expiry.js";
+import { CertificateExpiry, expiredMessage } from "./certificate-expiry.js";
 import { HandshakeLog, type TlsFigures } from "./handshake-log.js";
 import { readTls, type TlsOptions, tlsWarning } from "./tls-files.js";
 
@@ -48,7 +48,7 @@ export class PeerTls {
 
   /** Returns an error message if our certificate has expired at `nowMs`, and undefined otherwise. */
   fault(nowMs: number): string | undefined {
-    return endedText(this.transport.own.expiresAtMs, nowMs);
+    return expiredMessage(this.transport.own.expiresAtMs, nowMs);
   }
 
   /** Stops watching for the certificate's expiry. */
@@ -60,7 +60,7 @@ export class PeerTls {
    * Sets the advertised address. Throws if the certificate does not cover that address, because other peers would
    * reject it.
    */
-  beAt(address: string): void {
+  setAddress(address: string): void {
     this.#address = address;
     this.#handshakes.address = address;
     const fault = this.transport.own.claimFault(address);

@@ -20,7 +20,7 @@ import { noteProductionAddress } from "./unconfigured-peer.js";
  * peer unencrypted, alone or without its data are listed, because other unknown variables may belong to the agent or to
  * Kubernetes.
  */
-const SLIPS = [
+const MISTAKEN_NAMES = [
   [/KEYS?_?(FILE|PATH)$/, "keysFile"],
   [/(?<!TLS_)KEYS?$|ENCRYPT|SECRET/, "keys"],
   [/SEED|JOIN|PEERS/, "seeds"],
@@ -91,7 +91,7 @@ function meantBy(name: string): string | undefined {
   const keys = Object.keys(PEER_SETTINGS);
   if (keys.some((key) => variableOf(key) === name)) return undefined;
   const misspelt = keys.find((key) => stemOf(variableOf(key)) === stemOf(name));
-  return misspelt ?? SLIPS.find(([pattern]) => pattern.test(name))?.[1];
+  return misspelt ?? MISTAKEN_NAMES.find(([pattern]) => pattern.test(name))?.[1];
 }
 
 /**

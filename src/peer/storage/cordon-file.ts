@@ -27,11 +27,11 @@ export class CordonFile {
     try {
       const found = await readRegularFile(this.#file, { maxBytes: MAX_BYTES, followsLinks: false });
       if (found.type === "read") this.reason = found.bytes.toString("utf8").trimEnd();
-      else this.#tell(found.fault);
+      else this.#warn(found.fault);
     } catch (error) {
       // A missing directory also means that there is no file. The code that creates the directory reports that problem.
       const isMissing = ["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "");
-      if (!isMissing) this.#tell(`cannot be read: ${thrownText(error)}`);
+      if (!isMissing) this.#warn(`cannot be read: ${thrownText(error)}`);
     }
   }
 
@@ -43,7 +43,7 @@ export class CordonFile {
     };
     this.#writing = this.#writing.then(act).catch((error: unknown) => {
       const isGone = reason === undefined && thrownCode(error) === "ENOENT";
-      if (!isGone) this.#tell(`cannot be written: ${thrownText(error)}`);
+      if (!isGone) this.#warn(`cannot be written: ${thrownText(error)}`);
     });
   }
 
@@ -52,7 +52,7 @@ export class CordonFile {
     await this.#writing;
   }
 
-  #tell(fault: string): void {
+  #warn(fault: string): void {
     const file = this.#file;
     this.#logger.warn(
       { file },

@@ -7,32 +7,33 @@ import { basename, dirname, join } from "node:path";
 import { thrownCode } from "../../base/core/thrown.js";
 import { pause } from "../../base/platform-timers.js";
 import {
-  answerOf,
-  type Finding,
   type HeldSocket,
   holdSocket,
   PIPE_FOLDER,
+  probeSocket,
+  type SocketState,
 } from "./local-socket.js";
 import { openSocketFolder } from "./socket-folder.js";
 
 const LOCK_NAME = "lock";
 /** A second lock, which a peer holds while it checks whether the main lock is stale and removes it. */
-const TURN_NAME = "lock.turn";
+const TAKEOVER_LOCK_NAME = "lock.turn";
 /**
  * A socket counts as stale only after it has refused connections for this long, because a new socket is bound a moment
  * before it listens.
  */
 const STALE_AFTER_MS = 75;
-const LOOK_PERIOD_MS = 25;
+const POLL_PERIOD_MS = 25;
 
 /** Takes the lock; undefined if another peer holds it. Rejects on a system error. */
 export async function lockDataDir(dir: string): Promise<HeldSocket | undefined> {
   if (process.platform === "win32") return await lockByPipe(dir);
-  const folder = await openSocketFolder(dir, TURN_NAME);
+  const folder = await openSocketFolder(dir, TAKEOVER_LOCK_NAME);
   const path = join(folder.path, LOCK_NAME);
   let lock: HeldSocket | undefined;
   try {
-    lock = (await holdSocket(path)) ?? (await takeOver(path, join(folder.path, TURN_NAME)));
+    lock =
+      (await holdSocket(path)) ?? (await takeOver(path, join(folder.path, TAKEOVER_LOCK_NAME)));
   } finally {
     if (lock === undefined) await folder.close();
   }
@@ -43,10 +44,10 @@ export async function lockDataDir(dir: string): Promise<HeldSocket | undefined> 
 
 /** Whether a peer uses the directory now. */
 export async function isLocked(dir: string): Promise<boolean> {
-  if (process.platform === "win32") return (await answerOf(await pipeOf(dir))) === "held";
+  if (process.platform === "win32") return (await probeSocket(await pipeOf(dir))) === "held";
   const folder = await openSocketFolder(dir, LOCK_NAME).catch(() => undefined);
   if (folder === undefined) return false;
-  const finding = await answerOf(join(folder.path, LOCK_NAME));
+  const finding = await probeSocket(join(folder.path, LOCK_NAME));
   await folder.close();
   return finding === "held";
 }
@@ -62,7 +63,7 @@ async function pipeOf(dir: string): Promise<string> {
 async function lockByPipe(dir: string): Promise<HeldSocket | undefined> {
   const path = await pipeOf(dir);
   // Windows refuses a second listener, but Wine does not.
-  return (await answerOf(path)) === "held" ? undefined : await holdSocket(path);
+  return (await probeSocket(path)) === "held" ? undefined : await holdSocket(path);
 }
 
 /**
@@ -70,18 +71,18 @@ async function lockByPipe(dir: string): Promise<HeldSocket | undefined> {
  * the lock stale, and one would remove the other's new lock.
  */
 async function takeOver(path: string, turnPath: string): Promise<HeldSocket | undefined> {
-  const turn = (await holdSocket(turnPath)) ?? (await listenAnew(turnPath));
+  const turn = (await holdSocket(turnPath)) ?? (await listenUnlessHeld(turnPath));
   if (turn === undefined) return undefined;
   try {
-    return await listenAnew(path);
+    return await listenUnlessHeld(path);
   } finally {
     await turn.release();
   }
 }
 
 /** Listens at the path unless the lock is held, removing a stale socket first. */
-async function listenAnew(path: string): Promise<HeldSocket | undefined> {
-  const finding = await look(path);
+async function listenUnlessHeld(path: string): Promise<HeldSocket | undefined> {
+  const finding = await probeLock(path);
   if (finding === "held" || finding === "unknown") return undefined;
   // Remove only a stale socket. If the path did not exist, another peer may have created its lock there since the
   // check.
@@ -90,12 +91,12 @@ async function listenAnew(path: string): Promise<HeldSocket | undefined> {
 }
 
 /** Checks whether a process listens at the path. Rejects if the path is a file other than a socket. */
-async function look(path: string): Promise<Finding> {
-  for (let lookedMs = 0; ; lookedMs += LOOK_PERIOD_MS) {
+async function probeLock(path: string): Promise<SocketState> {
+  for (let lookedMs = 0; ; lookedMs += POLL_PERIOD_MS) {
     if (!(await isSocket(path))) return "none";
-    const finding = await answerOf(path);
+    const finding = await probeSocket(path);
     if (finding !== "stale" || lookedMs >= STALE_AFTER_MS) return finding;
-    await pause(LOOK_PERIOD_MS);
+    await pause(POLL_PERIOD_MS);
   }
 }
 

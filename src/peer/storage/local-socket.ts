@@ -15,7 +15,7 @@ export interface HeldSocket {
  * The result of connecting to a socket's path. It is `unknown` if the listener is too busy, or if this process lacks
  * permission to connect.
  */
-export type Finding = "held" | "stale" | "none" | "unknown";
+export type SocketState = "held" | "stale" | "none" | "unknown";
 
 /** Listens on a local socket at `path`. Resolves with undefined if the path is in use. */
 export function holdSocket(path: string): Promise<HeldSocket | undefined> {
@@ -42,7 +42,7 @@ function released(server: Server): Promise<void> {
 }
 
 /** Connects to the socket to find out whether a process is listening on it. */
-export function answerOf(path: string): Promise<Finding> {
+export function probeSocket(path: string): Promise<SocketState> {
   return new Promise((resolve) => {
     const socket = connect(path, () => {
       socket.destroy();

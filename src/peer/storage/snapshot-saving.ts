@@ -7,8 +7,8 @@ import { thrownText } from "../../base/core/thrown.js";
 import type { Logger } from "../../base/logger.js";
 import { WakeUpTimer } from "../../base/wake-up-timer.js";
 import {
-  type Beginning,
-  beginningOf,
+  type InitialState,
+  initialStateOf,
   type Snapshot,
 } from "../../membership/core/discovery/snapshot.js";
 import type { Environment } from "../../transport/host/environment.js";
@@ -100,7 +100,7 @@ export class SnapshotKeeper {
    * Locks the data directory, reads the snapshot, and returns the peer's initial state. Rejects only with
    * DATA_DIR_IN_USE.
    */
-  async open(): Promise<Beginning> {
+  async open(): Promise<InitialState> {
     let snapshot: Snapshot | undefined;
     try {
       await this.#dir.open();
@@ -109,13 +109,13 @@ export class SnapshotKeeper {
       if (error instanceof GossipError) throw error;
       this.#onFailed(error, "cannot be read");
     }
-    const beginning = beginningOf(snapshot, this.#environment.wallClockMs());
+    const beginning = initialStateOf(snapshot, this.#environment.wallClockMs());
     this.#warnOfClock(beginning);
     return beginning;
   }
 
   /** Saves the initial state of this run. Call it before the peer announces that state to any other peer. */
-  async begin(address: string, beginning: Beginning): Promise<void> {
+  async begin(address: string, beginning: InitialState): Promise<void> {
     this.#address = address;
     const { generation, wallMs, version, formerMembers: members, clusterIds } = beginning;
     await this.#write({ generation, version, savedAt: wallMs, members, clusterIds });
@@ -210,7 +210,7 @@ export class SnapshotKeeper {
     const takenAtMs = this.#environment.now();
     try {
       const isFlushed = await this.#dir.write(writeSnapshot(snapshot, owner, this.#maxBytes));
-      if (!isFlushed) this.#tellUnflushed();
+      if (!isFlushed) this.#logUnflushed();
       this.#written += 1;
       this.#writtenAtMs = takenAtMs;
       if (this.#hasJustFailed) {
@@ -222,7 +222,7 @@ export class SnapshotKeeper {
     }
   }
 
-  #tellUnflushed(): void {
+  #logUnflushed(): void {
     if (this.#hasToldUnflushed) return;
     this.#hasToldUnflushed = true;
     const { file } = this.#dir;
@@ -241,8 +241,8 @@ export class SnapshotKeeper {
     this.#logger.warn({ file, reason }, message);
   }
 
-  #warnOfClock({ wallMs }: Beginning): void {
-    const behindMs = wallMs - beginningOf(undefined, this.#environment.wallClockMs()).wallMs;
+  #warnOfClock({ wallMs }: InitialState): void {
+    const behindMs = wallMs - initialStateOf(undefined, this.#environment.wallClockMs()).wallMs;
     if (behindMs <= CLOCK_WARNING_MS) return;
     const { file } = this.#dir;
     const message = `the clock is ${Math.round(behindMs / 1_000)} s behind the time in ${file}, so the peer uses the saved time: set the clock, or if it is right, stop the peer and remove the file`;

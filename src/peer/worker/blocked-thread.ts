@@ -9,7 +9,7 @@ const BLOCKED_MS = 1_500;
  * Prevents flapping. If the thread blocks again within this time of the previous block, it counts as blocked until it
  * has run this long without blocking.
  */
-const CALM_MS = 10_000;
+const RECOVERY_MS = 10_000;
 
 /** Tracks the heartbeats. Call `check` at least once per heartbeat period. */
 export class BlockedThread {
@@ -38,7 +38,7 @@ export class BlockedThread {
     this.#silentMs = count === this.#count ? this.#silentMs + passedMs : 0;
     this.#count = count;
     this.#checkedAtMs = now;
-    const isRecent = now - this.#lastBlockedAtMs < CALM_MS;
+    const isRecent = now - this.#lastBlockedAtMs < RECOVERY_MS;
     if (this.#silentMs < BLOCKED_MS) return this.#isRelapse && isRecent;
     if (!wasSilent) this.#isRelapse = isRecent;
     this.#lastBlockedAtMs = now;

@@ -1,6 +1,6 @@
 import { receiveMessageOnPort } from "node:worker_threads";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { ApplicationEnd, MAX_BACKLOG_BYTES, WorkerEnd } from "./thread-channel.js";
+import { ApplicationChannel, MAX_BACKLOG_BYTES, WorkerChannel } from "./thread-channel.js";
 
 const CALLS = { echo: (value: unknown) => value };
 
@@ -8,8 +8,8 @@ const CALLS = { echo: (value: unknown) => value };
  * Creates a channel with both ends in this thread. `Atomics.wait` is mocked to run the other end instead of blocking.
  */
 function newChannel(onNumber: (number: number) => unknown = () => {}) {
-  const application = new ApplicationEnd<typeof CALLS>({ onNumber });
-  const worker = new WorkerEnd<{ onNumber: typeof onNumber }>(application.handles);
+  const application = new ApplicationChannel<typeof CALLS>({ onNumber });
+  const worker = new WorkerChannel<{ onNumber: typeof onNumber }>(application.handles);
   worker.serve(CALLS);
   const { port } = application.handles;
   const takeOrders = (): "ok" => {

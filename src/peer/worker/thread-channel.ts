@@ -56,7 +56,7 @@ export interface ChannelHandles {
 }
 
 /** The application thread's end of the channel. */
-export class ApplicationEnd<Calls extends Offer<Calls>> {
+export class ApplicationChannel<Calls extends Offer<Calls>> {
   readonly handles: ChannelHandles;
   readonly #port: MessagePort;
   readonly #answers: MessagePort;
@@ -142,7 +142,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
       const error = new GossipError("INVALID_OPTION", message, { cause });
       throw error;
     }
-    if (Atomics.load(this.handles.shared, BACKLOG) > MAX_BACKLOG_BYTES) this.#ring();
+    if (Atomics.load(this.handles.shared, BACKLOG) > MAX_BACKLOG_BYTES) this.#wakeWorker();
     return this.#lastId;
   }
 
@@ -159,7 +159,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
     return undefined;
   }
 
-  #ring(): void {
+  #wakeWorker(): void {
     Atomics.add(this.handles.shared, BELL, 1);
     Atomics.notify(this.handles.shared, BELL);
   }
@@ -183,7 +183,8 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
       this.#awaited.delete(report.id);
       return;
     }
-    if (Atomics.sub(this.handles.shared, BACKLOG, report.bytes) > MAX_BACKLOG_BYTES) this.#ring();
+    if (Atomics.sub(this.handles.shared, BACKLOG, report.bytes) > MAX_BACKLOG_BYTES)
+      this.#wakeWorker();
     for (const [name, argv] of report.calls) this.#steps.add([name, withCausesRestored(argv)]);
   }
 
@@ -201,7 +202,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
 }
 
 /** The worker's end of the channel. */
-export class WorkerEnd<Notices extends Offer<Notices>> {
+export class WorkerChannel<Notices extends Offer<Notices>> {
   readonly #handles: ChannelHandles;
   #offer: object = {};
   #calls: Call[] = [];
@@ -214,12 +215,12 @@ export class WorkerEnd<Notices extends Offer<Notices>> {
   /** Starts serving the application's calls. */
   serve(calls: object): void {
     this.#offer = calls;
-    this.#handles.port.on("message", (order: Order) => this.#carryOut(order));
+    this.#handles.port.on("message", (order: Order) => this.#execute(order));
   }
 
   /** Queues a notice for the application's thread. Notices queued in the same tick are sent as one batch. */
   notify<Name extends keyof Notices>(name: Name, ...argv: Parameters<Notices[Name]>): void {
-    if (this.#calls.length === 0) queueMicrotask(() => this.#endTurn());
+    if (this.#calls.length === 0) queueMicrotask(() => this.#flushAndThrottle());
     this.#calls.push([name, withCausesCopied(argv)]);
     this.#bytes += NOTICE_BYTES;
   }
@@ -229,7 +230,7 @@ export class WorkerEnd<Notices extends Offer<Notices>> {
     this.#bytes += bytes;
   }
 
-  #carryOut({ id, call, answer: how }: Order): void {
+  #execute({ id, call, answer: how }: Order): void {
     const { port, answers, shared } = this.#handles;
     if (how === "none") return void invoke(this.#offer, call);
     const reply = (result: { value: unknown } | { error: ErrorCopy }): void => {
@@ -257,7 +258,7 @@ export class WorkerEnd<Notices extends Offer<Notices>> {
    * Sends the queued notices, and pauses the worker while the backlog exceeds the limit. The paused worker still serves
    * calls, because the application's thread may be blocked on one.
    */
-  #endTurn(): void {
+  #flushAndThrottle(): void {
     const { port, shared } = this.#handles;
     for (;;) {
       this.#flush();
@@ -265,7 +266,7 @@ export class WorkerEnd<Notices extends Offer<Notices>> {
       if (Atomics.load(shared, BACKLOG) <= MAX_BACKLOG_BYTES) return;
       const order = receiveMessageOnPort(port);
       if (order === undefined) Atomics.wait(shared, BELL, rings);
-      else this.#carryOut(order.message);
+      else this.#execute(order.message);
     }
   }
 

@@ -9,7 +9,7 @@ import type { MeshBase } from "../../mesh/mesh.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { EngineOrder } from "../engine/engine-setup.js";
 import { engineProxy } from "./engine-proxy.js";
-import type { ApplicationEnd } from "./thread-channel.js";
+import type { ApplicationChannel } from "./thread-channel.js";
 import type { WorkerNotices } from "./worker-contract.js";
 import type { WorkerHost } from "./worker-host.js";
 
@@ -21,7 +21,7 @@ type Read<Member> = Member extends (...argv: never[]) => infer Result ? Result :
 /** Forwards calls to the worker, and caches some results until the worker reports a change. */
 export class WorkerEngine {
   readonly api: EngineApi;
-  readonly #channel: ApplicationEnd<WorkerHost>;
+  readonly #channel: ApplicationChannel<WorkerHost>;
   readonly #messages: MessageSide;
   readonly #order: EngineOrder;
   readonly #answers = new Map<string, unknown>();
@@ -35,7 +35,7 @@ export class WorkerEngine {
   #final: ReadonlyMap<string, unknown> | undefined;
 
   constructor(
-    channel: ApplicationEnd<WorkerHost>,
+    channel: ApplicationChannel<WorkerHost>,
     order: EngineOrder,
     newMesh: (base: Omit<MeshBase, "isAllowed">) => MessageSide,
   ) {

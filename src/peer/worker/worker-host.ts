@@ -4,7 +4,7 @@
 import type { PeerInfo } from "../../base/core/record.js";
 import { type Logger, SILENT_LOGGER } from "../../base/logger.js";
 import { monotonicMs, queueMicrotask, setInterval } from "../../base/platform-timers.js";
-import type { Beginning } from "../../membership/core/discovery/snapshot.js";
+import type { InitialState } from "../../membership/core/discovery/snapshot.js";
 import { availabilityEntries } from "../../membership/core/table/availability.js";
 import type { EngineListener } from "../../membership/driver/driver.js";
 import type { MessageLinks, MessageSide } from "../../membership/driver/message-links.js";
@@ -17,7 +17,7 @@ import type { ResolvedOptions } from "../options/options.js";
 import type { TlsOptions } from "../security/tls-files.js";
 import { BlockedThread, HEARTBEAT_MS } from "./blocked-thread.js";
 import { access, finalAnswers } from "./engine-proxy.js";
-import type { WorkerEnd } from "./thread-channel.js";
+import type { WorkerChannel } from "./thread-channel.js";
 import type { WorkerNotices, WorkerSetup } from "./worker-contract.js";
 
 const BLOCKED = availabilityEntries(
@@ -26,7 +26,7 @@ const BLOCKED = availabilityEntries(
 );
 
 export class WorkerHost {
-  readonly #channel: WorkerEnd<WorkerNotices>;
+  readonly #channel: WorkerChannel<WorkerNotices>;
   readonly #options: ResolvedOptions;
   readonly #blocked: BlockedThread;
   /** For each link, the bytes of messages that the application's thread counts as unsent. */
@@ -40,7 +40,7 @@ export class WorkerHost {
   /** The values on which the application thread's cache depends, as they were when a change was last reported. */
   #state: readonly unknown[] = [];
 
-  constructor(setup: WorkerSetup, channel: WorkerEnd<WorkerNotices>) {
+  constructor(setup: WorkerSetup, channel: WorkerChannel<WorkerNotices>) {
     const log = (level: keyof Logger) => (fields: object, message: string, kind?: string) =>
       channel.notify("log", level, fields, message, kind);
     const levels = {
@@ -108,7 +108,7 @@ export class WorkerHost {
 
   // The engine.
 
-  newEngine(address: string, info: PeerInfo, beginning: Beginning) {
+  newEngine(address: string, info: PeerInfo, beginning: InitialState) {
     const { environment } = this.#network;
     const options = { ...this.#options, info };
     const order = { address, options, environment, beginning, listener: this.#listener() };

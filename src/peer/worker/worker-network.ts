@@ -21,10 +21,10 @@ import { InThreadNetwork } from "../network/in-thread-network.js";
 import type { PeerHealth } from "../network/peer-health.js";
 import type { NetworkFigures, PeerNetwork } from "../network/peer-setup.js";
 import type { ResolvedOptions } from "../options/options.js";
-import { endedText } from "../security/certificate-expiry.js";
+import { expiredMessage } from "../security/certificate-expiry.js";
 import { givenTls } from "../security/tls-files.js";
 import { HEARTBEAT_MS } from "./blocked-thread.js";
-import { ApplicationEnd } from "./thread-channel.js";
+import { ApplicationChannel } from "./thread-channel.js";
 import type { WorkerNotices, WorkerSetup } from "./worker-contract.js";
 import { WorkerEngine } from "./worker-engine.js";
 import type { WorkerHost } from "./worker-host.js";
@@ -43,7 +43,7 @@ export class WorkerNetwork implements PeerNetwork {
   /** Provides this thread's timers and name look-ups. It never listens. */
   readonly #local: InThreadNetwork;
   readonly #notices: Partial<WorkerNotices>;
-  readonly #channel: ApplicationEnd<WorkerHost>;
+  readonly #channel: ApplicationChannel<WorkerHost>;
   readonly #worker: Worker;
   readonly #heartbeat: NodeJS.Timeout;
   #health: (() => PeerHealth) | undefined;
@@ -64,7 +64,7 @@ export class WorkerNetwork implements PeerNetwork {
     this.#local = new InThreadNetwork(resolved);
     this.environment = this.#local.environment;
     this.#notices = { log: (level, fields, message, kind) => logger[level](fields, message, kind) };
-    this.#channel = new ApplicationEnd(this.#notices);
+    this.#channel = new ApplicationChannel(this.#notices);
     const { handles } = this.#channel;
     const heartbeats = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
     const workerOptions: WorkerOptions = {
@@ -95,7 +95,7 @@ export class WorkerNetwork implements PeerNetwork {
         ids: () => this.#channel.ask("keyIds"),
       };
     this.tls = options.tls && {
-      fault: (nowMs) => endedText(this.figures().certificateExpiresAt ?? 0, nowMs),
+      fault: (nowMs) => expiredMessage(this.figures().certificateExpiresAt ?? 0, nowMs),
       reload: async (tls) => {
         await this.#channel.ask("reloadTls", tls && givenTls(tls));
         this.#sendHealthSoon();

@@ -40,7 +40,7 @@ interface OwnRequest {
 }
 
 /** The latest confirmation request received from another member. */
-interface HeardRequest {
+interface ReceivedRequest {
   readonly frame: ConfirmFrame;
   readonly linkId: number;
   /**
@@ -66,7 +66,7 @@ export class Confirmations {
   /** The time at which {@link relay} has something to send. */
   relayAtMs = Number.POSITIVE_INFINITY;
   readonly #parts: ConfirmationsParts;
-  readonly #heard = new Map<string, HeardRequest>();
+  readonly #heard = new Map<string, ReceivedRequest>();
   /** The addresses of members whose requests still have acknowledgements to be sent, now or later. */
   readonly #open = new Set<string>();
   /**
@@ -206,7 +206,7 @@ export class Confirmations {
   relay(now: number): void {
     this.relayAtMs = Number.POSITIVE_INFINITY;
     for (const asker of this.#open) {
-      this.#passOn(asker, now);
+      this.#forward(asker, now);
       if (this.#answer(asker)) this.#open.delete(asker);
     }
   }
@@ -304,7 +304,7 @@ export class Confirmations {
     this.#retryAtMs = now + backoffMs(this.#attempts, RETRY_BACKOFF);
   }
 
-  #passOn(asker: string, now: number): void {
+  #forward(asker: string, now: number): void {
     const { context, links, hasReached } = this.#parts;
     const request = this.#heard.get(asker);
     if (request?.heardOn === undefined) return;

@@ -4,7 +4,7 @@
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
-import { WAYS_TRIED_AT_ONCE, type Way, waysToTry } from "../../mesh/core/ways.js";
+import { routesToTry, WAYS_TRIED_AT_ONCE, type Way } from "../../mesh/core/ways.js";
 import { type Answers, drawQuestionId, emptyRequest, type Hop } from "./message.js";
 
 /** Finds and stores the relay paths for this peer's requests. */
@@ -27,7 +27,7 @@ export class Detours {
     // Keep the previous round's trials, because their answers may still arrive over a slow connection.
     const trials = this.#trials.get(address)?.slice(-WAYS_TRIED_AT_ONCE) ?? [];
     this.#trials.set(address, trials);
-    for (const [link, way] of waysToTry(this.#context, address, CAPABILITIES.requestHeaders)) {
+    for (const [link, way] of routesToTry(this.#context, address, CAPABILITIES.requestHeaders)) {
       if (![...way, address].some(lacksTunnels)) continue;
       const id = drawQuestionId(random);
       trials.push({ id, way });

@@ -58,7 +58,7 @@ interface Incoming extends QuestionId {
   /** The bytes charged to {@link MAX_HANDLER_BYTES}. */
   readonly bytes: number;
   /** The member on whose link the first copy arrived. Unlike `asker`, it cannot be forged. */
-  readonly broughtBy: string;
+  readonly deliveredBy: string;
   replyTo: string;
   /** The request message, kept only while the request is queued. */
   request: Request | undefined;
@@ -210,7 +210,7 @@ export class IncomingRequests {
   #accept(replyTo: string, request: Request, owner: Owner, now: number): void {
     const asker = request.asker === "" ? replyTo : request.asker;
     const handler = this.#handlers.get(request.name);
-    if (handler !== undefined) this.#makeRoom(replyTo, handler, now);
+    if (handler !== undefined) this.#evictForFairness(replyTo, handler, now);
     const refusal = this.#refusal(request, asker, handler);
     if (refusal !== undefined || handler === undefined) {
       const outcome = refusal ?? noHandler(request.name);
@@ -227,7 +227,7 @@ export class IncomingRequests {
       deadlineMs: now + request.timeoutMs,
       handler,
       bytes: bytesOf(request) + REQUEST_OVERHEAD_BYTES,
-      broughtBy: replyTo,
+      deliveredBy: replyTo,
       replyTo,
       request,
       node: undefined,
@@ -279,10 +279,10 @@ export class IncomingRequests {
    * Keeps capacity fair between members. If the handler's queue or the table of requests is full, it evicts a request
    * of the member that delivered the most, in favour of a member that delivered fewer.
    */
-  #makeRoom(broughtBy: string, { waiting, waitingOf, bounds }: Handler, now: number): void {
+  #evictForFairness(broughtBy: string, { waiting, waitingOf, bounds }: Handler, now: number): void {
     if (waiting.size >= bounds.maxWaiting) {
       const heaviest = heaviestBeside(waitingOf, broughtBy, (count) => count);
-      const newest = heaviest && waiting.findLast((each) => each.broughtBy === heaviest);
+      const newest = heaviest && waiting.findLast((each) => each.deliveredBy === heaviest);
       if (newest)
         this.#end(
           newest,
@@ -313,7 +313,7 @@ export class IncomingRequests {
   }
 
   #dequeue(incoming: Incoming): void {
-    const { handler, node, broughtBy } = incoming;
+    const { handler, node, deliveredBy: broughtBy } = incoming;
     incoming.request = undefined;
     if (node === undefined) return;
     handler.waiting.remove(node);
@@ -350,10 +350,10 @@ export class IncomingRequests {
     add(this.#openOf, incoming.asker, -1);
     incoming.outcome = outcome;
     incoming.forgetAtMs = Math.min(incoming.deadlineMs, now + ANSWER_KEPT_MS) + LATE_COPY_MS;
-    let remembered = this.#remembered.get(incoming.broughtBy);
+    let remembered = this.#remembered.get(incoming.deliveredBy);
     if (remembered === undefined) {
       remembered = new LinkedQueue();
-      this.#remembered.set(incoming.broughtBy, remembered);
+      this.#remembered.set(incoming.deliveredBy, remembered);
     }
     incoming.node = remembered.push(incoming);
   }
@@ -372,7 +372,7 @@ export class IncomingRequests {
 
   #forget(incoming: Incoming | undefined): void {
     if (incoming?.outcome === undefined || incoming.node === undefined) return;
-    this.#remembered.get(incoming.broughtBy)?.remove(incoming.node);
+    this.#remembered.get(incoming.deliveredBy)?.remove(incoming.node);
     incoming.node = undefined;
     this.#dropAnswer(incoming);
     const held = this.#held.get(incoming.owner);

@@ -5,7 +5,7 @@ import { BusyMap } from "../../base/core/busy-map.js";
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
-import { shortestWays, type Way } from "../../mesh/core/ways.js";
+import { shortestRoutes, type Way } from "../../mesh/core/ways.js";
 import { AnswerAcks } from "./answer-acks.js";
 import { Detours, routeOver } from "./detours.js";
 import { type Answers, drawQuestionId, knowsRequests, type RequestMessage } from "./message.js";
@@ -76,7 +76,7 @@ export class OutgoingRequests {
       sizeOf: (address) =>
         Math.min(
           limits.maxRequestsPerMember,
-          this.#isCurrent(address) ? Infinity : OLDER_RELEASE_WINDOW,
+          this.#supportsHeaders(address) ? Infinity : OLDER_RELEASE_WINDOW,
         ),
       onAdmitted: (target, now) => this.#send(target, now),
       onBusy: (address, now) => {
@@ -144,14 +144,14 @@ export class OutgoingRequests {
   onLinkReady({ address }: ReadyLink, now: number): void {
     for (const id of this.#acks.abandonedAt(address, now)) this.#cancelAt(id, [address]);
     this.#detours.forget(address);
-    this.#sendAdmitted(address, this.#isCurrent(address), now);
+    this.#sendAdmitted(address, this.#supportsHeaders(address), now);
     this.#windows.onResized(address);
     this.#windows.admit(now);
   }
 
   /** Retries the requests that were sent on the closed link, and those whose answer may have been sent on it. */
   onLinkOver({ linkId, address }: ReadyLink, now: number): void {
-    const isCurrent = this.#isCurrent(address);
+    const isCurrent = this.#supportsHeaders(address);
     this.#detours.avoid(address);
     const isConcerned = (target: Target): boolean =>
       target.linkId === linkId ||
@@ -230,7 +230,7 @@ export class OutgoingRequests {
   }
 
   /** Whether a member's release supports headers, which also means that it remembers the requests that it refused. */
-  #isCurrent(address: string): boolean {
+  #supportsHeaders(address: string): boolean {
     const { membership, links } = this.#context;
     if (address === membership.address) return true;
     const capabilities = links.to(address)?.capabilities ?? membership.capabilitiesOf(address);
@@ -287,10 +287,12 @@ export class OutgoingRequests {
     const overlay = membership.overlay();
     // If the question has headers, avoid members of older releases, which would drop them.
     const hasHeaders = asked.question.headers !== undefined;
-    const older = hasHeaders ? [...overlay.keys()].filter((each) => !this.#isCurrent(each)) : [];
+    const older = hasHeaders
+      ? [...overlay.keys()].filter((each) => !this.#supportsHeaders(each))
+      : [];
     const avoided = new Set([...asked.avoided, ...older, membership.address]);
     const linked = links.addressesWhere((link) => knowsRequests(link) && !isLeaving(link));
-    const ways = shortestWays(linked, overlay, (address) => !avoided.has(address));
+    const ways = shortestRoutes(linked, overlay, (address) => !avoided.has(address));
     const wanted = new Set(others);
     for (const tree of treesOf(wanted, ways)) {
       const link = links.to(tree[0]?.address ?? "");
@@ -333,18 +335,18 @@ export class OutgoingRequests {
     const way = direct === undefined ? this.#detours.ways.get(address) : NOBODY;
     const link = direct ?? links.to(way?.[0] ?? "");
     if (link === undefined || way === undefined) return;
-    if (target.generation === undefined && !this.#checkFit(target, direct)) return;
+    if (target.generation === undefined && !this.#checkAccepts(target, direct)) return;
     const route = direct === undefined ? routeOver(way, hopTo(target)) : [hopTo(target)];
     markSent(target, link, way, membership);
     send(link.linkId, requestOf(process, asked, route, this.#acks.take(address), now));
   }
 
   /** Returns true if the member can accept this new request. Otherwise it fails the target. */
-  #checkFit(target: Target, link: ReadyLink | undefined): boolean {
+  #checkAccepts(target: Target, link: ReadyLink | undefined): boolean {
     const { asked, address } = target;
     if (link !== undefined && !knowsRequests(link)) {
       this.#fail(target, tooOld(address, "requests"));
-    } else if (asked.question.headers !== undefined && !this.#isCurrent(address)) {
+    } else if (asked.question.headers !== undefined && !this.#supportsHeaders(address)) {
       this.#fail(target, tooOld(address, "headers"));
     } else if (link !== undefined && this.#context.isLeaving(link)) {
       this.#fail(target, leaving(address));
@@ -368,7 +370,10 @@ export class OutgoingRequests {
       const subject = address === "" ? from : address;
       const target = asked.targets.get(subject);
       if (outcome.type === "lost") lost = (lost ?? new Set<string>()).add(subject);
-      else if (target !== undefined && (subject === from || target.bearers.includes(from))) {
+      else if (
+        target !== undefined &&
+        (subject === from || target.relayingFirstHops.includes(from))
+      ) {
         this.#end(target, replyOf(subject, outcome));
       }
     }

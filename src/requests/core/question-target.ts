@@ -66,7 +66,7 @@ export interface Target {
   /**
    * All first hops through which the question was ever sent to this target. Its answer is accepted from any of them.
    */
-  bearers: readonly string[];
+  relayingFirstHops: readonly string[];
   /** The member's generation when the question was first sent to it. Undefined until then. */
   generation: number | undefined;
   /**
@@ -96,7 +96,7 @@ export function newAsked(id: number, question: Question, now: number): Asked {
       address,
       linkId: undefined,
       way: NOBODY,
-      bearers: NOBODY,
+      relayingFirstHops: NOBODY,
       generation: undefined,
       slot: undefined,
     });
@@ -168,7 +168,7 @@ export function markSent(
   target.linkId = link.linkId;
   target.way = way;
   if (!isForwarded) return;
-  target.bearers = including(target.bearers, link.address);
+  target.relayingFirstHops = including(target.relayingFirstHops, link.address);
   target.asked.firstHops = including(target.asked.firstHops, link.address);
 }
 

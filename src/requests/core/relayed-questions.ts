@@ -30,7 +30,7 @@ interface Relayed extends QuestionId {
 }
 
 /** Towards the request limits, a question counts as one request for every this many hops in its route. */
-const HOPS_OF_ONE = 100;
+const HOPS_PER_REQUEST = 100;
 
 /** Buffered answers are flushed before their total size would exceed this. */
 export const MAX_WAITING_ANSWER_BYTES = 65_536;
@@ -141,7 +141,7 @@ export class RelayedQuestions {
   #hold(replyTo: string, request: Request, now: number): Relayed | undefined {
     const { process, id, timeoutMs, route } = request;
     const { maxRequests, maxRequestsPerMember } = this.#context.limits;
-    const weight = Math.ceil(route.length / HOPS_OF_ONE);
+    const weight = Math.ceil(route.length / HOPS_PER_REQUEST);
     const weightOfAll = (this.#weights.get(replyTo) ?? 0) + weight;
     const isTooMuch = this.#weight + weight > maxRequests;
     if (weightOfAll > maxRequestsPerMember || isTooMuch) return undefined;
@@ -260,7 +260,7 @@ export class RelayedQuestions {
   }
 
   #answer(replyTo: string, { process, id }: QuestionId, answers: readonly Answer[]): void {
-    const link = this.#context.links.backTo(replyTo);
+    const link = this.#context.links.replyLinkTo(replyTo);
     if (link !== undefined)
       this.#context.send(link.linkId, { type: "answers", process, id, answers });
   }

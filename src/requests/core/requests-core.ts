@@ -188,7 +188,7 @@ export class RequestsCore implements Service<RequestMessage> {
     const { process, id } = question;
     const message = { type: "answers", process, id, answers: [{ address: "", outcome }] } as const;
     if (replyTo === membership.address) return this.#onMessage(replyTo, message, now);
-    const link = links.backTo(replyTo);
+    const link = links.replyLinkTo(replyTo);
     if (link !== undefined) send(link.linkId, message);
   }
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { overlayOf, ringPositions } from "../../membership/core/table/rings.js";
-import { shortestWays } from "../../mesh/core/ways.js";
+import { shortestRoutes } from "../../mesh/core/ways.js";
 import type { Hop } from "./message.js";
 import { treesBelow, treesOf } from "./routes.js";
 
@@ -15,7 +15,7 @@ function depthsOf(tree: readonly Hop[], depth = 1): number[] {
 
 test("the routing trees reach each of 1,000 members exactly once, in at most five hops", () => {
   const linked = OVERLAY.get(OWN) ?? [];
-  const ways = shortestWays(linked, OVERLAY, (address) => address !== OWN);
+  const ways = shortestRoutes(linked, OVERLAY, (address) => address !== OWN);
   const trees = treesOf(new Set(OTHERS), ways);
   expect(trees.map(([first]) => first?.address).sort()).toEqual([...linked].sort());
   const reached = trees.flat().map(({ address }) => address);
@@ -32,7 +32,7 @@ test("no route leads to or through an avoided member", () => {
     ["d", []],
   ]);
   const targets = new Set(["b", "d"]);
-  const ways = shortestWays(["a"], overlay, (address) => address !== "b");
+  const ways = shortestRoutes(["a"], overlay, (address) => address !== "b");
   const trees = treesOf(targets, ways);
   expect([ways.get("b"), ways.get("d")]).toEqual([undefined, ["a", "c"]]);
   expect(trees.flat().map(({ address, relaysOnly }) => [address, relaysOnly])).toEqual([

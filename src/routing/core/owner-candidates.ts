@@ -30,12 +30,12 @@ export function ownerCandidates(
     return picked.map((member) => ({ address: member.address, weight: weightOf(member) }));
   }
   if (!hasMinMembers(members, minMembers)) return [];
-  return withoutDegraded(workingMembers(willing(members.filter(isPicked)))).map(candidateOf);
+  return withoutDegraded(workingMembers(eligibleOwners(members.filter(isPicked)))).map(candidateOf);
 }
 
 /** Whether at least `minMembers` members take work. Observers do not count if the cluster has an application member. */
 export function hasMinMembers(members: readonly Member[], minMembers: number): boolean {
-  return workingMembers(willing(members)).length >= minMembers;
+  return workingMembers(eligibleOwners(members)).length >= minMembers;
 }
 
 /** Whether the member is an application that takes work, and not an observer. */
@@ -58,7 +58,7 @@ function candidateOf(member: Member): OwnerCandidate {
  * Filters members by `ownsKeys`. Members with `auto` are excluded if any application member exists, even one that is
  * not ready, so that requests wait for the application instead of failing at an observer.
  */
-function willing(members: readonly Member[]): readonly Member[] {
+function eligibleOwners(members: readonly Member[]): readonly Member[] {
   const hasApplication = members.some((each) => each.ownsKeys === undefined && weightOf(each) > 0);
   return members.filter(
     ({ ownsKeys }) => ownsKeys === undefined || (ownsKeys === "auto" && !hasApplication),

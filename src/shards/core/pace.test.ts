@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { Pace } from "./pace.js";
+import { AdaptiveConcurrency } from "./pace.js";
 
 test("the concurrency limit grows while steps complete in time, and shrinks to its minimum when they are late", () => {
-  const pace = new Pace(30_000);
+  const pace = new AdaptiveConcurrency(30_000);
   const sizes = [500, 500, 10_000, 10_000, 10_000].map((durationMs) => {
     pace.learn(durationMs);
     return pace.size;

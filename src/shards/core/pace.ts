@@ -1,7 +1,7 @@
 // An adaptive concurrency limit for slow steps, such as opening shards. The limit grows while steps complete in time.
 // It shrinks when they queue behind each other, as they do on a small database pool.
 
-const LEAST = 4;
+const MIN_CONCURRENCY = 4;
 /**
  * Steps faster than this do not raise the limit. They gain nothing from more concurrency, and every shard that is
  * moving is paused.
@@ -9,13 +9,13 @@ const LEAST = 4;
 const QUICK_MS = 25;
 
 /** The concurrency limit for one kind of step. */
-export class Pace {
+export class AdaptiveConcurrency {
   running = 0;
   size: number;
   readonly #timeoutMs: number;
   #fastestMs = Number.POSITIVE_INFINITY;
 
-  constructor(timeoutMs: number, size = LEAST) {
+  constructor(timeoutMs: number, size = MIN_CONCURRENCY) {
     this.#timeoutMs = timeoutMs;
     this.size = size;
   }
@@ -30,6 +30,6 @@ export class Pace {
     const usualMs = Math.max(this.#timeoutMs / 8, 1.5 * this.#fastestMs);
     const isLate = durationMs > Math.min(usualMs, this.#timeoutMs / 2);
     const change = isLate ? -1 : Number(durationMs > QUICK_MS);
-    this.size = Math.max(LEAST, Math.min(most, this.size + change));
+    this.size = Math.max(MIN_CONCURRENCY, Math.min(most, this.size + change));
   }
 }

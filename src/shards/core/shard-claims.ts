@@ -8,7 +8,7 @@
 // successor that the holder has named, and that sees no third claim, needs no confirmation: a third member would see
 // its claim while confirming its own.
 
-import { Pace } from "./pace.js";
+import { AdaptiveConcurrency } from "./pace.js";
 import type { ShardCandidate, Standing } from "./shard-candidate.js";
 import { ShardConflicts } from "./shard-conflicts.js";
 import { CANDIDATES_TABLE, isHeld } from "./shard-entries.js";
@@ -33,7 +33,7 @@ export class ShardClaims {
   readonly #slots: ShardSlots;
   readonly #conflicts: ShardConflicts;
   /** Limits concurrent fetches. A fetch can be slow, because it lasts as long as the holder's `close`. */
-  readonly #pace: Pace;
+  readonly #pace: AdaptiveConcurrency;
   readonly #awaitingFetch = new Set<Slot>();
   #standing: Standing = { isJoined: false, mayTakeOver: false, weight: 0 };
   #isAllDirty = true;
@@ -51,7 +51,7 @@ export class ShardClaims {
     this.#slots = new ShardSlots(context);
     this.#candidate = this.#slots.candidate;
     this.#conflicts = new ShardConflicts(context, this.#slots);
-    this.#pace = new Pace(context.timeoutMs);
+    this.#pace = new AdaptiveConcurrency(context.timeoutMs);
   }
 
   /** The number of shards that this member wants or holds. */

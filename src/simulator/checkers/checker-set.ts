@@ -30,7 +30,7 @@ import { RecoveryChecker } from "./recovery.js";
 import { RestWatch } from "./rest.js";
 import { TruthChecker } from "./truth.js";
 import { DECEIVED, type Violate, type Violation } from "./violation.js";
-import { OwnWordsChecker } from "./written-info.js";
+import { WrittenInfoChecker } from "./written-info.js";
 
 /** Options of a {@link CheckerSet}. They must match the simulated peers' options. */
 export interface CheckerSetOptions {
@@ -60,7 +60,7 @@ export class CheckerSet implements StepObserver {
   readonly #pingPeriodMs: number;
   readonly #clusterOf: (peer: SimPeer) => number;
   readonly #calm: Calm;
-  readonly #words: OwnWordsChecker;
+  readonly #words: WrittenInfoChecker;
   readonly #truth: TruthChecker;
   readonly #recovery: RecoveryChecker | undefined;
   readonly #state: NativeRules | LegacyRules;
@@ -80,7 +80,7 @@ export class CheckerSet implements StepObserver {
     this.#pingPeriodMs = pingPeriodMs;
     this.#clusterOf = clusterOf;
     this.#calm = new Calm(sim);
-    this.#words = new OwnWordsChecker(sim, violate);
+    this.#words = new WrittenInfoChecker(sim, violate);
     this.#truth = new TruthChecker({ sim, pingPeriodMs, violate });
     const reach = new Reach(sim, clusterOf);
     const isNative = sim.failureDetection === "suspicion";

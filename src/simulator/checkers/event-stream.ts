@@ -10,7 +10,7 @@ import type { Violate } from "./violation.js";
 import { sameInfo } from "./written-info.js";
 
 /** The member list and suspicions reconstructed from one peer's events. */
-interface Told {
+interface ReplayedList {
   readonly listed: Map<string, PeerInfo>;
   readonly suspected: Set<string>;
   /** Members whose latest event was a failure. */
@@ -26,7 +26,7 @@ const SAMPLE = 16;
 /** Replays each peer's events, and compares the result with its member list. */
 export class EventStreamChecker implements StepObserver {
   readonly #violate: Violate;
-  readonly #told = new Map<SimPeer, Told>();
+  readonly #told = new Map<SimPeer, ReplayedList>();
   #changes = 0;
 
   constructor(sim: Simulator, violate: Violate) {
@@ -78,7 +78,7 @@ export class EventStreamChecker implements StepObserver {
     if (told !== undefined) told.isDirty = true;
   }
 
-  #compare(peer: SimPeer, told: Told): void {
+  #compare(peer: SimPeer, told: ReplayedList): void {
     const members = peer.peer.members();
     const address = differing(told.listed, members);
     if (address === undefined) return;
@@ -103,7 +103,7 @@ function differing(
 }
 
 /** Returns why an event is invalid after the earlier ones, or undefined if it is valid. */
-function faultOf(told: Told, event: MemberEvent, self: string): string | undefined {
+function faultOf(told: ReplayedList, event: MemberEvent, self: string): string | undefined {
   const { address } = event.member;
   const isListed = told.listed.has(address);
   switch (event.type) {
@@ -130,7 +130,7 @@ function faultOf(told: Told, event: MemberEvent, self: string): string | undefin
   }
 }
 
-function apply(told: Told, event: MemberEvent): void {
+function apply(told: ReplayedList, event: MemberEvent): void {
   const { address, info } = event.member;
   switch (event.type) {
     case "member-joined":

@@ -10,7 +10,7 @@ import type { SimPeer } from "../world/sim-peer.js";
 import { infoText } from "./info-text.js";
 
 /** Yields the name of each incrementally maintained value of a core that does not match its member list. */
-export function* keptWrongly(core: Node): Generator<string> {
+export function* staleDerivedValues(core: Node): Generator<string> {
   const sum = new TableDigest();
   let [live, dead] = [0, 0];
   for (const { address, record, isUnreachable } of core.entries()) {
@@ -63,7 +63,10 @@ function recordText(record: MemberRecord): string {
 }
 
 /** Returns a peer that has the same fingerprint as `peer` but a different list, if there is one. */
-export function falseTwin(peer: SimPeer, others: Iterable<SimPeer>): SimPeer | undefined {
+export function fingerprintCollision(
+  peer: SimPeer,
+  others: Iterable<SimPeer>,
+): SimPeer | undefined {
   const core = peer.native;
   if (core === undefined) return undefined;
   const { fingerprint } = core;

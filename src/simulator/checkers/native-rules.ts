@@ -18,8 +18,13 @@ import type { SimPeer } from "../world/sim-peer.js";
 import type { StepKind } from "../world/sim-transport.js";
 import type { Simulator } from "../world/simulator.js";
 import { InvariantChecker, type InvariantOptions } from "./invariant-checker.js";
-import { falseTwin, keptWrongly, othersMetadataBytes, sameInAll } from "./list-checks.js";
-import { fallenBetween, OwnerWords, ownInfoText } from "./owner-records.js";
+import {
+  fingerprintCollision,
+  othersMetadataBytes,
+  sameInAll,
+  staleDerivedValues,
+} from "./list-checks.js";
+import { fallenBetween, OwnerRecords, ownInfoText } from "./owner-records.js";
 import { Reach } from "./reach.js";
 
 /**
@@ -65,7 +70,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
   /** The time added to each excuse period if the ping period is longer than `FAST_PERIOD_MS`. */
   readonly #slowerMs: number;
   readonly #reach: Reach;
-  readonly #words = new OwnerWords();
+  readonly #words = new OwnerRecords();
   /** The latest record that each peer has written about itself. */
   readonly #own = new Map<SimPeer, { readonly life: number; readonly record: MemberRecord }>();
   /**
@@ -137,7 +142,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     this.checkMerge(record);
     if (held?.life !== life) return;
     const fallen = fallenBetween(held.record, record);
-    if (fallen !== undefined && !isBeyondBelief(peer, held.record))
+    if (fallen !== undefined && !isGenerationTooFarAhead(peer, held.record))
       this.violate("owner-writes", `its own ${peer.address}: ${fallen}`);
     this.#checkReturn(peer, held.record, record);
     const isOneVersion =
@@ -187,7 +192,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     if (before === undefined || core === undefined) return;
     if (core.sizes.dead >= this.limits.maxDeadMembers) return;
     const leftMs = before.expiresAt * 60_000 - core.commonMs(observer.host.monotonicMs());
-    if (leftMs <= 0 || isBeyondBelief(observer, before)) return;
+    if (leftMs <= 0 || isGenerationTooFarAhead(observer, before)) return;
     const { address, status } = before;
     this.violate(
       "returns-by-itself",
@@ -207,14 +212,16 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
   /** Returns how far in the past a fault may lie and still excuse this removal. */
   #explainedMs(observer: SimPeer, address: string, after: MemberRecord): number {
     if (after.status === "live") return OWN_DOUBT_MS + this.#slowerMs;
-    return (isTried(observer, address) ? QUALITY_CHECKS_MS : TROUBLE_MS) + this.#slowerMs;
+    return (
+      (failedQualityCheck(observer, address) ? QUALITY_CHECKS_MS : TROUBLE_MS) + this.#slowerMs
+    );
   }
 
   /** A well-connected peer must not remove a running member that most peers could reach and that did not stall. */
   #checkRemoval(observer: SimPeer, subject: SimPeer, after: MemberRecord): void {
     if (observer.hasYielded || subject.hasYielded) return;
     if (after.status !== "live" && this.#isKnown(after)) return;
-    if (after.status === "left" || !this.#isAsItWas(subject, after)) return;
+    if (after.status === "left" || !this.#isSameProcessRunning(subject, after)) return;
     const withinMs = this.#explainedMs(observer, subject.address, after);
     const { sound, reached } = this.#reach.othersOf(subject, withinMs);
     if (!this.#reach.wasSound(subject, withinMs) || reached === 0) return;
@@ -254,7 +261,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
   }
 
   /** True if the process that the record describes is still running. */
-  #isAsItWas(subject: SimPeer, { generation }: MemberRecord): boolean {
+  #isSameProcessRunning(subject: SimPeer, { generation }: MemberRecord): boolean {
     return subject.isRunning && !subject.isLeaving && subject.native?.own.generation === generation;
   }
 
@@ -297,7 +304,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
   #checkLists(peer: SimPeer): void {
     const core = peer.native;
     if (core === undefined) return;
-    for (const what of keptWrongly(core)) {
+    for (const what of staleDerivedValues(core)) {
       this.violate("fingerprint", `the ${what} of ${peer.address} is not that of its list`);
     }
     const metadataBytes = othersMetadataBytes(core);
@@ -306,7 +313,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
       const message = `${peer.address} holds ${metadataBytes} bytes of metadata, and may hold ${maxMetadataOfAllBytes}`;
       this.violate("limits", message, { observer: peer.address });
     }
-    const twin = falseTwin(peer, this.sim.peers);
+    const twin = fingerprintCollision(peer, this.sim.peers);
     if (twin !== undefined) {
       const pair = `${peer.address} and ${twin.address}`;
       this.violate("fingerprint", `${pair} have equal fingerprints and different lists`);
@@ -335,7 +342,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
 }
 
 /** True when the observer has just declared that member failed for answering too rarely. */
-function isTried(observer: SimPeer, address: string): boolean {
+function failedQualityCheck(observer: SimPeer, address: string): boolean {
   const last = observer.native?.explain(address).at(-1);
   return last?.type === "declared-failed" && last.reason === QUALITY_CHECK_REASON;
 }
@@ -344,7 +351,7 @@ function isTried(observer: SimPeer, address: string): boolean {
  * True if the record's generation is so far ahead of the cluster's common time that no peer would accept it. Its owner
  * then starts a new generation.
  */
-function isBeyondBelief(peer: SimPeer, { generation }: MemberRecord): boolean {
+function isGenerationTooFarAhead(peer: SimPeer, { generation }: MemberRecord): boolean {
   const commonMs = peer.native?.commonMs(peer.host.monotonicMs()) ?? generation;
   return generation > commonMs + MAX_GENERATION_LEAD_MS;
 }

@@ -7,7 +7,7 @@ import type { SimPeer } from "../world/sim-peer.js";
 import type { Simulator } from "../world/simulator.js";
 import type { Calm } from "./calm.js";
 import type { Violate } from "./violation.js";
-import type { OwnWordsChecker } from "./written-info.js";
+import type { WrittenInfoChecker } from "./written-info.js";
 
 /** A wrong entry is a violation if it lasts this many ping periods while no fault occurs and our peers agree. */
 const SETTLED_PERIODS = 10;
@@ -25,7 +25,7 @@ const HANGING_MS = 5_000;
 export interface OriginalListsContext {
   readonly sim: Simulator;
   readonly calm: Calm;
-  readonly words: OwnWordsChecker;
+  readonly words: WrittenInfoChecker;
   readonly pingPeriodMs: number;
   readonly violate: Violate;
 }
@@ -95,12 +95,13 @@ export class OriginalListsChecker implements StepObserver {
       // A leaving peer stays listed until it has handed over its work.
       const isLeaving = peer.isRunning && peer.isLeaving;
       if (name === said || !isKnown || isNameless || isLeaving) this.#wrong.delete(key);
-      else if (this.#isToldNow(key, this.#settledMs)) this.#tell(original, peer, name, said);
+      else if (this.#isViolationDue(key, this.#settledMs))
+        this.#reportViolation(original, peer, name, said);
     }
   }
 
   /** Returns true, only one time, when this wrong entry has lasted for `settledMs`. */
-  #isToldNow(key: string, settledMs: number): boolean {
+  #isViolationDue(key: string, settledMs: number): boolean {
     const { nowMs } = this.#context.sim;
     const sinceMs = this.#wrong.get(key) ?? nowMs;
     const isLong = nowMs - sinceMs >= settledMs;
@@ -108,7 +109,7 @@ export class OriginalListsChecker implements StepObserver {
     return isLong;
   }
 
-  #tell(
+  #reportViolation(
     { address }: SimOriginal,
     peer: SimPeer,
     name: string | undefined,

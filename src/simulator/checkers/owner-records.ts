@@ -18,7 +18,7 @@ interface Words {
   readonly left: Set<number>;
 }
 
-export class OwnerWords {
+export class OwnerRecords {
   readonly #byAddress = new Map<string, Map<number, Words>>();
 
   /** Adds a record that a peer has written about itself. */

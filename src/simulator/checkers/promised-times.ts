@@ -8,7 +8,7 @@ import type { Simulator } from "../world/simulator.js";
 import type { Calm } from "./calm.js";
 import { type PromiseBasis, type PromisedAct, promisedMs } from "./promises.js";
 import type { Violate } from "./violation.js";
-import type { OwnWordsChecker } from "./written-info.js";
+import type { WrittenInfoChecker } from "./written-info.js";
 import { sameInfo } from "./written-info.js";
 
 /** An event's latency is checked only if the cluster was free of faults for this long before it. */
@@ -26,7 +26,7 @@ const ACTS: Readonly<Partial<Record<FaultKind, PromisedAct>>> = {
 export interface PromisedTimesContext {
   readonly sim: Simulator;
   readonly calm: Calm;
-  readonly words: OwnWordsChecker;
+  readonly words: WrittenInfoChecker;
   readonly basis: PromiseBasis;
   readonly violate: Violate;
 }
@@ -71,7 +71,7 @@ export class PromisedTimesChecker implements StepObserver {
       for (const [index, observer] of observers.entries()) {
         if (observer.host.life !== lives[index] || observer.isLeaving) continue;
         if (this.#isSeen(act, observer, subject)) continue;
-        this.#tell(act, observer, subject, withinMs);
+        this.#reportViolation(act, observer, subject, withinMs);
       }
     };
     this.#afterDrain(act, subject, withinMs, check);
@@ -114,7 +114,7 @@ export class PromisedTimesChecker implements StepObserver {
     }
   }
 
-  #tell(act: PromisedAct, observer: SimPeer, subject: SimPeer, withinMs: number): void {
+  #reportViolation(act: PromisedAct, observer: SimPeer, subject: SimPeer, withinMs: number): void {
     const what = `the ${act} of ${subject.address} within ${Math.round(withinMs)} ms`;
     this.#context.violate("promised-times", `${observer.address} did not see ${what}`, {
       observer: observer.address,

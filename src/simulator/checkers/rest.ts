@@ -27,7 +27,7 @@ const RECENTLY_LOST = 4;
 const GONE_SEED_DIALS_PER_SECOND = 2;
 
 /** One peer's activity counters. */
-interface Done {
+interface ActivityCounters {
   readonly messages: number;
   readonly dials: number;
   readonly suspicions: number;
@@ -43,7 +43,7 @@ export class RestWatch {
   readonly #pingPeriodMs: number;
   readonly #violate: Violate;
   readonly #startMs: number;
-  readonly #before: ReadonlyMap<SimPeer, Done>;
+  readonly #before: ReadonlyMap<SimPeer, ActivityCounters>;
   /**
    * The peers that have yielded their address. If one of them resumes, the cluster is not idle, and the check is
    * skipped.
@@ -73,7 +73,7 @@ export class RestWatch {
     for (const [peer, was] of this.#before) if (peer.isRunning) this.#checkPeer(peer, was);
   }
 
-  #checkPeer(peer: SimPeer, was: Done): void {
+  #checkPeer(peer: SimPeer, was: ActivityCounters): void {
     const is = doneBy(peer);
     const watchedMs = this.#sim.nowMs - this.#startMs;
     const { messages, dials, suspicions, records } = this.#most(watchedMs);
@@ -111,7 +111,7 @@ export class RestWatch {
   }
 }
 
-function doneBy({ host, native, peer }: SimPeer): Done {
+function doneBy({ host, native, peer }: SimPeer): ActivityCounters {
   const { messagesSent: messages, dials } = host.counters;
   const suspicions = native?.counters.suspicions ?? 0;
   return { messages, dials, suspicions, records: peer.stats().rumorsNew };

@@ -15,7 +15,7 @@ export class SubscriberAccount {
   /** The publishers for which a gap of unknown size has arrived since their last known restart. */
   readonly #uncounted: Set<string>;
   /** For each publisher, the latest process instance from which a message has arrived. */
-  readonly #boots: Map<string, number>;
+  readonly #latestInstances: Map<string, number>;
 
   /**
    * Creates an account. For a subscriber that resumes from a cursor, pass its earlier account as `before` to continue
@@ -25,7 +25,7 @@ export class SubscriberAccount {
     this.#last = new Map(before === undefined ? [] : before.#last);
     this.#missed = new Map(before === undefined ? [] : before.#missed);
     this.#uncounted = new Set(before === undefined ? [] : before.#uncounted);
-    this.#boots = new Map(before === undefined ? [] : before.#boots);
+    this.#latestInstances = new Map(before === undefined ? [] : before.#latestInstances);
   }
 
   /**
@@ -48,8 +48,8 @@ export class SubscriberAccount {
 
   #onMessage(id: string): string | undefined {
     const { log, from, boot, sequence } = placeOf(id);
-    const lastBoot = this.#boots.get(from) ?? boot;
-    this.#boots.set(from, Math.max(boot, lastBoot));
+    const lastBoot = this.#latestInstances.get(from) ?? boot;
+    this.#latestInstances.set(from, Math.max(boot, lastBoot));
     if (boot > lastBoot && !this.#uncounted.delete(from))
       return `was given ${id} without a gap for the restart`;
     const last = this.#last.get(log);

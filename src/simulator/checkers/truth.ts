@@ -89,7 +89,7 @@ export class TruthChecker implements StepObserver {
       const what = isJoined
         ? `is joined, and why it is not: ${reason}`
         : "is not joined, and not why";
-      this.#tell(peer, `${peer.address} says that it ${what}`);
+      this.#reportViolation(peer, `${peer.address} says that it ${what}`);
     }
     const isListed = !peer.hasYielded && (peer.native?.own.status ?? "live") === "live";
     // Skip the check if the lone peer has no failed members left, because we cannot know whether an operator removed
@@ -112,7 +112,7 @@ export class TruthChecker implements StepObserver {
     const what = isJoined
       ? "is joined, and lists nobody, or is listed by nobody"
       : "is not joined, and lists others, who list it";
-    this.#tell(peer, `${peer.address} says that it ${what}`);
+    this.#reportViolation(peer, `${peer.address} says that it ${what}`);
   }
 
   #checkStats(peer: SimPeer): void {
@@ -122,10 +122,16 @@ export class TruthChecker implements StepObserver {
       ({ address, record }) => record.status !== "live" && address !== peer.advertised,
     ).length;
     if (liveMembers !== members) {
-      this.#tell(peer, `${peer.address} counts ${liveMembers} live members, and lists ${members}`);
+      this.#reportViolation(
+        peer,
+        `${peer.address} counts ${liveMembers} live members, and lists ${members}`,
+      );
     }
     if (deadMembers < dead) {
-      this.#tell(peer, `${peer.address} counts ${deadMembers} dead members, and holds ${dead}`);
+      this.#reportViolation(
+        peer,
+        `${peer.address} counts ${deadMembers} dead members, and holds ${dead}`,
+      );
     }
     for (const [name, { length, limit }] of Object.entries(queues)) {
       const extra = name === "retainedBytes" ? unconfirmedBytesOf(peer) : 0;
@@ -142,10 +148,10 @@ export class TruthChecker implements StepObserver {
     for (const member of dead) {
       if (member.dialect !== "native") continue;
       const steps = peer.peer.explain(member.address);
-      if (tellsOf(member, steps)) continue;
+      if (historyMatchesStatus(member, steps)) continue;
       const last = steps.at(-1)?.type ?? "nothing";
       const message = `${peer.address} shows ${member.address} as ${member.status}, and explains it by ${last}`;
-      this.#tell(peer, message, member.address);
+      this.#reportViolation(peer, message, member.address);
     }
   }
 
@@ -169,11 +175,11 @@ export class TruthChecker implements StepObserver {
       const { native, host } = peer;
       if (host.life !== life || host.isPaused || native === undefined || peer.isLeaving) return;
       if (host.backlogMs > 0 || native.counters.stalls > paused.stalls) return;
-      this.#tell(peer, `${peer.address} stood still, and counts no stall`);
+      this.#reportViolation(peer, `${peer.address} stood still, and counts no stall`);
     });
   }
 
-  #tell(peer: SimPeer, message: string, subject?: string): void {
+  #reportViolation(peer: SimPeer, message: string, subject?: string): void {
     this.#context.violate("truth", message, { observer: peer.address, subject });
   }
 }
@@ -182,7 +188,7 @@ export class TruthChecker implements StepObserver {
 const ENDS: ReadonlySet<string> = new Set(["changed", "declared-failed", "out-of-reach"]);
 
 /** True if the last status change in the history matches the member's reported status. */
-function tellsOf({ status }: Member, steps: readonly ExplainedStep[]): boolean {
+function historyMatchesStatus({ status }: Member, steps: readonly ExplainedStep[]): boolean {
   const last = steps.findLast(({ type }) => ENDS.has(type));
   if (last?.type === "changed") return last.status === status;
   return last !== undefined && status === "failed";

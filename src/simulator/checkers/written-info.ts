@@ -8,7 +8,7 @@ import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 
 /** Remembers the latest info that each application wrote, and compares the peers' lists with it. */
-export class OwnWordsChecker implements StepObserver {
+export class WrittenInfoChecker implements StepObserver {
   readonly #violate: Violate;
   readonly #words = new Map<SimPeer, PeerInfo>();
   /** Peers whose latest write has not been checked yet. */

@@ -80,7 +80,7 @@ export class Host {
   #frozenMs = 0;
   /** Work waiting for the CPU. Each CPU slot runs the oldest entry, so a pause cannot reorder work. */
   #queuedWork = new LinkedQueue<() => void>();
-  #missedTurns = 0;
+  #missedCpuSlots = 0;
   #blockedMessages: (() => void)[] = [];
   /** Timers that were due while the machine slept. */
   #dueAsleep: (() => void)[] = [];
@@ -197,7 +197,7 @@ export class Host {
       this.#wallOffsetMs += sleptMs;
       this.#frozenMs += this.#schedule.nowMs - sinceMs;
     }
-    this.#goOn();
+    this.#runMissedWork();
     const overdue = this.#dueAsleep;
     this.#dueAsleep = [];
     for (const run of overdue) run();
@@ -208,13 +208,13 @@ export class Host {
    */
   resume(): void {
     this.#isStopped = false;
-    this.#goOn();
+    this.#runMissedWork();
   }
 
-  #goOn(): void {
-    while (!this.isPaused && this.#missedTurns > 0) {
-      this.#missedTurns -= 1;
-      if (this.backlogMs > 0) this.#scheduleTurn(this.#cpu.freeAtMs);
+  #runMissedWork(): void {
+    while (!this.isPaused && this.#missedCpuSlots > 0) {
+      this.#missedCpuSlots -= 1;
+      if (this.backlogMs > 0) this.#scheduleCpuSlot(this.#cpu.freeAtMs);
       else this.#queuedWork.shift()?.();
     }
   }
@@ -246,7 +246,7 @@ export class Host {
    */
   work(costMs: number | (() => number), run: () => void): void {
     if (this.isPaused) {
-      this.#missedTurns += 1;
+      this.#missedCpuSlots += 1;
       this.#queuedWork.push(() => {
         this.#occupy(amountOf(costMs));
         run();
@@ -259,14 +259,14 @@ export class Host {
       return;
     }
     this.#queuedWork.push(run);
-    this.#scheduleTurn(endMs);
+    this.#scheduleCpuSlot(endMs);
   }
 
-  #scheduleTurn(atMs: number): void {
+  #scheduleCpuSlot(atMs: number): void {
     const { life } = this;
     this.#schedule.add(atMs, () => {
       if (this.life !== life) return;
-      if (this.isPaused) this.#missedTurns += 1;
+      if (this.isPaused) this.#missedCpuSlots += 1;
       else this.#queuedWork.shift()?.();
     });
   }
@@ -314,7 +314,7 @@ export class Host {
     this.isBlocked = false;
     this.#asleepSinceMs = undefined;
     this.#queuedWork = new LinkedQueue();
-    this.#missedTurns = 0;
+    this.#missedCpuSlots = 0;
     this.#blockedMessages = [];
     this.#dueAsleep = [];
   }

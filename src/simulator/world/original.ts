@@ -34,7 +34,7 @@ export class SimOriginal {
   /** The latest record of every address that this peer has seen. A deleted record is kept, but not listed. */
   #records = new Map<string, PeerRecord>();
   /** The addresses that this peer dials, in round-robin order. */
-  #turns: string[] = [];
+  #dialOrder: string[] = [];
   #isBusy = false;
   #busySinceMs = 0;
 
@@ -86,7 +86,7 @@ export class SimOriginal {
 
   /** True if the peer has no member to dial, because it deleted them all or never reached its seed. */
   get isAlone(): boolean {
-    return this.#turns.length === 0;
+    return this.#dialOrder.length === 0;
   }
 
   /**
@@ -99,7 +99,7 @@ export class SimOriginal {
       respond([EMPTY_MESSAGE]);
       return;
     }
-    this.#takeIn(this.#decode(messages), () => respond(this.#encodeLive()));
+    this.#mergeRecords(this.#decode(messages), () => respond(this.#encodeLive()));
   };
 
   /**
@@ -116,7 +116,7 @@ export class SimOriginal {
     this.host.startProcess();
     this.#transport = new SimTransport(this.#context.world, this.host, UNBOUNDED);
     this.#records = new Map();
-    this.#turns = [];
+    this.#dialOrder = [];
     this.#isBusy = false;
     this.#write({ address: this.address, version: 0, deleted: false, name: "" });
     this.updateInfo(name);
@@ -149,9 +149,9 @@ export class SimOriginal {
   }
 
   #shareWithNext(): void {
-    const address = this.#turns.shift();
+    const address = this.#dialOrder.shift();
     if (address === undefined) return;
-    this.#turns.push(address);
+    this.#dialOrder.push(address);
     this.#isBusy = true;
     this.#busySinceMs = this.host.monotonicMs();
     this.#call(address, SHARE_DATA_METHOD, this.#encodeLive(), (outcome) => {
@@ -160,21 +160,21 @@ export class SimOriginal {
         this.#isBusy = false;
         return;
       }
-      this.#takeIn(this.#decode(outcome.messages), () => {
+      this.#mergeRecords(this.#decode(outcome.messages), () => {
         this.#isBusy = false;
       });
     });
   }
 
   /** Merges the records in order, and waits for a ping of each unknown address. Then calls `onEnd`. */
-  #takeIn(records: readonly PeerRecord[], onEnd: () => void, start = 0): void {
+  #mergeRecords(records: readonly PeerRecord[], onEnd: () => void, start = 0): void {
     for (let index = start; index < records.length; index += 1) {
       const record = records[index];
       if (record === undefined) break;
       const held = this.#records.get(record.address);
       if (held === undefined || record.version > held.version) this.#write(record);
       if (held !== undefined) continue;
-      this.#addSeed(record.address, () => this.#takeIn(records, onEnd, index + 1));
+      this.#addSeed(record.address, () => this.#mergeRecords(records, onEnd, index + 1));
       return;
     }
     onEnd();
@@ -183,8 +183,8 @@ export class SimOriginal {
   /** Pings an address. If it answers, adds it to the round-robin list and stores a record for it with version 0. */
   #addSeed(address: string, onEnd: () => void): void {
     this.#call(address, PING_METHOD, [EMPTY_MESSAGE], (outcome) => {
-      if (outcome.type === "answered" && !this.#turns.includes(address)) {
-        this.#turns.unshift(address);
+      if (outcome.type === "answered" && !this.#dialOrder.includes(address)) {
+        this.#dialOrder.unshift(address);
         this.#write({ address, version: 0, deleted: false, name: "" });
       }
       onEnd();
@@ -192,7 +192,7 @@ export class SimOriginal {
   }
 
   #delete(address: string): void {
-    this.#turns = this.#turns.filter((turn) => turn !== address);
+    this.#dialOrder = this.#dialOrder.filter((turn) => turn !== address);
     const held = this.#records.get(address);
     if (held !== undefined) this.#write({ ...held, version: held.version + 1, deleted: true });
   }

@@ -2,7 +2,7 @@
 // synced.
 
 import type { Random } from "../../base/core/random.js";
-import type { Disk, GrowingFile } from "../../base/disk.js";
+import type { AppendOnlyFile, Disk } from "../../base/disk.js";
 
 type After = (call: () => void, delayMs: number) => void;
 
@@ -135,7 +135,7 @@ export class SimDisk {
   }
 
   /** As on a real disk, a write to a file that has been removed succeeds. */
-  #growing(file: () => SimFile | undefined): GrowingFile {
+  #growing(file: () => SimFile | undefined): AppendOnlyFile {
     return {
       append: (bytes) => {
         const written = this.isFull ? bytes.subarray(0, bytes.length >> 1) : bytes;

@@ -16,12 +16,12 @@ class LinkSide implements Link {
   readonly #world: SimWorld;
   readonly #host: Host;
   #life: number;
-  readonly #way: OneWay;
+  readonly #direction: OneWay;
   readonly #pair: SimLink;
   listener: LinkListener | undefined;
   unsentBytes = 0;
   #unreadBytes = 0;
-  #isOver = false;
+  #hasEnded = false;
   /** Frames queued until the connection is established. */
   #waiting: Uint8Array[] | undefined;
 
@@ -29,14 +29,14 @@ class LinkSide implements Link {
     this.#world = world;
     this.#host = host;
     this.#life = host.life;
-    this.#way = way;
+    this.#direction = way;
     this.#pair = pair;
     this.#waiting = waits ? [] : undefined;
   }
 
   /** True while this side's process is alive and this side of the link has not ended. */
   get isOpen(): boolean {
-    return !this.#isOver && this.#host.life === this.#life;
+    return !this.#hasEnded && this.#host.life === this.#life;
   }
 
   /** Binds this side to the host's current process, which may have started after the dial began. */
@@ -46,15 +46,15 @@ class LinkSide implements Link {
   }
 
   send(frame: Uint8Array): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     this.unsentBytes += frame.length;
     if (this.#waiting !== undefined) this.#waiting.push(frame);
     else this.#transmit(frame);
   }
 
   close(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     this.#sendEnd({ type: "closed" });
   }
 
@@ -64,8 +64,8 @@ class LinkSide implements Link {
   }
 
   refuse(reason: string): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     this.#sendEnd({ type: "refused", reason });
   }
 
@@ -90,7 +90,7 @@ class LinkSide implements Link {
   /** Marks this side as ended, and reports the reason to the listener. */
   end(end: LinkEnd): void {
     if (!this.isOpen) return;
-    this.#isOver = true;
+    this.#hasEnded = true;
     this.listener?.onEnd(end);
   }
 
@@ -117,7 +117,7 @@ class LinkSide implements Link {
         this.#unreadBytes -= frame.length;
         if (!isInWindow) onTaken();
         if (!this.isOpen) return;
-        if (frame.length > this.#host.maxMessageBytes) return this.#refuseLong(frame);
+        if (frame.length > this.#host.maxMessageBytes) return this.#rejectOversized(frame);
         this.#host.counters.messagesReceived += 1;
         this.#world.onStep("request", this.#host, bytes, this.#pair.otherHost(this));
         this.#pair.onHeard(this);
@@ -127,7 +127,7 @@ class LinkSide implements Link {
   }
 
   /** Ends the link on both sides, as gRPC does when a message exceeds the receiver's size limit. */
-  #refuseLong({ length }: Uint8Array): void {
+  #rejectOversized({ length }: Uint8Array): void {
     const end = broken(`a message of ${length} bytes is longer than limits.maxMessageBytes`);
     this.#sendEnd(end);
     this.end(end);
@@ -143,7 +143,7 @@ class LinkSide implements Link {
         if (this.#host.life !== life) return;
         this.#host.counters.messagesSent += 1;
         this.#world.onStep("call", this.#host, bytes);
-        this.#way.send(bytes, () => {
+        this.#direction.send(bytes, () => {
           this.#pair.deliver(this, frame, bytes);
         });
       }),
@@ -157,7 +157,7 @@ class LinkSide implements Link {
     this.#host.work(0, () =>
       this.#host.onMessage(() => {
         if (this.#host.life !== life) return;
-        this.#way.send(costs.callBytes, () => this.#pair.onFarEnd(this, end));
+        this.#direction.send(costs.callBytes, () => this.#pair.onFarEnd(this, end));
       }),
     );
   }

@@ -12,7 +12,7 @@ import type { SharedPeers } from "../../legacy/core/shared-peers.js";
 import type { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
 import { MapFile } from "../../maps/map-file.js";
 import type { NativeCodec } from "../../membership/codec/native-dialect.js";
-import { beginningOf, type Snapshot } from "../../membership/core/discovery/snapshot.js";
+import { initialStateOf, type Snapshot } from "../../membership/core/discovery/snapshot.js";
 import type { Node } from "../../membership/core/node.js";
 import { linkMessageBytes } from "../../membership/core/replication/frame-batches.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";
@@ -314,7 +314,7 @@ export class SimPeer {
       base,
       nativeBase,
       ...this.#openFiles(resolved, environment),
-      beginning: beginningOf(this.#snapshot, environment.wallClockMs()),
+      beginning: initialStateOf(this.#snapshot, environment.wallClockMs()),
       observer: {
         onRecordChange: (change) =>
           tellEach((each) => each.onRecordChange?.(this, withWasGone(change))),
@@ -378,19 +378,19 @@ export class SimPeer {
     const { life } = this.host;
     // A paused process starts to leave only after it resumes.
     this.host.work(0, () => {
-      this.#onceLeft(life);
+      this.#exitAfterLeave(life);
       this.#leavingPeer = this.peer;
       void this.peer.leave();
     });
   }
 
   /** Polls every millisecond of virtual time until the peer has left, and then ends the process. */
-  #onceLeft(life: number): void {
+  #exitAfterLeave(life: number): void {
     const { schedule } = this.#context.world;
     schedule.add(schedule.nowMs + 1, () => {
       if (this.host.life !== life || !this.host.isUp) return;
       if (this.#parts?.engine.hasLeft === true) this.crash();
-      else this.#onceLeft(life);
+      else this.#exitAfterLeave(life);
     });
   }
 

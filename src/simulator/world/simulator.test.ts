@@ -16,7 +16,7 @@ function cluster(peers: number, options: Partial<SimulatorOptions> = {}): Simula
 }
 
 /** Options that select the legacy protocol, for tests that depend on its calls and timeouts. */
-const SEEDS_RULE = {
+const LEGACY_PROTOCOL = {
   options: { pingPeriodMs: 200, failureDetection: "immediate" },
 } satisfies Partial<SimulatorOptions>;
 
@@ -121,7 +121,7 @@ describe("faults of a process", () => {
   });
 
   test("the legacy protocol detects a vanished host by its longer timeouts", () => {
-    const sim = cluster(4, SEEDS_RULE);
+    const sim = cluster(4, LEGACY_PROTOCOL);
     sim.killHost(sim.peer(3));
     // An exchange of 2 s and a ping of 1 s have to time out.
     expect(msUntilRemoved(sim, 0, 3)).toBeGreaterThan(3_000);
@@ -209,7 +209,7 @@ describe("faults of a process", () => {
   });
 
   test("a peer with a fast clock starts exchanges more often", () => {
-    const sim = cluster(2, SEEDS_RULE);
+    const sim = cluster(2, LEGACY_PROTOCOL);
     sim.driftClock(sim.peer(1), 2);
     const [before0, before1] = sim.peers.map(({ peer }) => peer.stats().exchangesStarted);
     sim.runFor(20_000);
@@ -308,7 +308,7 @@ describe("faults of the network", () => {
   });
 
   test("a one-way cut drops the calls and answers in that direction only", () => {
-    const sim = cluster(2, SEEDS_RULE);
+    const sim = cluster(2, LEGACY_PROTOCOL);
     sim.cut([sim.peer(0)], [sim.peer(1)]);
     const before = sim.peers.map(({ peer }) => peer.stats());
     sim.runFor(5_000);
@@ -330,7 +330,7 @@ describe("faults of the network", () => {
   });
 
   test("in the legacy protocol, a firewall blocks one side's dials, but not open connections", () => {
-    const sim = cluster(3, SEEDS_RULE);
+    const sim = cluster(3, LEGACY_PROTOCOL);
     sim.refuse([sim.peer(0)], [sim.peer(2)]);
     sim.runFor(10_000);
     expect(sim.agrees).toBe(true);

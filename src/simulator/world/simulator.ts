@@ -30,7 +30,7 @@ import { checkSimulatorOptions, type SimulatorOptions } from "./simulator-option
  * How many microtask ticks run before virtual time advances. This is the longest promise chain that can settle between
  * steps.
  */
-const SETTLE_TURNS = 64;
+const SETTLE_TICKS = 64;
 
 /**
  * A cluster of real peers on a simulated network, in virtual time. Use it to inject faults and check how the peers
@@ -436,7 +436,7 @@ export class Simulator {
  * never yields to the event loop, whose ordering is not determined by the seed.
  */
 export async function settle(): Promise<void> {
-  for (let turn = 0; turn < SETTLE_TURNS; turn += 1) await Promise.resolve();
+  for (let turn = 0; turn < SETTLE_TICKS; turn += 1) await Promise.resolve();
 }
 
 function hostsOf(peers: Iterable<SimProcess>): Host[] {

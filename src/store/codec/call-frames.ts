@@ -38,7 +38,7 @@ export function readCallFrame(
         from = items.callerOf(nextItem(reader));
         break;
       case FRAME.calls:
-        checkItemCount(calls.push(items.callOf(nextItem(reader), known(from))));
+        checkItemCount(calls.push(items.callOf(nextItem(reader), requireCaller(from))));
         break;
       case FRAME.answers:
         checkItemCount(answers.push(items.answerOf(nextItem(reader))));
@@ -59,7 +59,7 @@ export function readCallFrame(
   if (kind === "ack") return { type, name, clockMs, kind, needsAll };
   if (kind === "answers") return { type, name, clockMs, kind, answers };
   if (kind === "writes") return { type, name, clockMs, kind, records, receipts };
-  return { type, name, clockMs, kind, from: known(from), calls, releases: receipts };
+  return { type, name, clockMs, kind, from: requireCaller(from), calls, releases: receipts };
 }
 
 function nextItem(reader: ByteReader): ItemFields {
@@ -67,7 +67,7 @@ function nextItem(reader: ByteReader): ItemFields {
 }
 
 /** Throws if the frame's caller has not been read yet. Every release encodes the caller before the calls. */
-function known(from: Caller | undefined): Caller {
+function requireCaller(from: Caller | undefined): Caller {
   if (from === undefined) throw new Error("A call to a store has no caller.");
   return from;
 }

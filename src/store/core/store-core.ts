@@ -107,7 +107,7 @@ export class StoreCore {
 
   /** Whether this store has work to do. It lets the peer skip idle stores while another store is busy. */
   get needsUpdate(): boolean {
-    return this.#hasInput || this.channels.hasDue || this.shortage.hasNews;
+    return this.#hasInput || this.channels.hasDue || this.shortage.hasNewAllowance;
   }
 
   call(operation: Operation, onResult: OnResult, now: number): void {
@@ -168,7 +168,7 @@ export class StoreCore {
     this.#hasInput = true;
     if (this.gate.update(now)) this.copies.log?.onRosterChanged();
     this.copies.checkClock(now);
-    if (this.shortage.hasNews) {
+    if (this.shortage.hasNewAllowance) {
       this.cache.onMemoryChecked();
       this.holder?.mover.describeSelf(now);
       this.shortage.update(this.copies.all.size, now);

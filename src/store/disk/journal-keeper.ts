@@ -56,10 +56,10 @@ export class JournalKeeper {
   }
 
   /**
-   * Replays the journal, and reopens it for writing if `goesOn` is true. Returns the id by which other members know the
+   * Replays the journal, and reopens it for writing if `keepsWriting` is true. Returns the id by which other members know the
    * journal.
    */
-  async load(files: StoreFileNames, goesOn: boolean): Promise<number> {
+  async load(files: StoreFileNames, keepsWriting: boolean): Promise<number> {
     const [folder, store] = [this.#folder, this.#store];
     const { gate, missing } = store.core;
     const names = files.segments;
@@ -77,7 +77,7 @@ export class JournalKeeper {
     this.wasLastHolder = replay.roster.ids.length === 0 && current.length === store.shardCount;
     gate.restore(replay.roster.ids);
     missing.onReported(replay.roster.missing, folder.clock.now());
-    if (goesOn && !this.#isClosed) await this.#continue(replay, names, id);
+    if (keepsWriting && !this.#isClosed) await this.#continue(replay, names, id);
     return replay.roster.ownId || id;
   }
 

@@ -1,8 +1,8 @@
 // Manages the segment files of one journal. Blocks are appended to the newest segment, and each segment records the
 // length of the previous segment.
 
-import { unlessMissing } from "../../base/core/thrown.js";
-import type { Disk, GrowingFile } from "../../base/disk.js";
+import { rethrowUnlessMissing } from "../../base/core/thrown.js";
+import type { AppendOnlyFile, Disk } from "../../base/disk.js";
 import { succeeds } from "./disk-faults.js";
 import { isOldFile, numberOf, oldNameOf, segmentName } from "./file-names.js";
 import { SEGMENT_HEADER } from "./journal-format.js";
@@ -20,7 +20,7 @@ export class JournalSegments {
   /** Oldest first. */
   #segments: Segment[];
   /** Obsolete files, which are removed before the next segment is created. */
-  #uselessNames: string[];
+  #obsoleteNames: string[];
   /**
    * The sizes of the files that have missed changes, by name. These files are kept until the journal has all copies
    * again.
@@ -29,7 +29,7 @@ export class JournalSegments {
   readonly #unsynced: Set<Segment>;
   #isListSynced = false;
   #lastNumber: number;
-  #file: GrowingFile | undefined;
+  #file: AppendOnlyFile | undefined;
 
   /** `names` are all files of the journal, and `segments` are the files that contain blocks. */
   constructor(disk: Disk, stem: string, names: readonly string[], segments: Segment[]) {
@@ -38,7 +38,7 @@ export class JournalSegments {
     this.#segments = segments.filter(({ name }) => !isOldFile(name));
     for (const name of names.filter(isOldFile))
       this.addOld(name, segments.find((each) => each.name === name)?.bytes ?? 0);
-    this.#uselessNames = names.filter(
+    this.#obsoleteNames = names.filter(
       (name) => !isOldFile(name) && !segments.some((each) => each.name === name),
     );
     // The previous process may have crashed before it synced these segments.
@@ -80,7 +80,7 @@ export class JournalSegments {
     const bytes = Buffer.concat([SEGMENT_HEADER, block]);
     file.append(bytes);
     const segment = { name, bytes: bytes.length };
-    this.#uselessNames = [];
+    this.#obsoleteNames = [];
     this.#segments.push(segment);
     this.#unsynced.add(segment);
   }
@@ -117,7 +117,7 @@ export class JournalSegments {
       // The file is no longer needed, even if it cannot be removed.
       this.#segments = this.#segments.filter((segment) => segment.name !== name);
       this.addOld(name, 0);
-      await this.#disk.remove(name).catch(unlessMissing);
+      await this.#disk.remove(name).catch(rethrowUnlessMissing);
       this.#old.delete(name);
     }
   }
@@ -128,7 +128,7 @@ export class JournalSegments {
 
   /** Removes the files that have missed changes. Never throws. */
   removeOld(): void {
-    this.#uselessNames.push(...this.#old.keys());
+    this.#obsoleteNames.push(...this.#old.keys());
     this.#old.clear();
     this.#removeUseless();
   }
@@ -153,7 +153,7 @@ export class JournalSegments {
     if (hasAllCopies) {
       this.removeOld();
       this.markAsOld();
-    } else this.#uselessNames.push(...this.#segments.splice(0).map(({ name }) => name));
+    } else this.#obsoleteNames.push(...this.#segments.splice(0).map(({ name }) => name));
     // Leave an empty segment. Release 0.4.0 sees only that segment, and reports the loss.
     succeeds(() => this.#create());
     this.close();
@@ -167,19 +167,19 @@ export class JournalSegments {
   }
 
   #removeUseless(): void {
-    this.#uselessNames = this.#uselessNames.filter(
+    this.#obsoleteNames = this.#obsoleteNames.filter(
       (name) => !succeeds(() => this.#disk.removeNow(name)),
     );
   }
 
-  #create(): { name: string; file: GrowingFile } {
+  #create(): { name: string; file: AppendOnlyFile } {
     this.#removeUseless();
     this.#lastNumber += 1;
     const name = segmentName(this.#stem, this.#lastNumber);
     const file = this.#disk.create(name);
     this.close();
     this.#file = file;
-    this.#uselessNames.push(name);
+    this.#obsoleteNames.push(name);
     this.#isListSynced = false;
     return { name, file };
   }

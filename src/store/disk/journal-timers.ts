@@ -26,13 +26,13 @@ export class JournalTimers {
   set(timer: Timer, delayMs: number, call: () => void, stepMs = delayMs): void {
     this.cancel(timer);
     if (this.#isClosed) return;
-    const goesOn = (steps: number): boolean => {
+    const shouldKeepWaiting = (steps: number): boolean => {
       if (steps * stepMs < delayMs) return true;
       this.#cancels.delete(timer);
       call();
       return false;
     };
-    this.#cancels.set(timer, waitInSteps(this.#clock, stepMs, goesOn));
+    this.#cancels.set(timer, waitInSteps(this.#clock, stepMs, shouldKeepWaiting));
   }
 
   /** Cancels a timer, and returns true if it was pending. */

@@ -2,7 +2,7 @@ import { describe, expect, test, vi } from "vitest";
 import { ManualClock } from "../../../test/support/manual-clock.js";
 import { receipt, record } from "../../../test/support/store/items.js";
 import { emptyUsage } from "../../../test/support/store/usage.js";
-import type { GrowingFile } from "../../base/disk.js";
+import type { AppendOnlyFile } from "../../base/disk.js";
 import { SimDisk } from "../../simulator/world/sim-disk.js";
 import { Copy } from "../core/copy/copy.js";
 import { clockAt } from "../core/model/store-frames.js";
@@ -139,7 +139,7 @@ class Rig {
     return this.newest !== before;
   }
 
-  #timed(file: GrowingFile): GrowingFile {
+  #timed(file: AppendOnlyFile): AppendOnlyFile {
     const append = (bytes: Uint8Array) => {
       this.clock.nowMs += this.appendMs;
       file.append(bytes);

@@ -4,7 +4,7 @@
 // Invariant: the recorded segment has been written, and while the state is "stopped", no later segment contains a
 // block.
 
-import { unlessMissing } from "../../base/core/thrown.js";
+import { rethrowUnlessMissing } from "../../base/core/thrown.js";
 import type { Disk } from "../../base/disk.js";
 import { readWhole } from "../../base/disk.js";
 import { manifestName } from "./file-names.js";
@@ -25,7 +25,7 @@ export class Manifest {
 
   /** Reads the manifest. A malformed file is treated as missing, which is safe because it contains no keys. */
   async read(): Promise<void> {
-    const file = await readWhole(this.#disk, this.name).catch(unlessMissing);
+    const file = await readWhole(this.#disk, this.name).catch(rethrowUnlessMissing);
     const [, number = 0, state] = /^(\d+) (running|stopped)\n/.exec(String(file)) ?? [];
     this.newestNumber = Number(number);
     this.isStopped = state === "stopped";

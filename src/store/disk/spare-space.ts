@@ -4,7 +4,7 @@
 // their keys.
 
 import { createHash } from "node:crypto";
-import type { Disk, GrowingFile } from "../../base/disk.js";
+import type { AppendOnlyFile, Disk } from "../../base/disk.js";
 import { succeeds } from "./disk-faults.js";
 import { spareName } from "./file-names.js";
 
@@ -15,7 +15,7 @@ const SIZE = { shareOfJournal: 0.25, mostBytes: 2 * 1_024 * 1_024 };
 export class SpareSpace {
   readonly #disk: Disk;
   readonly #name: string;
-  #file: GrowingFile | undefined;
+  #file: AppendOnlyFile | undefined;
   #bytes = 0;
 
   constructor(disk: Disk, stem: string) {

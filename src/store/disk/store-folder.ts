@@ -1,7 +1,7 @@
 // The part of a data directory that belongs to stores: their files, and the id of the directory.
 
 import type { Clock } from "../../base/clock.js";
-import { unlessMissing } from "../../base/core/thrown.js";
+import { rethrowUnlessMissing } from "../../base/core/thrown.js";
 import type { Disk } from "../../base/disk.js";
 import { readWhole } from "../../base/disk.js";
 import { DIRECTORY_ID_NAME, isSegment, oldSavedName, stemOf } from "./file-names.js";
@@ -53,7 +53,7 @@ export class StoreFolder {
   /** Lists a store's files. Rejects if the directory exists but cannot be read. */
   async filesOf(store: string): Promise<StoreFileNames> {
     const stem = this.stemOf(store);
-    const names = (await this.disk.list().catch(unlessMissing)) ?? [];
+    const names = (await this.disk.list().catch(rethrowUnlessMissing)) ?? [];
     return {
       saved: [oldSavedName(stem), `${stem}.bin`].filter((name) => names.includes(name)),
       segments: names.filter((name) => name.startsWith(stem) && isSegment(name)).sort(),
@@ -103,7 +103,7 @@ export class StoreFolder {
   }
 
   async #readId(): Promise<number> {
-    const found = await readWhole(this.disk, DIRECTORY_ID_NAME).catch(unlessMissing);
+    const found = await readWhole(this.disk, DIRECTORY_ID_NAME).catch(rethrowUnlessMissing);
     const id = Number(found?.toString());
     if (!Number.isSafeInteger(id) || id <= 0) return this.#newId();
     this.#idSaved = Promise.resolve();

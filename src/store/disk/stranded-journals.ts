@@ -11,7 +11,7 @@ import type { SavedStore } from "./saved-store.js";
 import type { StoreFolder } from "./store-folder.js";
 
 /** The interval between checks. It is long enough for workers that start together to have taken their folders. */
-const LOOK_PERIOD_MS = 2_000;
+const CHECK_PERIOD_MS = 2_000;
 
 /** Reads one store's awaited journals from the unused folders of other workers. */
 export class StrandedJournals {
@@ -30,19 +30,19 @@ export class StrandedJournals {
     if (this.#store.stage === "stopped" || this.#folder.siblings === undefined) return;
     const { logger, subject } = this.#store;
     const look = async (): Promise<void> => {
-      await this.#look().catch((error) =>
+      await this.#checkFolders().catch((error) =>
         logger.warn({}, `${subject}: another worker's folder cannot be read: ${thrownText(error)}`),
       );
       this.watch();
     };
-    this.#cancel = this.#folder.clock.setTimer(() => void look(), LOOK_PERIOD_MS);
+    this.#cancel = this.#folder.clock.setTimer(() => void look(), CHECK_PERIOD_MS);
   }
 
   close(): void {
     this.#cancel?.();
   }
 
-  async #look(): Promise<void> {
+  async #checkFolders(): Promise<void> {
     const { gate } = this.#store.core;
     if (this.#store.awaitedJournals === 0) return this.#read.clear();
     const ownId = await this.#folder.id();
@@ -53,11 +53,12 @@ export class StrandedJournals {
     // Among the workers that run this store, only the worker with the lowest id reads the journals.
     if (siblings.some(({ id }) => id < ownId && gate.isAnnounced(id))) return;
     for (const { folder, id, isInUse } of siblings) {
-      if (!isInUse && gate.isAwaited(id) && !this.#read.has(id)) await this.#takeIn(folder, id);
+      if (!isInUse && gate.isAwaited(id) && !this.#read.has(id))
+        await this.#loadJournal(folder, id);
     }
   }
 
-  async #takeIn(folder: StoreFolder, id: number): Promise<void> {
+  async #loadJournal(folder: StoreFolder, id: number): Promise<void> {
     const store = this.#store;
     const loaded = new LoadedCopies(store.core.usage, store.shardCount);
     const replay = new JournalReplay(folder, loaded);

@@ -4,13 +4,13 @@
 import type { PartsContext } from "./parts-context.js";
 import type { TopicCheck } from "./topic-frames.js";
 import type { TopicOverlay } from "./topic-overlay.js";
-import { CHECK_STUCK_MS, PATIENT_STALL_MS } from "./topic-timing.js";
+import { CHECK_STUCK_MS, UNPRESSURED_STALL_MS } from "./topic-timing.js";
 
 /** The limit on heads in unconfirmed checks, over all links together. Each check itself counts as one extra head. */
 const MAX_WAITING_HEADS = 524_288;
 
 /** The unconfirmed checks that arrived on one link, oldest first, and the progress of the oldest. */
-interface Waiting {
+interface PendingChecks {
   readonly checks: TopicCheck[];
   /**
    * `index` is the position, in the oldest check, of the first head that we have not reached. `reached` is our own head
@@ -31,7 +31,7 @@ interface Waiting {
 export class DeliveryChecks {
   readonly #context: PartsContext;
   readonly #overlay: TopicOverlay;
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #waiting = new Map<number, PendingChecks>();
   #count = 0;
 
   constructor(context: PartsContext, overlay: TopicOverlay) {
@@ -85,7 +85,7 @@ export class DeliveryChecks {
     }
   }
 
-  #isReached(linkId: number, waiting: Waiting, { heads }: TopicCheck, now: number): boolean {
+  #isReached(linkId: number, waiting: PendingChecks, { heads }: TopicCheck, now: number): boolean {
     const { table } = this.#context;
     for (let head = heads[waiting.index]; head !== undefined; head = heads[waiting.index]) {
       const reached = table.find(head)?.log.head;
@@ -101,7 +101,7 @@ export class DeliveryChecks {
       if (isDone) waiting.index += 1;
       else if (now < waiting.announceAtMs) return false;
       // The publisher stopped waiting for this check long ago. Confirm it, so that it does not block later checks.
-      else if (now - waiting.movedAtMs > PATIENT_STALL_MS) return true;
+      else if (now - waiting.movedAtMs > UNPRESSURED_STALL_MS) return true;
       else {
         waiting.announceAtMs = now + CHECK_STUCK_MS;
         waiting.isAnnounced = true;

@@ -69,7 +69,7 @@ export class DirectPositions {
     const runs = recent.map((log) => ({ ...runOf(positionOf(log), now), origin: log.id.origin }));
     const unconfirmed = Array.from(this.#queue.channels.linked, ({ address }) => address);
     const heirs = [...membership.neighbours()]
-      .filter((address) => this.#takesOrigins(address) && !unconfirmed.includes(address))
+      .filter((address) => this.#supportsFarewells(address) && !unconfirmed.includes(address))
       .flatMap((address) => links.to(address) ?? []);
     for (const { linkId } of heirs.slice(0, HEIRS)) {
       for (const some of inFrames(runs)) {
@@ -113,11 +113,11 @@ export class DirectPositions {
     const { origin } = log.id;
     if (origin === this.#context.membership.address)
       this.#queue.addFor(address, positionOf(log), now);
-    else if (this.#takesOrigins(address))
+    else if (this.#supportsFarewells(address))
       this.#queue.addFor(address, { ...positionOf(log), origin }, now);
   }
 
-  #takesOrigins(address: string): boolean {
+  #supportsFarewells(address: string): boolean {
     return (this.#context.membership.capabilitiesOf(address) & CAPABILITIES.topicFarewells) !== 0;
   }
 }

@@ -1,6 +1,6 @@
 // A hybrid logical clock: close to the wall clock, and later than every timestamp seen before.
 
-import { MOST_LEAD_MS } from "./topic-timing.js";
+import { MAX_CLOCK_LEAD_MS } from "./topic-timing.js";
 
 /**
  * The clock's resolution within one millisecond. If the steps run out, the clock advances into the next millisecond.
@@ -36,7 +36,7 @@ export class HybridClock {
 
   /** Advances the clock past the time of a received message. */
   see(time: number, wallMs: number): void {
-    if (time > (wallMs + MOST_LEAD_MS) * STEPS_PER_MS) return;
+    if (time > (wallMs + MAX_CLOCK_LEAD_MS) * STEPS_PER_MS) return;
     this.#latest = Math.max(this.#latest, time - (time % 2));
   }
 }

@@ -9,7 +9,7 @@ import type { LogId } from "./topic-frames.js";
 import type { LogUpdate, LostMessages } from "./topic-log.js";
 import { type Selector, SelectorIndex } from "./topic-patterns.js";
 import { TopicPositions } from "./topic-positions.js";
-import { HEAD_KEPT_MS, JOIN_MS, MOST_LEAD_MS, RESUME_MS } from "./topic-timing.js";
+import { HEAD_KEPT_MS, JOIN_MS, MAX_CLOCK_LEAD_MS, RESUME_MS } from "./topic-timing.js";
 
 /** Where a subscriber starts: with messages published from now on, with all retained messages, or after a cursor. */
 export type ReadFrom = "now" | "retained" | TopicPositions;
@@ -57,11 +57,11 @@ export class LocalSubscribers {
     const logs = this.#logsOf(selector);
     const positions = this.#positionsOf(selector, from, logs, now);
     // Allow for clock skew, because the cursor may have been created on another machine.
-    const cursorSinceMs = now + positions.sinceWallMs - membership.wallMs(now) - MOST_LEAD_MS;
+    const cursorSinceMs = now + positions.sinceWallMs - membership.wallMs(now) - MAX_CLOCK_LEAD_MS;
     const isOfConcern = (lost: LostMessages): boolean =>
       from instanceof TopicPositions
         ? (lost.publishedAtMs ?? now) >= cursorSinceMs
-        : this.#isOfConcern(lost, now);
+        : this.#shouldReportLoss(lost, now);
     const reader = new SubscriberQueue(
       {
         sinceMs: from === "now" ? now : Number.NEGATIVE_INFINITY,
@@ -232,7 +232,7 @@ export class LocalSubscribers {
    * Whether a subscriber should get a gap for these lost messages. It should not if they were published before it
    * subscribed, or in an older log before this peer had finished joining.
    */
-  #isOfConcern({ publishedAtMs, bornAtMs }: LostMessages, sinceMs: number): boolean {
+  #shouldReportLoss({ publishedAtMs, bornAtMs }: LostMessages, sinceMs: number): boolean {
     if (publishedAtMs === undefined) return true;
     if (publishedAtMs < sinceMs) return false;
     const joinedAtMs = this.#context.joinedAtMs();

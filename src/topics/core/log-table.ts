@@ -60,7 +60,7 @@ const HASH_SEED = 0x811c_9dc5;
 /**
  * A full table is reduced to this fraction of its limit, so that it need not be scanned for each new log or message.
  */
-const ROOM_SHARE = 0.9;
+const EVICTION_TARGET_SHARE = 0.9;
 const EVICTION_RETRY_MS = 1_000;
 
 /** The retained logs of all topics. */
@@ -134,7 +134,7 @@ export class LogTable {
 
   /** Finds or creates another peer's log. Returns undefined if the table cannot make space for it. */
   take(id: LogId, now: number): HeldLog | undefined {
-    return this.find(id) ?? (this.#makePlace(id, now) ? this.create(id, now) : undefined);
+    return this.find(id) ?? (this.#makeSpaceForLog(id, now) ? this.create(id, now) : undefined);
   }
 
   /** Creates a log regardless of the table's size limits. Returns undefined if too many later generations exist. */
@@ -184,7 +184,7 @@ export class LogTable {
     this.trimLog(held, now);
     this.trimAtMs = Math.min(this.trimAtMs, now + TRIM_PERIOD_MS);
     if (this.byteLength > Math.max(this.#context.limits.maxRetainedBytes, this.#makeRoomAtBytes)) {
-      this.#makeRoom(now);
+      this.#freeMemory(now);
     }
   }
 
@@ -194,7 +194,7 @@ export class LogTable {
    */
   onUnpinned(now: number): void {
     this.#makeRoomAtBytes = 0;
-    if (this.byteLength > this.#context.limits.maxRetainedBytes) this.#makeRoom(now);
+    if (this.byteLength > this.#context.limits.maxRetainedBytes) this.#freeMemory(now);
   }
 
   trimLog({ log }: HeldLog, now: number): void {
@@ -240,8 +240,8 @@ export class LogTable {
       return !held.isOwn && now - held.activeAtMs > IDLE_LOG_MS;
     });
     for (const held of idle.sort((a, b) => a.activeAtMs - b.activeAtMs)) {
-      const lacksPlace = this.#isAbove(ROOM_SHARE);
-      if (!lacksPlace && this.#topics.size < ROOM_SHARE * limits.maxTopics) return;
+      const lacksPlace = this.#isAbove(EVICTION_TARGET_SHARE);
+      if (!lacksPlace && this.#topics.size < EVICTION_TARGET_SHARE * limits.maxTopics) return;
       if (!lacksPlace && isRead(held.id.topic)) continue;
       if (!isEmpty(held))
         reject(lacksPlace ? "too-many-publishers" : "too-many-topics", held.id.topic);
@@ -259,7 +259,7 @@ export class LogTable {
     return this.size >= share * maxPublishers || this.#headBytes >= (share * maxRetainedBytes) / 2;
   }
 
-  #makePlace({ topic, origin }: LogId, now: number): boolean {
+  #makeSpaceForLog({ topic, origin }: LogId, now: number): boolean {
     const { limits, reject, isRead } = this.#context;
     this.evictIdle(now);
     if (this.#topics.size >= limits.maxTopics && !this.#topics.has(topic) && !isRead(topic)) {
@@ -267,7 +267,7 @@ export class LogTable {
       return false;
     }
     if (!this.#isAbove(1)) return true;
-    const displaced = this.#excessLog(origin);
+    const displaced = this.#logToEvict(origin);
     reject("too-many-publishers", displaced?.id.origin ?? origin);
     if (displaced !== undefined) this.#drop(displaced);
     return displaced !== undefined;
@@ -277,7 +277,7 @@ export class LogTable {
    * Chooses a log to evict in favour of a new log of the live member `origin`. The victim's publisher is either not a
    * live member, or has more logs than `origin`. So no single publisher can lock the others out.
    */
-  #excessLog(origin: string): HeldLog | undefined {
+  #logToEvict(origin: string): HeldLog | undefined {
     const { statusOf, address } = this.#context.membership;
     if (origin === address || statusOf(origin) !== "live") return undefined;
     let most = (this.#publishers.get(origin)?.logs.size ?? 0) + 1;
@@ -292,12 +292,12 @@ export class LogTable {
   }
 
   /** Drops the oldest messages until the table is below its byte limit, starting with the largest logs. */
-  #makeRoom(now: number): void {
+  #freeMemory(now: number): void {
     const { limits, reject } = this.#context;
     this.evictIdle(now);
     const logs = this.all().filter(({ log }) => log.byteLength > 0);
     for (const held of logs) this.trimLog(held, now);
-    const wantedBytes = ROOM_SHARE * limits.maxRetainedBytes;
+    const wantedBytes = EVICTION_TARGET_SHARE * limits.maxRetainedBytes;
     const share = (wantedBytes - this.#headBytes) / logs.length;
     for (const { log, id } of logs.sort((a, b) => b.log.byteLength - a.log.byteLength)) {
       const retainedFirst = log.retainedFirst(now);

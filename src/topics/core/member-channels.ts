@@ -4,11 +4,11 @@ import type { HeldLog } from "./log-table.js";
 import { MemberChannel } from "./member-channel.js";
 import type { PartsContext } from "./parts-context.js";
 import {
+  FULL_LINK_RETRY_MS,
   HEAD_KEPT_MS,
-  PATIENT_STALL_MS,
   RETURN_MS,
-  ROOM_PERIOD_MS,
   STALL_MS,
+  UNPRESSURED_STALL_MS,
 } from "./topic-timing.js";
 import { knowsBatches } from "./topics-context.js";
 
@@ -105,7 +105,7 @@ export class MemberChannels {
       // The member has restarted with an older release that does not support batches.
       if (link !== undefined && !knowsBatches(link.capabilities)) this.#close(channel);
       else if (link !== undefined && channel.send(link.linkId, now) && hasRoom(link.linkId)) {
-        this.#sendAtMs = Math.min(this.#sendAtMs, now + ROOM_PERIOD_MS);
+        this.#sendAtMs = Math.min(this.#sendAtMs, now + FULL_LINK_RETRY_MS);
       }
     }
     this.#unsent.clear();
@@ -130,7 +130,7 @@ export class MemberChannels {
       const silentMs = now - channel.heardAtMs;
       if (status !== "live" && (status !== "failed" || silentMs > HEAD_KEPT_MS))
         this.#close(channel);
-      const stallMs = isPressed ? STALL_MS : PATIENT_STALL_MS;
+      const stallMs = isPressed ? STALL_MS : UNPRESSURED_STALL_MS;
       if (channel.isLagging || silentMs < (status === "live" ? stallMs : RETURN_MS)) continue;
       channel.lag();
       this.#unsent.add(channel);

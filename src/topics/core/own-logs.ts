@@ -69,7 +69,7 @@ export class OwnLogs {
       this.#table.evictIdle(now);
       // Use a generation above that of the latest log under our address. Subscribers would treat a lower generation as
       // a late arrival from an earlier process.
-      this.#pass(this.#table.latestOf(origin, topic)?.id.generation);
+      this.#advanceGenerationPast(this.#table.latestOf(origin, topic)?.id.generation);
       held = this.#table.create({ topic, origin, generation: this.#generation }, now);
       if (held === undefined) continue;
       held.isOwn = true;
@@ -121,14 +121,14 @@ export class OwnLogs {
     if (held === undefined || held.id.generation > generation) return;
     if (held.id.generation === generation && last <= held.log.head) return;
     this.close(held);
-    this.#pass(generation);
+    this.#advanceGenerationPast(generation);
   }
 
   /** Stops writing a retained log. */
   close(held: HeldLog): void {
     held.isOwn = false;
     this.size -= 1;
-    this.#pass(held.id.generation);
+    this.#advanceGenerationPast(held.id.generation);
   }
 
   /**
@@ -167,10 +167,10 @@ export class OwnLogs {
   #forget({ id }: DirectLog): void {
     this.#direct.delete(id.topic);
     this.size -= 1;
-    this.#pass(id.generation);
+    this.#advanceGenerationPast(id.generation);
   }
 
-  #pass(generation: number | undefined): void {
+  #advanceGenerationPast(generation: number | undefined): void {
     if (generation !== undefined) this.#generation = Math.max(this.#generation, generation + 1);
   }
 }

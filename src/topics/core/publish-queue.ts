@@ -107,7 +107,7 @@ export class PublishQueue {
    * Whether the queue is at least half full, so that `send` may have to wait. The other half is reserved for `publish`,
    * which cannot wait.
    */
-  get isPressed(): boolean {
+  get isUnderPressure(): boolean {
     return this.byteLength >= this.#context.limits.maxPublishQueueBytes / 2;
   }
 
@@ -235,7 +235,7 @@ export class PublishQueue {
   knowsSubscribers(now: number): boolean {
     const { membership, registry, join, isJoining, joinedAtMs } = this.#context;
     if (isJoining(now)) return false;
-    if (join.mayBeFound && now < this.#listensUntilMs && !this.isPressed) return false;
+    if (join.mayBeFound && now < this.#listensUntilMs && !this.isUnderPressure) return false;
     if (this.#registry === "read" || now >= joinedAtMs() + JOIN_MS) return true;
     if (membership.liveMembers().size === 0) return true;
     if (this.#registry === "reading") return false;
@@ -316,7 +316,7 @@ export class PublishQueue {
       this.#listensUntilMs,
     ];
     this.#hold = { sinceMs, dueAtMs: Math.min(...deadlinesMs.filter((atMs) => atMs > now)) };
-    if (!this.isPressed || now < sinceMs + STALL_MS) return;
+    if (!this.isUnderPressure || now < sinceMs + STALL_MS) return;
     // Run again at once, so that pending flushes begin in the next step.
     this.#hold.dueAtMs = now;
     const count = this.#published.messages - this.#inRounds.messages;

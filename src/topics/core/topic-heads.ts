@@ -5,7 +5,11 @@ import type { PartsContext } from "./parts-context.js";
 import { inFrames, type TopicHead } from "./topic-frames.js";
 import type { TopicLink } from "./topic-links.js";
 import { headOf } from "./topic-runs.js";
-import { ANNOUNCE_PERIOD_MS, BURST_ANNOUNCE_PERIOD_MS, ROOM_PERIOD_MS } from "./topic-timing.js";
+import {
+  ANNOUNCE_PERIOD_MS,
+  BURST_ANNOUNCE_PERIOD_MS,
+  FULL_LINK_RETRY_MS,
+} from "./topic-timing.js";
 
 /** How many heads of the initial exchange are sent on a link before checking for backpressure. */
 const LISTED_AT_ONCE = 2_048;
@@ -32,7 +36,7 @@ export class TopicHeads {
 
   /** Sends the announcements that are due. */
   announce(link: TopicLink, now: number): void {
-    link.announceAtMs = now + ROOM_PERIOD_MS;
+    link.announceAtMs = now + FULL_LINK_RETRY_MS;
     if (!this.#context.hasRoom(link.id)) return;
     const listed = link.toList.splice(-LISTED_AT_ONCE).reverse();
     if (link.toList.length === 0) link.announceAtMs = Number.POSITIVE_INFINITY;

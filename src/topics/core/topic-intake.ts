@@ -83,8 +83,8 @@ export class TopicIntake {
     if (held.isOwn) return;
     const { log, publisher } = held;
     if (head.base > 1) log.bornAtMs ??= now - head.bornAgeMs;
-    if (head.head <= log.head) return noteLevel(link, held, head.head);
-    const progress = noteClaim(link, held, head, head.head, now);
+    if (head.head <= log.head) return recordPositionNotAhead(link, held, head.head);
+    const progress = recordPositionAhead(link, held, head, head.head, now);
     if (isEmpty && this.repair.askedAtMs(held, link) !== undefined) {
       this.repair.onAnswer(held, progress, false, now);
     }
@@ -118,7 +118,7 @@ export class TopicIntake {
     const isNew = last > log.head;
     const isFromOrigin = link.address === run.origin;
     if (isNew) this.#add(link, held, run, askedAtMs !== undefined, now);
-    else noteLevel(link, held, last);
+    else recordPositionNotAhead(link, held, last);
     if (!isNew && isFromOrigin) this.repair.onRepeated(held, link, last, now);
     const branch = link.branchOf(held);
     // A publisher pushes everything to its neighbours. So during its burst, a relay that delivers first does not become
@@ -141,7 +141,7 @@ export class TopicIntake {
     const { log } = held;
     const { head, byteLength } = log;
     const last = lastIn(run);
-    const progress = noteClaim(link, held, run, last, now);
+    const progress = recordPositionAhead(link, held, run, last, now);
     // If the log is new to us, treat the messages that the neighbour has already dropped as lost.
     const updates =
       log.isFresh && run.first === run.base ? log.loseBefore(run.first, progress.lostAtMs) : [];
@@ -240,13 +240,13 @@ function idOf({ topic, origin, generation }: LogId): LogId {
 }
 
 /** Records that a neighbour has the log up to `has`, which is at or below our head. */
-function noteLevel(link: TopicLink, held: HeldLog, has: number): void {
+function recordPositionNotAhead(link: TopicLink, held: HeldLog, has: number): void {
   const progress = link.logs.get(held);
   if (progress !== undefined) progress.has = Math.max(progress.has, has);
 }
 
 /** Records that a neighbour has the log up to `has`, which is beyond our head. */
-function noteClaim(
+function recordPositionAhead(
   link: TopicLink,
   held: HeldLog,
   { base, lostAgeMs }: LogBase,

@@ -211,7 +211,7 @@ export class TopicRepair {
     if (silent !== undefined) silent.unanswered += 1;
     repair.asked = undefined;
     const credible = this.#claims(held);
-    const giver = giverOf(credible, held);
+    const giver = bestSourceOf(credible, held);
     if (giver !== undefined) {
       this.#ask(held, giver.link);
       repair.asked = { link: giver.link, atMs: now, repeated: 0 };
@@ -280,7 +280,7 @@ export class TopicRepair {
  * Chooses the neighbour to ask: among those that have the next message, the one with the fewest unanswered requests.
  * The parent wins a tie.
  */
-function giverOf(claims: readonly Claim[], { log, publisher }: HeldLog): Claim | undefined {
+function bestSourceOf(claims: readonly Claim[], { log, publisher }: HeldLog): Claim | undefined {
   let giver: Claim | undefined;
   let lowest = Number.POSITIVE_INFINITY;
   for (const claim of claims) {

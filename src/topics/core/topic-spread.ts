@@ -11,9 +11,9 @@ import { type IntakeContext, TopicIntake } from "./topic-intake.js";
 import { type LogProgress, TopicLink } from "./topic-links.js";
 import { baseOf, bytesOf, lastIn, runOf } from "./topic-runs.js";
 import {
+  FULL_LINK_RETRY_MS,
   PUSH_BYTES,
   RELAY_PUSH_TOKENS,
-  ROOM_PERIOD_MS,
   RUN_BYTES,
   SETTLED_MS,
   SMALL_BYTES,
@@ -201,18 +201,18 @@ export class TopicSpread {
         budget -= RUN_BYTES - room;
         [runs, room] = [[], RUN_BYTES];
       }
-      this.#yieldTurn(link, held);
+      this.#moveToBack(link, held);
     }
     if (runs.length > 0) send(link.id, { type: "topic-messages", runs });
     // Take tokens only if they are available. Requested and large pushes do not wait for a token, and must not leave a
     // debt that delays later messages.
     link.pushTokens.take(now, tokens);
     const isFull = link.toPush.size > 0;
-    link.nextPushAtMs = isFull ? now + ROOM_PERIOD_MS : link.pushTokens.nextAtMs(now);
+    link.nextPushAtMs = isFull ? now + FULL_LINK_RETRY_MS : link.pushTokens.nextAtMs(now);
   }
 
   /** Moves an unfinished log to the back of the push queue, so that one busy topic does not starve the others. */
-  #yieldTurn(link: TopicLink, held: HeldLog): void {
+  #moveToBack(link: TopicLink, held: HeldLog): void {
     const isLatest = held.publisher.logs.get(held.id.topic) === held;
     if (isLatest && link.toPush.delete(held)) link.toPush.add(held);
   }

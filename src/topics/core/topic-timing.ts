@@ -16,7 +16,7 @@ export const RUN_BYTES = 64_000;
 /** How many bytes are sent on a link before checking for backpressure again. */
 export const PUSH_BYTES = 262_144;
 /** The pause before a full link is tried again. */
-export const ROOM_PERIOD_MS = 5;
+export const FULL_LINK_RETRY_MS = 5;
 /** The interval between announcements to a neighbour that receives the messages from another peer. */
 export const ANNOUNCE_PERIOD_MS = 40;
 /**
@@ -106,7 +106,7 @@ export const CONFIRM_DELAY_MS = 500;
  */
 export const STALL_MS = 5_000;
 /** Replaces `STALL_MS` while the publish queue has free space. */
-export const PATIENT_STALL_MS = 60_000;
+export const UNPRESSURED_STALL_MS = 60_000;
 /** Messages without retention are kept this long for a member that was declared failed. */
 export const RETURN_MS = 10_000;
 /**
@@ -134,4 +134,4 @@ export const OWN_GENERATION_SLACK_MS = 60_000;
  * A received hybrid-clock time that is more than this far ahead of our wall clock is considered wrong, and does not
  * advance our clock.
  */
-export const MOST_LEAD_MS = 60_000;
+export const MAX_CLOCK_LEAD_MS = 60_000;

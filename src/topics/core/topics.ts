@@ -81,7 +81,7 @@ export class Topics implements Service<TopicFrame> {
    * The wall clock minus the monotonic clock `now` at the latest step. A decrease means that the wall clock was set
    * back.
    */
-  #dayOffsetMs = Number.NEGATIVE_INFINITY;
+  #wallOffsetMs = Number.NEGATIVE_INFINITY;
   #olderMembers: { readonly among: unknown; readonly exist: boolean } | undefined;
 
   readonly #toOverlay = this.#handler<SpreadFrame>(({ linkId }, frame, now) =>
@@ -254,7 +254,7 @@ export class Topics implements Service<TopicFrame> {
     this.commit(now);
     this.table.trim(now);
     this.#spread.onTimeout(now);
-    this.queue.channels.onTimeout(this.queue.isPressed, now);
+    this.queue.channels.onTimeout(this.queue.isUnderPressure, now);
     if (now < this.#sweepAtMs) return;
     this.#sweepAtMs = Number.POSITIVE_INFINITY;
     this.#spareWriters.length = 0;
@@ -268,8 +268,8 @@ export class Topics implements Service<TopicFrame> {
   update(now: number): void {
     this.commit(now);
     const dayOffsetMs = this.#context.membership.wallMs(now) - now;
-    if (dayOffsetMs + 1 < this.#dayOffsetMs) this.#onClockBack(now);
-    this.#dayOffsetMs = dayOffsetMs;
+    if (dayOffsetMs + 1 < this.#wallOffsetMs) this.#onClockBack(now);
+    this.#wallOffsetMs = dayOffsetMs;
     this.#overlay.update(now);
     this.#checks.update(now);
     this.#local.update(now);

@@ -11,13 +11,13 @@ import { RateLimit } from "../../base/core/rate-limit.js";
 type Endpoint = Pick<HostAndPort, "host" | "port">;
 
 /** Rate and burst of unanswered dials: in total, and per IP address. */
-const IN_VAIN_PER_SECOND = 100;
+const UNANSWERED_PER_SECOND = 100;
 const TO_ONE_IP_PER_SECOND = 50;
 /**
  * The burst of dials allowed to a machine from which a peer has linked to us. It is large because a hundred peers on
  * that machine may have died together.
  */
-const TO_LINKER_AT_ONCE = 2_000;
+const LINKED_HOST_BURST = 2_000;
 /** Consecutive attempts at a port before backoff starts. */
 const FREE_ATTEMPTS = 8;
 /**
@@ -26,9 +26,9 @@ const FREE_ATTEMPTS = 8;
  * each of its peers repeatedly before it may declare them failed.
  */
 const FREE_ATTEMPTS_AT_PEER = 48;
-const FIRST_REST_MS = 250;
+const FIRST_BACKOFF_MS = 250;
 /** The maximum backoff. Failed members may come back, so they are retried at least this often. */
-const LONGEST_REST_MS = 5_000;
+const MAX_BACKOFF_MS = 5_000;
 /** Maximum number of IP addresses, and of ports, to remember. */
 const MAX_REMEMBERED = 4_096;
 
@@ -59,7 +59,7 @@ export class DialBudget {
 
   constructor(now: () => number) {
     this.#now = now;
-    this.#all = new RateLimit(IN_VAIN_PER_SECOND, now());
+    this.#all = new RateLimit(UNANSWERED_PER_SECOND, now());
   }
 
   /** Whether the endpoint may be dialled now. If so, charges the attempt. */
@@ -74,7 +74,7 @@ export class DialBudget {
     const next = {
       count: count + 1,
       charged: charged + (isPeer ? 0 : 1),
-      untilMs: now + restMs(count + 1, isPeer ? FREE_ATTEMPTS_AT_PEER : FREE_ATTEMPTS),
+      untilMs: now + portBackoffMs(count + 1, isPeer ? FREE_ATTEMPTS_AT_PEER : FREE_ATTEMPTS),
       isPeer: last.isPeer,
     };
     setLatest(this.#attempts, endpoint, next, MAX_REMEMBERED);
@@ -109,7 +109,7 @@ export class DialBudget {
 
   #linkerRate(ip: string, now: number): RateLimit {
     return (
-      this.#linkers.get(callerAt(ip)) ?? new RateLimit(TO_ONE_IP_PER_SECOND, now, TO_LINKER_AT_ONCE)
+      this.#linkers.get(callerAt(ip)) ?? new RateLimit(TO_ONE_IP_PER_SECOND, now, LINKED_HOST_BURST)
     );
   }
 
@@ -121,7 +121,7 @@ export class DialBudget {
 }
 
 /** A port's backoff after this number of consecutive attempts. */
-function restMs(attempts: number, free: number): number {
+function portBackoffMs(attempts: number, free: number): number {
   if (attempts < free) return 0;
-  return backoffMs(attempts - free + 1, { baseMs: FIRST_REST_MS, maxMs: LONGEST_REST_MS });
+  return backoffMs(attempts - free + 1, { baseMs: FIRST_BACKOFF_MS, maxMs: MAX_BACKOFF_MS });
 }

@@ -17,7 +17,7 @@ import { forgetOnceClosed } from "./session-end.js";
 const MAX_RESETS_PER_SECOND = 200;
 
 /** The timeouts and limits of an inbound connection. */
-export interface InboundPatience {
+export interface InboundLimits {
   /** How long a new connection may stay open before its first call. */
   readonly firstCallTimeoutMs: number;
   /** How long the connection may stay idle between calls. */
@@ -39,7 +39,7 @@ export interface InboundPatience {
 
 export class InboundConnection {
   readonly #socket: Socket;
-  readonly #patience: InboundPatience;
+  readonly #limits: InboundLimits;
   #session: ServerHttp2Session | undefined;
   #state: "open" | "draining" | "closed" = "open";
   readonly #rate: RateLimit;
@@ -57,9 +57,9 @@ export class InboundConnection {
   /** The idle timeout while there is no call, or the drain timeout while the connection drains. */
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(socket: Socket, patience: InboundPatience, holder?: TlsIdentity) {
+  constructor(socket: Socket, patience: InboundLimits, holder?: TlsIdentity) {
     this.#socket = socket;
-    this.#patience = patience;
+    this.#limits = patience;
     this.#rate = new RateLimit(patience.maxCallsPerSecond, monotonicMs());
     this.#waitForCall(patience.firstCallTimeoutMs);
     this.holder = holder;
@@ -120,7 +120,7 @@ export class InboundConnection {
   onCallEnded(): void {
     this.#calls -= 1;
     if (this.#calls > 0 || this.#state !== "open") return;
-    this.#waitForCall(this.#patience.idleTimeoutMs);
+    this.#waitForCall(this.#limits.idleTimeoutMs);
   }
 
   /**
@@ -131,7 +131,7 @@ export class InboundConnection {
     if (this.#state !== "open") return;
     this.#state = "draining";
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.cut(), this.#patience.drainTimeoutMs);
+    this.#timer = setTimeout(() => this.cut(), this.#limits.drainTimeoutMs);
     // Deferred, because some versions of Node abort the process if a session ends in the middle of a read
     // (nodejs/node#64850).
     setImmediate(() => this.#session?.close());
@@ -148,7 +148,7 @@ export class InboundConnection {
    */
   #onTooFast(): void {
     if (this.isCut) return;
-    this.#patience.onTooFast(this.name);
+    this.#limits.onTooFast(this.name);
     this.cut();
   }
 

@@ -17,7 +17,7 @@ import { monotonicMs } from "../../base/platform-timers.js";
 import type { AddressFilter } from "../connections/address-filter.js";
 import { ConnectionSlot } from "../connections/connection-slot.js";
 import { WINDOW_BYTES } from "../connections/flow-control.js";
-import { InboundConnection, type InboundPatience } from "../connections/inbound-connection.js";
+import { InboundConnection, type InboundLimits } from "../connections/inbound-connection.js";
 import { listenAt } from "../connections/listening.js";
 import type { NameResolver } from "../dns/name-resolver.js";
 import { STATUS } from "../grpc-status.js";
@@ -86,7 +86,7 @@ interface Service {
 /** A gRPC server on one port. */
 export class GrpcServer {
   readonly #options: ListenOptions;
-  readonly #patience: InboundPatience;
+  readonly #inboundLimits: InboundLimits;
   readonly #maxMessageBytes: number;
   readonly #maxLinkMessageBytes: number;
   readonly #methods = new Map<string, Service>();
@@ -117,7 +117,7 @@ export class GrpcServer {
     this.#options = listen;
     this.#maxMessageBytes = options.maxMessageBytes;
     this.#maxLinkMessageBytes = options.maxLinkMessageBytes;
-    this.#patience = {
+    this.#inboundLimits = {
       firstCallTimeoutMs: FIRST_CALL_TIMEOUT_MS,
       idleTimeoutMs: IDLE_TIMEOUT_MS,
       drainTimeoutMs: listen.sendTimeoutMs,
@@ -127,7 +127,8 @@ export class GrpcServer {
       onUnused: (from) => tls?.onFailure({ ...endedByOther(), direction: "inbound", from }),
     };
     const secrets = tls ?? options.keys;
-    if (secrets !== undefined) this.#acceptor = this.#makeDoor(secrets, options.maxHandshakes);
+    if (secrets !== undefined)
+      this.#acceptor = this.#createAcceptor(secrets, options.maxHandshakes);
     this.#http2 = createHttp2Server({
       settings: { maxConcurrentStreams: maxCallsPerConnection, initialWindowSize: WINDOW_BYTES },
       // Flow control limits what a caller sends, and our senders limit their own queued data.
@@ -176,7 +177,7 @@ export class GrpcServer {
     return this.#accounts.inboundConnections;
   }
 
-  #makeDoor(tls: TransportTls | TransportKeys, maxHandshakes: number): TlsAcceptor {
+  #createAcceptor(tls: TransportTls | TransportKeys, maxHandshakes: number): TlsAcceptor {
     return new TlsAcceptor({
       tls,
       maxHandshakes,
@@ -225,7 +226,7 @@ export class GrpcServer {
       socket.destroy();
       return;
     }
-    const connection = new InboundConnection(socket, this.#patience, holder);
+    const connection = new InboundConnection(socket, this.#inboundLimits, holder);
     this.#sockets.get(nameOf(socket))?.place.serve(connection);
     if (this.#sockets.size <= EAGER_SESSIONS || this.#acceptor !== undefined)
       return this.#beginSession(socket, connection);

@@ -107,7 +107,7 @@ export class InboundLink implements Link, InboundStreamListener {
   }
 
   /** Closes our side and reports the end. */
-  #tell(end: LinkEnd): void {
+  #closeAndReport(end: LinkEnd): void {
     this.close();
     this.#listener?.onEnd(end);
   }
@@ -119,14 +119,14 @@ export class InboundLink implements Link, InboundStreamListener {
   onCallerFinished(): void {
     this.#hasCallerFinished = true;
     void nextTurn().then(() => {
-      if (this.#state === "open") this.#tell({ type: "closed" });
+      if (this.#state === "open") this.#closeAndReport({ type: "closed" });
     });
   }
 
   onEnded(): void {
     if (this.#state === "open") {
       const message = `${this.#connection.name}: the link broke`;
-      this.#tell({ type: "broken", error: new GossipError("CALL_UNREACHABLE", message) });
+      this.#closeAndReport({ type: "broken", error: new GossipError("CALL_UNREACHABLE", message) });
     }
     this.abandon();
     this.#connection.onCallEnded();

@@ -168,8 +168,8 @@ export class OutboundLink implements Link, Holder {
   }
 
   #end(end: LinkEnd): void {
-    const isTold = this.#state === "open";
+    const shouldNotify = this.#state === "open";
     this.abandon();
-    if (isTold) this.#listener.onEnd(end);
+    if (shouldNotify) this.#listener.onEnd(end);
   }
 }

@@ -32,7 +32,7 @@ export class ReadingTurns {
    * on unfinished bytes.
    */
   readonly #jobs = new Set<() => void>();
-  #isNextAsked = false;
+  #isNextScheduled = false;
   #spentMs = 0;
   /** When reading last began or ended. */
   #atMs = 0;
@@ -42,7 +42,7 @@ export class ReadingTurns {
     const now = monotonicMs();
     // Refund the time since the last read, because it was available for other work. A light sender is then never
     // paused, and causes no extra event-loop iteration.
-    if (!this.#isNextAsked) this.#spentMs = Math.max(0, this.#spentMs - (now - this.#atMs));
+    if (!this.#isNextScheduled) this.#spentMs = Math.max(0, this.#spentMs - (now - this.#atMs));
     this.#atMs = now;
   }
 
@@ -56,7 +56,7 @@ export class ReadingTurns {
     this.#bytesSincePause.delete(stream);
     this.#waiting.add(stream);
     stream.pause();
-    this.#askForNext();
+    this.#scheduleNextSlice();
   }
 
   /**
@@ -86,21 +86,21 @@ export class ReadingTurns {
   #work(): void {
     this.begin();
     for (const job of this.#jobs) {
-      if (this.#isSpent) return this.#askForNext();
+      if (this.#isSpent) return this.#scheduleNextSlice();
       this.#jobs.delete(job);
       job();
       this.#charge();
     }
   }
 
-  #askForNext(): void {
-    if (this.#isNextAsked) return;
-    this.#isNextAsked = true;
-    void nextTurn().then(() => this.#goOn());
+  #scheduleNextSlice(): void {
+    if (this.#isNextScheduled) return;
+    this.#isNextScheduled = true;
+    void nextTurn().then(() => this.#startNextSlice());
   }
 
-  #goOn(): void {
-    this.#isNextAsked = false;
+  #startNextSlice(): void {
+    this.#isNextScheduled = false;
     this.#spentMs = 0;
     for (const stream of this.#waiting) stream.resume();
     this.#waiting.clear();

@@ -8,7 +8,7 @@ import type { Memory } from "../../base/core/memory.js";
 import type { Random } from "../../base/core/random.js";
 import { detached } from "../../base/empty-context.js";
 import {
-  afterTurns,
+  afterLoopIterations,
   callSurely,
   monotonicMs,
   nextTick,
@@ -52,7 +52,7 @@ export function realEnvironment(
     callSurely: detached(callSurely),
     defer: detached(nextTick),
     nextTurn,
-    afterInput: detached(afterTurns),
+    afterInput: detached(afterLoopIterations),
     lookup(name, onEnd) {
       names.lookup(name, (answer) => {
         if (answer.type === "found") return onEnd(answer.addresses);

@@ -60,7 +60,7 @@ export class FaultBarrier {
 
   onLink(onLink: LinkService["onLink"]): LinkService["onLink"] {
     return (link) => {
-      let listener = DEAF;
+      let listener = NO_OP_LISTENER;
       const take = (): void => {
         listener = this.#listener("a link to us", onLink(link), () => link);
       };
@@ -142,4 +142,8 @@ export class FaultBarrier {
 }
 
 /** A link listener that ignores everything. */
-export const DEAF: LinkListener = { onFrame: () => {}, onDrained: () => {}, onEnd: () => {} };
+export const NO_OP_LISTENER: LinkListener = {
+  onFrame: () => {},
+  onDrained: () => {},
+  onEnd: () => {},
+};

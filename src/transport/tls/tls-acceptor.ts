@@ -65,7 +65,7 @@ export class TlsAcceptor {
   /** Starts the TLS handshake of an accepted connection. */
   accept(socket: Socket): void {
     const name = `${socket.remoteAddress}:${socket.remotePort}`;
-    if (this.#pending.size >= this.#options.maxHandshakes) this.#giveUpOldest();
+    if (this.#pending.size >= this.#options.maxHandshakes) this.#abortOldest();
     this.#pending.set(name, socket);
     this.#trusted.set(socket, this.#authorities);
     socket.once("close", () => {
@@ -101,11 +101,11 @@ export class TlsAcceptor {
     }
   }
 
-  #giveUpOldest(): void {
+  #abortOldest(): void {
     for (const [name, socket] of this.#pending) {
       this.#pending.delete(name);
-      given.add(socket);
-      this.#tell(name, { cause: "too-many", reason: TLS_REFUSAL_REASONS["too-many"] });
+      aborted.add(socket);
+      this.#reportFailure(name, { cause: "too-many", reason: TLS_REFUSAL_REASONS["too-many"] });
       socket.destroy();
       return;
     }
@@ -131,14 +131,14 @@ export class TlsAcceptor {
     // Node leaves the socket open after a handshake timeout.
     socket.destroy();
     const raw = rawSocketOf(socket);
-    if (raw === undefined || given.has(raw)) return;
+    if (raw === undefined || aborted.has(raw)) return;
     const refused = refusedFor(socket);
     // The caller sent nothing, so it only checked whether the port is open.
     if (refused === undefined && raw.bytesRead === 0 && error.code === "ECONNRESET") return;
     const decision = this.#keyDecision(error, socket) ?? tlsDecision(error, refused);
     // Do not report a refusal if the caller has another key to offer.
     if (decision.cause === "wrong-key" && this.#offers.get(socket)?.endsWith(MORE_KEYS)) return;
-    this.#tell(names.get(raw) ?? "a caller", decision);
+    this.#reportFailure(names.get(raw) ?? "a caller", decision);
   }
 
   /**
@@ -153,7 +153,7 @@ export class TlsAcceptor {
     return { cause, reason: TLS_REFUSAL_REASONS[cause] };
   }
 
-  #tell(from: string, decision: TlsDecision): void {
+  #reportFailure(from: string, decision: TlsDecision): void {
     const failure: TlsFailure = { ...decision, direction: "inbound", from };
     this.#options.tls.onFailure(failure);
   }
@@ -162,7 +162,7 @@ export class TlsAcceptor {
 /** The remote address of each connection, saved because a closed socket does not report it. */
 const names = new WeakMap<Socket, string>();
 /** Connections whose handshake we aborted and already reported. */
-const given = new WeakSet<Socket>();
+const aborted = new WeakSet<Socket>();
 
 /** The underlying TCP socket. Node exposes it only through an internal property. */
 function rawSocketOf(socket: TLSSocket): Socket | undefined {

@@ -26,7 +26,7 @@ export class TlsDial {
    * Set if the other side rejected our certificate with an alert, which arrives after our side of the handshake has
    * finished.
    */
-  #said: TlsDecision | undefined;
+  #receivedAlert: TlsDecision | undefined;
   #isSecured = false;
 
   constructor(tls: TransportTls, target: TlsTarget) {
@@ -62,8 +62,8 @@ export class TlsDial {
    */
   tellEnded(): string | undefined {
     if (!this.#isSecured) return undefined;
-    const decision = this.#said ?? endedByOther();
-    this.#tell(decision);
+    const decision = this.#receivedAlert ?? endedByOther();
+    this.#reportFailure(decision);
     return decision.reason;
   }
 
@@ -85,7 +85,7 @@ export class TlsDial {
    * finished checking the server's.
    */
   #onLateError(error: NodeJS.ErrnoException): void {
-    if (error.code?.includes("_ALERT_") === true) this.#said = tlsDecision(error);
+    if (error.code?.includes("_ALERT_") === true) this.#receivedAlert = tlsDecision(error);
   }
 
   #refuse(error: NodeJS.ErrnoException, socket: Socket): Error {
@@ -95,11 +95,11 @@ export class TlsDial {
       error instanceof WrongNameError
         ? { cause: "wrong-name", reason: error.message }
         : tlsDecision(error, faultOf(error));
-    this.#tell(decision);
+    this.#reportFailure(decision);
     return new Error(decision.reason, { cause: error });
   }
 
-  #tell(decision: TlsDecision): void {
+  #reportFailure(decision: TlsDecision): void {
     this.#tls.onFailure({ ...decision, direction: "outbound", from: this.#target.address });
   }
 }

@@ -9,7 +9,7 @@ export const PEER_ID_PREFIX = "gossip://";
 /** One alternative name as Node formats it. A value that contains a comma is quoted. */
 const NAME = /(DNS|IP Address|URI):("(?:[^"\\]|\\.)*"|[^,]*)/g;
 /** Maximum number of names listed in a message. */
-const NAMES_TOLD = 5;
+const MAX_LISTED_NAMES = 5;
 
 /** The identity in a certificate: the hosts and peer addresses that it is valid for. */
 export class TlsIdentity {
@@ -63,10 +63,10 @@ export class TlsIdentity {
   claimFault(address: string): string | undefined {
     const host = parseAddress(address)?.host;
     if (host === undefined || !this.namesHost(host)) {
-      return `the certificate does not name the host of ${address}, only ${told(this.hosts)}`;
+      return `the certificate does not name the host of ${address}, only ${formatNames(this.hosts)}`;
     }
     if (this.peerIds.length === 0 || this.peerIds.includes(address)) return undefined;
-    return `the certificate is of the peer ${told(this.peerIds)}, not of ${address}`;
+    return `the certificate is of the peer ${formatNames(this.peerIds)}, not of ${address}`;
   }
 }
 
@@ -100,8 +100,8 @@ function unquoted(text: string): string {
   }
 }
 
-function told(names: readonly string[]): string {
+function formatNames(names: readonly string[]): string {
   if (names.length === 0) return "no host at all";
-  const rest = names.length - NAMES_TOLD;
-  return names.slice(0, NAMES_TOLD).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
+  const rest = names.length - MAX_LISTED_NAMES;
+  return names.slice(0, MAX_LISTED_NAMES).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
 }

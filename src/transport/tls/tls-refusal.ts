@@ -103,7 +103,10 @@ export function tlsDecision(
   if (refused !== undefined) {
     return { cause: "unsound", reason: `${TLS_REFUSAL_REASONS.unsound} (${code})` };
   }
-  return { cause: "by-other", reason: `it broke off the handshake (${told(error)}): ${HINT}` };
+  return {
+    cause: "by-other",
+    reason: `it broke off the handshake (${describeError(error)}): ${HINT}`,
+  };
 }
 
 /**
@@ -113,7 +116,7 @@ export function tlsDecision(
 export function keysDecision(error: Error & { code?: string | undefined }): TlsDecision {
   const decision = tlsDecision(error);
   if (decision.cause !== "by-other") return decision;
-  const reason = `it broke off the handshake (${told(error)}): it may have no keys, be ending, or have stopped waiting while this peer was blocked; see its log`;
+  const reason = `it broke off the handshake (${describeError(error)}): it may have no keys, be ending, or have stopped waiting while this peer was blocked; see its log`;
   return { cause: "by-other", reason };
 }
 
@@ -126,7 +129,7 @@ export function endedByOther(): TlsDecision {
 }
 
 /** Uses the error code, because Node's message for an alert includes OpenSSL's file names and line numbers. */
-function told({ code, message }: NodeJS.ErrnoException): string {
+function describeError({ code, message }: NodeJS.ErrnoException): string {
   const alert = /^ERR_SSL_(?:SSLV3|TLSV1|TLSV13)_ALERT_(\w+)$/.exec(code ?? "")?.[1];
   if (alert !== undefined) return `it says: ${alert.toLowerCase().replaceAll("_", " ")}`;
   return code ?? message;

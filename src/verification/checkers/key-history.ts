@@ -4,7 +4,7 @@
 import type { KeyOperation, KeyValue, Outcome } from "./key-model.js";
 import { type Call, findDeadEnd } from "./linearizability.js";
 
-const TOLD_CALLS = 6;
+const REPORTED_CALLS = 6;
 /**
  * The tolerance for expiry. A key may expire slightly early because clocks count whole milliseconds, and late because
  * its lifetime grows by the time that its record spends in transit.
@@ -122,7 +122,7 @@ export class KeyHistory {
     if (deadEnd === undefined) return undefined;
     return [
       "is not linearizable. The longest order ends with:",
-      ...deadEnd.order.slice(-TOLD_CALLS).map(lineOf),
+      ...deadEnd.order.slice(-REPORTED_CALLS).map(lineOf),
       "and none of these leads further:",
       ...deadEnd.stuck.map(lineOf),
     ].join("\n");

@@ -27,7 +27,7 @@ export interface WaitOptions {
 }
 
 /** Steps between two checks of the CPU budget. */
-const STEPS_PER_LOOK = 64;
+const STEPS_PER_BUDGET_CHECK = 64;
 
 /** A simulated cluster that counts its traffic and its false removals. */
 export class Cluster {
@@ -90,7 +90,7 @@ export class Cluster {
     let isSpent = false;
     const look = (): boolean => {
       steps += 1;
-      if (steps % STEPS_PER_LOOK === 0) isSpent = budget.isSpent;
+      if (steps % STEPS_PER_BUDGET_CHECK === 0) isSpent = budget.isSpent;
       return isSpent;
     };
     for (;;) {

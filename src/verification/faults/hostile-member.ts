@@ -30,7 +30,7 @@ export class HostileMember {
    * hello was therefore not seen.
    */
   readonly #links = new Map<number, string>();
-  readonly #said: NodeEffect[] = [];
+  readonly #injectedEffects: NodeEffect[] = [];
   #nextExtraLink = FIRST_EXTRA_LINK;
   /** Rewrites each frame that the normal protocol code sends. Returning undefined drops the frame. */
   rewrite: (frame: Frame, to: string | undefined) => Frame | undefined = (frame) => frame;
@@ -51,7 +51,7 @@ export class HostileMember {
     };
     core.takeEffects = () => {
       const honest = takeEffects().flatMap((effect) => this.#rewritten(effect));
-      return [...honest, ...this.#said.splice(0)];
+      return [...honest, ...this.#injectedEffects.splice(0)];
     };
   }
 
@@ -97,9 +97,9 @@ export class HostileMember {
   /** Sends a frame on all its links, or on those that `to` selects. */
   says(frame: Frame, to: (address: string) => boolean = () => true): void {
     for (const [linkId, address] of this.#links) {
-      if (to(address)) this.#said.push({ type: "send", linkId, frame });
+      if (to(address)) this.#injectedEffects.push({ type: "send", linkId, frame });
     }
-    this.#utter();
+    this.#flushEffects();
   }
 
   /** Sends records as confirmed rumors, as if most watchers had agreed on them. */
@@ -113,9 +113,9 @@ export class HostileMember {
     const linkId = this.#nextExtraLink;
     this.#nextExtraLink += 1;
     this.#links.set(linkId, address);
-    this.#said.push({ type: "open-link", linkId, address, timeoutMs: LINK_TIMEOUT_MS });
-    this.#said.push({ type: "send", linkId, frame: hello });
-    this.#utter();
+    this.#injectedEffects.push({ type: "open-link", linkId, address, timeoutMs: LINK_TIMEOUT_MS });
+    this.#injectedEffects.push({ type: "send", linkId, frame: hello });
+    this.#flushEffects();
   }
 
   /** Returns this member's record of the given peer. */
@@ -136,7 +136,7 @@ export class HostileMember {
   }
 
   /** Makes the driver collect the queued effects, by feeding the peer an input. */
-  #utter(): void {
+  #flushEffects(): void {
     // Adding the peer's own address as a seed is an input that changes nothing.
     this.peer.peer.addSeed(this.peer.address).catch(() => {});
   }

@@ -41,7 +41,7 @@ const QUESTION_TIMEOUT_MS = 3_000;
 /** The longest time that a slow handler or reader takes per item. */
 const MOST_WORK_MS = 800;
 /** The last published message must reach every present subscriber within this time. */
-const TOLD_WITHIN_MS = 30_000;
+const DELIVERED_WITHIN_MS = 30_000;
 const LOOK_MS = 500;
 
 /** The inputs of a run's applications. */
@@ -153,9 +153,9 @@ export class Applications implements StepObserver {
     for (const each of present) void this.#ask(each, { name: QUESTION, share: 1 });
     const untold = (): string[] => {
       if (this.#isBeyondLimit) return [];
-      return [...present.flatMap((each) => untoldOf(each, ids)), ...laggingLogs(peers)];
+      return [...present.flatMap((each) => undeliveredOf(each, ids)), ...laggingLogs(peers)];
     };
-    for (let ms = 0; ms < TOLD_WITHIN_MS && untold().length > 0; ms += LOOK_MS) {
+    for (let ms = 0; ms < DELIVERED_WITHIN_MS && untold().length > 0; ms += LOOK_MS) {
       await sim.runForAsync(LOOK_MS);
     }
     for (const message of [...untold(), ...differingMessages(peers), ...misleadingHashes(peers)]) {
@@ -206,7 +206,7 @@ export class Applications implements StepObserver {
     else if (draw < 0.8) {
       void this.#ask(actor, { name: QUESTION, share: 0.5, givesUpInMs: 100 * random() });
     } else if (draw < 0.9) this.#subscribe(actor);
-    else if (draw < 0.95) void this.#rest(actor);
+    else if (draw < 0.95) void this.#suspendHandler(actor);
     else if (draw < 0.97) void this.#askLinks(actor.sim);
     else if (draw < 0.98) void actor.sim.peer.cordon("for a while");
     else if (draw < 0.99) actor.sim.peer.uncordon();
@@ -272,7 +272,7 @@ export class Applications implements StepObserver {
   }
 
   /** Removes the handler for a while. */
-  async #rest(actor: Application): Promise<void> {
+  async #suspendHandler(actor: Application): Promise<void> {
     if (actor.removal === undefined) return;
     actor.removal();
     actor.removal = undefined;
@@ -379,7 +379,10 @@ function isPresent(peer: SimPeer): boolean {
   return peer.isRunning && !peer.isLeaving && !peer.hasYielded && peer.native !== undefined;
 }
 
-function untoldOf({ sim: { address }, account }: Application, ids: readonly string[]): string[] {
+function undeliveredOf(
+  { sim: { address }, account }: Application,
+  ids: readonly string[],
+): string[] {
   const untold = ids.filter((id) => !account.knows(id));
   return untold.map((id) => `${address} was not told of ${id}, the last of its publisher`);
 }

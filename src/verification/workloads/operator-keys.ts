@@ -1,7 +1,7 @@
 // The store keys that an operator run writes, and the checks of their values.
 
 import type { Store } from "../../store/store.js";
-import { BrokenPromise, type StoreCluster } from "./store-cluster.js";
+import { GuaranteeViolation, type StoreCluster } from "./store-cluster.js";
 import { HOUR_MS } from "./store-incidents.js";
 
 const KEYS = Array.from({ length: 24 }, (_, index) => `key-${index}`);
@@ -40,7 +40,7 @@ export class OperatorKeys {
 
   async expectExact(): Promise<void> {
     const fault = await this.#firstFault();
-    if (fault !== undefined) throw new BrokenPromise(fault);
+    if (fault !== undefined) throw new GuaranteeViolation(fault);
   }
 
   /**
@@ -51,7 +51,7 @@ export class OperatorKeys {
     if (fault === undefined) return;
     await this.#cluster.run(REPORT_MS);
     if (this.#cluster.lossReports === reportsBefore)
-      throw new BrokenPromise(`${fault}, and nobody has reported that`);
+      throw new GuaranteeViolation(`${fault}, and nobody has reported that`);
   }
 
   /** Returns the keys that have not been deleted since `sinceMs`. */
@@ -68,7 +68,7 @@ export class OperatorKeys {
       (key) => (this.#writtenAtMs.get(key) ?? 0) >= servedAtMs + GUESSING_MS,
     );
     const fault = late.length > 0 && (await this.#firstFault(late));
-    if (fault) throw new BrokenPromise(`a late write was undone: ${fault}`);
+    if (fault) throw new GuaranteeViolation(`a late write was undone: ${fault}`);
   }
 
   /** Checks that every key that survives a kill also survives a planned stop. */
@@ -76,7 +76,9 @@ export class OperatorKeys {
     const [stopped, killed] = [await readAll(afterStop), await readAll(afterKill)];
     for (const [key, value] of this.#values) {
       if (value !== undefined && killed.get(key) === value && stopped.get(key) !== value)
-        throw new BrokenPromise(`${key} is on the disk after a kill, but not after a planned stop`);
+        throw new GuaranteeViolation(
+          `${key} is on the disk after a kill, but not after a planned stop`,
+        );
     }
   }
 

@@ -6,7 +6,7 @@ import type { SharedMap } from "../../maps/shared-map.js";
 import { forkRandom } from "../../simulator/world/random.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import { LIFETIME_MS } from "./operator-keys.js";
-import { BrokenPromise, type StoreCluster } from "./store-cluster.js";
+import { GuaranteeViolation, type StoreCluster } from "./store-cluster.js";
 
 const KEYS = ["lasting", "expiring"].flatMap((map) =>
   Array.from({ length: 6 }, (_, index) => `${map}-${index}`),
@@ -59,7 +59,9 @@ export class OperatorMaps {
     for (const [key, value] of this.#values) {
       const isOwed = !peer.files.isFull || read(afterKill.sim.running[0], key) === value;
       if (isOwed && read(afterStop.sim.running[0], key) !== value)
-        throw new BrokenPromise(`the planned stop of ${peer.name} has lost the map key ${key}`);
+        throw new GuaranteeViolation(
+          `the planned stop of ${peer.name} has lost the map key ${key}`,
+        );
     }
   }
 
@@ -85,9 +87,9 @@ export class OperatorMaps {
 
   expectKeptAside({ name, peer, files }: SimPeer, damaged: Uint8Array): void {
     if (peer.stats().mapFileFaults === 0)
-      throw new BrokenPromise(`${name} has not reported its damaged map file`);
+      throw new GuaranteeViolation(`${name} has not reported its damaged map file`);
     if (![...files.files.values()].some(({ chunks }) => Buffer.concat(chunks).equals(damaged)))
-      throw new BrokenPromise(`${name} has deleted its damaged map file`);
+      throw new GuaranteeViolation(`${name} has deleted its damaged map file`);
   }
 
   async #write(peers: readonly SimPeer[], share: number): Promise<void> {

@@ -7,7 +7,7 @@ import { thrownStack } from "../../base/core/thrown.js";
 import { forkRandom } from "../../simulator/world/random.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import { Operator } from "./operator.js";
-import { BrokenPromise, StoreCluster } from "./store-cluster.js";
+import { GuaranteeViolation, StoreCluster } from "./store-cluster.js";
 import type { StoreRunResult } from "./store-run.js";
 
 const TASK_COUNT = 4;
@@ -32,7 +32,7 @@ export async function playOperatorRun(seed: number): Promise<StoreRunResult> {
     await play(new Operator(cluster));
     return { violation: undefined, story, traceHash: sim.traceHash };
   } catch (error) {
-    const message = error instanceof BrokenPromise ? error.message : thrownStack(error);
+    const message = error instanceof GuaranteeViolation ? error.message : thrownStack(error);
     cluster.tell(`BROKEN: store: ${message}`);
     const violation = { invariant: "store", atMs: sim.nowMs, message } as const;
     return { violation, story, traceHash: sim.traceHash };

@@ -38,7 +38,7 @@ export class Operator {
   }
 
   async settle(): Promise<void> {
-    await this.cluster.runWhile(() => this.cluster.unrest());
+    await this.cluster.runWhile(() => this.cluster.whyUnsettled());
   }
 
   /**

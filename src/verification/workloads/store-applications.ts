@@ -89,11 +89,11 @@ export class StoreApplications implements StepObserver {
   onEnd(sim: SimPeer): void {
     const ended = this.#applications.get(sim);
     if (ended === undefined) return;
-    this.#look();
+    this.#detectSplit();
     const isSafe =
       sim.isLeaving && !this.#killed.has(ended)
         ? ended.member.directory.hasTaker
-        : this.#isWhole(ended);
+        : this.#isFullyReplicated(ended);
     if (!isSafe || this.#isSplitSince(this.#nowMs)) this.#excuseUntil(this.#nowMs);
     this.#endedAtMs = this.#nowMs;
     this.#applications.delete(sim);
@@ -113,16 +113,16 @@ export class StoreApplications implements StepObserver {
       if (!processes.includes(application.sim)) continue;
       if (KILLS.has(kind)) this.#killed.add(application);
       if (!STANDSTILLS.has(kind)) continue;
-      const isOnlyIncident = processes.length === 1 && this.#isWhole(application);
+      const isOnlyIncident = processes.length === 1 && this.#isFullyReplicated(application);
       application.stoodStillAtMs = isOnlyIncident ? this.#nowMs : Number.NEGATIVE_INFINITY;
     }
-    this.#look();
+    this.#detectSplit();
     this.#schedule(BURST_CALLS, BURST_MS);
   }
 
   onMemberEvent(_observer: SimPeer, { type }: MemberEvent): void {
     if (type !== "member-failed" && type !== "member-joined") return;
-    this.#look();
+    this.#detectSplit();
     if (this.#splitAtMs === this.#nowMs || type === "member-failed") this.#schedule(2, BURST_MS);
   }
 
@@ -184,7 +184,7 @@ export class StoreApplications implements StepObserver {
     const [draw, startMs, value] = [random(), this.#nowMs, this.#calls];
     const isNew = draw < 0.25;
     const key = isNew ? `write-${value}` : `key-${randomIndex(KEYS, random)}`;
-    this.#look();
+    this.#detectSplit();
     if (draw >= 0.75) await this.#read(actor, key);
     else if (draw >= 0.7)
       await this.#record(actor, key, model.touch(Infinity), store.touch(key, Infinity));
@@ -228,7 +228,7 @@ export class StoreApplications implements StepObserver {
     this.#histories.set(key, history);
     const end = history.begin(caller.sim.name, operation);
     const result = await answer;
-    this.#look();
+    this.#detectSplit();
     const isSplit = this.#isSplitSince(startMs);
     if (startMs <= this.#excusedUntilMs || (isSplit && key === COUNTER)) {
       end({ result, isStale: true });
@@ -279,16 +279,16 @@ export class StoreApplications implements StepObserver {
   /**
    * Detects a split: a member with copies is running, but another member that has copies or claims does not list it.
    */
-  #look(): void {
+  #detectSplit(): void {
     const all = [...this.#applications.values()];
     for (const application of all) {
       const { sim, member, stoodStillAtMs } = application;
       this.onStep(sim);
       if (sim.host.isBlocked) application.blockedAtMs = this.#nowMs;
       const isExcused = this.#nowMs - stoodStillAtMs < HEALED_MS;
-      if (isStill(sim) && stoodStillAtMs > Number.NEGATIVE_INFINITY)
+      if (isStalled(sim) && stoodStillAtMs > Number.NEGATIVE_INFINITY)
         application.stoodStillAtMs = this.#nowMs;
-      if (member.core.copies.all.size === 0 || isExcused || (isStill(sim) && stoodStillAtMs > 0))
+      if (member.core.copies.all.size === 0 || isExcused || (isStalled(sim) && stoodStillAtMs > 0))
         continue;
       const overlooks = (other: Application): boolean =>
         hasShards(other) && !other.sim.peer.members().has(sim.address);
@@ -304,9 +304,9 @@ export class StoreApplications implements StepObserver {
   }
 
   /** Whether each shard has an up-to-date holder and backup, and no member other than `beside` is stalled. */
-  #isWhole(beside: Application): boolean {
+  #isFullyReplicated(beside: Application): boolean {
     const all = [...this.#applications.values()];
-    if (all.some((each) => each !== beside && isStill(each.sim))) return false;
+    if (all.some((each) => each !== beside && isStalled(each.sim))) return false;
     return Array.from({ length: SHARD_COUNT }).every((_, shard) => {
       const copies = all.flatMap(({ member }) => member.core.copies.all.get(shard) ?? []);
       const holderEpoch = copies.find(({ channel }) => channel === undefined)?.holderEpoch;
@@ -327,6 +327,6 @@ function hasShards({ member, sim }: Application): boolean {
   return member.core.copies.all.size > 0 || Array.from({ length: SHARD_COUNT }).some(isClaimed);
 }
 
-function isStill({ host }: SimPeer): boolean {
+function isStalled({ host }: SimPeer): boolean {
   return host.isPaused || host.isAsleep || host.isBlocked;
 }

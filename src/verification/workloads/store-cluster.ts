@@ -36,7 +36,7 @@ export interface StoreProcess {
 }
 
 /** Thrown to end a run at the first violated guarantee. */
-export class BrokenPromise extends Error {}
+export class GuaranteeViolation extends Error {}
 
 /** The simulated cluster of one store run. */
 export class StoreCluster {
@@ -142,7 +142,7 @@ export class StoreCluster {
       // `copies.all` yet.
       if (member.core.copies.all.size === 0) continue;
       const fault = brokenInvariant(member.core);
-      if (fault !== undefined) throw new BrokenPromise(`at ${peer.name}, ${fault}`);
+      if (fault !== undefined) throw new GuaranteeViolation(`at ${peer.name}, ${fault}`);
     }
   }
 
@@ -150,7 +150,7 @@ export class StoreCluster {
   async runWhile(obstacle: () => string | false | undefined, lookMs = LOOK_MS): Promise<void> {
     const endMs = this.sim.nowMs + WAIT_MS;
     for (let found = obstacle(); found; found = obstacle()) {
-      if (this.sim.nowMs > endMs) throw new BrokenPromise(`after ${WAIT_MS} ms, ${found}`);
+      if (this.sim.nowMs > endMs) throw new GuaranteeViolation(`after ${WAIT_MS} ms, ${found}`);
       await this.run(lookMs);
     }
   }
@@ -167,7 +167,7 @@ export class StoreCluster {
    * Returns the reason why another crash could lose keys, as an operator would see it, or undefined if the store is
    * fully replicated.
    */
-  weakness(): string | undefined {
+  whyUnderReplicated(): string | undefined {
     const members = [...this.processes.keys(), ...this.clients.keys()];
     if (!this.sim.agreeAmong(members)) return "the members do not agree";
     for (const { peer, member } of this.processes.values()) {
@@ -179,12 +179,12 @@ export class StoreCluster {
   }
 
   /** Returns the reason why the store has not settled, or undefined if it has. */
-  unrest(): string | undefined {
+  whyUnsettled(): string | undefined {
     const cores = Array.from(this.processes.values(), ({ member }) => member.core);
     const isMoving = [...this.processes.values()].some(
       ({ member }) => !member.directory.isAtRest(this.shape.shards),
     );
-    if (isMoving) return this.weakness() ?? "a move goes on";
-    return this.weakness() ?? brokenInvariantAtRest(cores);
+    if (isMoving) return this.whyUnderReplicated() ?? "a move goes on";
+    return this.whyUnderReplicated() ?? brokenInvariantAtRest(cores);
   }
 }

@@ -71,7 +71,7 @@ export const deploy: Incident = async (cluster, load) => {
 export const crashInTurn: Incident = async (cluster, load) => {
   for (const peer of cluster.shuffled().slice(0, 2)) {
     await load.burst();
-    await cluster.runWhile(() => cluster.weakness(), 50);
+    await cluster.runWhile(() => cluster.whyUnderReplicated(), 50);
     if (cluster.random() < 0.7) cluster.sim.crash(peer);
     else cluster.sim.killHost(peer);
     await cluster.run(cluster.drawMs(8_000));
@@ -178,13 +178,13 @@ export const pauseThroughDeploy: Incident = async (cluster, load) => {
   const [sleeper, ...leavers] = processesOf(cluster);
   const client = cluster.startClient();
   await cluster.finish(client.store.ready());
-  await cluster.runWhile(() => cluster.weakness(), 50);
+  await cluster.runWhile(() => cluster.whyUnderReplicated(), 50);
   sim.pause(sleeper.peer);
   // Exclude the paused holder, so that the deployment waits only for the running holders.
   processes.delete(sleeper.peer);
-  await cluster.runWhile(() => cluster.weakness());
+  await cluster.runWhile(() => cluster.whyUnderReplicated());
   for (const _ of leavers) cluster.start(cluster.takeSpare(), [client.peer]);
-  await cluster.runWhile(() => cluster.weakness());
+  await cluster.runWhile(() => cluster.whyUnderReplicated());
   for (const { peer } of leavers) await dismiss(cluster, peer);
   load.callHotKeys([[client, set]]);
   await load.drain();
@@ -241,7 +241,7 @@ async function takeOver(
   const [holder] = cluster.shuffled();
   const client = cluster.startClient();
   await cluster.finish(client.store.ready());
-  await cluster.runWhile(() => cluster.weakness(), 50);
+  await cluster.runWhile(() => cluster.whyUnderReplicated(), 50);
   for (let count = 0; count < 3; count += 1) {
     load.contend([get]);
     await load.drain(10);

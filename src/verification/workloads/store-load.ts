@@ -19,7 +19,7 @@ import {
   set,
   TEXT_CALLS,
 } from "./store-calls.js";
-import { BrokenPromise, type StoreCluster, type StoreProcess } from "./store-cluster.js";
+import { GuaranteeViolation, type StoreCluster, type StoreProcess } from "./store-cluster.js";
 
 /** The number of key groups. Each group has one key with a small value and one key with a large value. */
 export const GROUPS = 20;
@@ -70,7 +70,7 @@ export class StoreLoad {
   readonly #sharedCalls = new Map<MadeCall, StoreProcess>();
   #gapMs = GAP.leastMs;
   /** Incremented by `burst` and `drain`, which cancels the batches that an earlier burst scheduled. */
-  #series = 0;
+  #burstId = 0;
 
   constructor(cluster: StoreCluster) {
     this.#cluster = cluster;
@@ -93,16 +93,16 @@ export class StoreLoad {
   /** Starts the load, and returns at a random moment while calls are in flight. */
   async burst(): Promise<void> {
     const cluster = this.#cluster;
-    this.#series += 1;
+    this.#burstId += 1;
     this.#gapMs = GAP.leastMs;
     for (let count = 0; count < BURST_BATCHES; count += 1) this.#callSome();
-    this.#continue(this.#series);
+    this.#scheduleNextBatch(this.#burstId);
     await cluster.run(cluster.random() * 6 * (cluster.shape.oneWayMs + 1));
   }
 
   /** Stops the load, and waits for the pending calls to complete. */
   async drain(lookMs?: number): Promise<void> {
-    this.#series += 1;
+    this.#burstId += 1;
     const isBusy = ({ freeAtMs }: Group): boolean => freeAtMs > this.#cluster.sim.nowMs;
     const hasCalls = (): boolean => this.#sharedCalls.size > 0 || this.#groups.some(isBusy);
     await this.#cluster.runWhile(() => hasCalls() && "a call has not ended", lookMs);
@@ -115,9 +115,9 @@ export class StoreLoad {
   /** Waits until the store is idle, and then reads every key. These reads must be neither stale nor fail. */
   async check(): Promise<void> {
     const cluster = this.#cluster;
-    await cluster.runWhile(() => cluster.weakness());
+    await cluster.runWhile(() => cluster.whyUnderReplicated());
     await this.drain();
-    await cluster.runWhile(() => cluster.unrest());
+    await cluster.runWhile(() => cluster.whyUnsettled());
     this.excuses = {};
     for (const { history } of this.#keys) history.onRest();
     await this.#callAll(read);
@@ -127,7 +127,7 @@ export class StoreLoad {
   judge(): void {
     for (const { name, history } of this.#keys) {
       const violation = history.violation();
-      if (violation !== undefined) throw new BrokenPromise(`${name} ${violation}`);
+      if (violation !== undefined) throw new GuaranteeViolation(`${name} ${violation}`);
     }
   }
 
@@ -158,12 +158,15 @@ export class StoreLoad {
 
   /** Runs `steps` on the small key of each hot group. Each call starts after the previous call has completed. */
   callHotKeys(steps: readonly (readonly [StoreProcess, MakeCall])[]): void {
-    const callInTurn = async (group: Group): Promise<void> => {
+    const callSequentially = async (group: Group): Promise<void> => {
       const key = group.keys[0] as CheckedKey;
       for (const [caller, make] of steps)
-        await this.#follow(caller, group, [[key, make(caller.store, key, this.#fresh())]]);
+        await this.#recordBatch(caller, group, [
+          [key, make(caller.store, key, this.#randomValue())],
+        ]);
     };
-    for (const group of this.#groups.slice(0, HOT_GROUPS)) this.#cluster.watch(callInTurn(group));
+    for (const group of this.#groups.slice(0, HOT_GROUPS))
+      this.#cluster.watch(callSequentially(group));
   }
 
   onPowerCut(syncedAtMs: number): void {
@@ -174,7 +177,7 @@ export class StoreLoad {
     const ownCalls = [...this.#sharedCalls.values()].filter((each) => each === caller);
     if (ownCalls.length >= MOST_SHARED_CALLS_OF_MEMBER) return;
     const make = key.history.failedCount > MOST_FAILED ? read : wanted;
-    const call = make(caller.store, key, this.#fresh());
+    const call = make(caller.store, key, this.#randomValue());
     this.#sharedCalls.set(call, caller);
     this.#cluster.watch(this.#record(caller, key, call).then(() => this.#sharedCalls.delete(call)));
   }
@@ -183,18 +186,21 @@ export class StoreLoad {
     const caller = this.#cluster.pick(this.#callers());
     for (const key of this.#sharedKeys) this.#callShared(caller, key, make);
     for (const group of this.#groups) {
-      const batch: Batch = group.keys.map((key) => [key, make(caller.store, key, this.#fresh())]);
-      this.#cluster.watch(this.#follow(caller, group, batch));
+      const batch: Batch = group.keys.map((key) => [
+        key,
+        make(caller.store, key, this.#randomValue()),
+      ]);
+      this.#cluster.watch(this.#recordBatch(caller, group, batch));
     }
     await this.drain();
   }
 
-  #continue(series: number): void {
+  #scheduleNextBatch(series: number): void {
     this.#gapMs = Math.min(GAP.mostMs, this.#gapMs * GAP.growth);
     this.#cluster.sim.after(2 * this.#gapMs * this.#cluster.random(), () => {
-      if (series !== this.#series) return;
+      if (series !== this.#burstId) return;
       this.#callSome();
-      this.#continue(series);
+      this.#scheduleNextBatch(series);
     });
   }
 
@@ -215,10 +221,10 @@ export class StoreLoad {
     if (free.length === 0 || callers.length === 0) return;
     const caller = cluster.pick(callers);
     const group = cluster.pick(random() < 0.9 ? free.slice(0, HOT_GROUPS) : free);
-    cluster.watch(this.#follow(caller, group, this.#makeBatch(caller, group)));
+    cluster.watch(this.#recordBatch(caller, group, this.#makeBatch(caller, group)));
     const ttlMs = 1 + randomIndex(SHORT_LIFE_MS, random);
     // Short-lived keys are never checked. They only use up capacity and leave tombstones.
-    caller.store.increment(`short/${this.#fresh()}`, 1, { ttlMs }).catch(() => {});
+    caller.store.increment(`short/${this.#randomValue()}`, 1, { ttlMs }).catch(() => {});
   }
 
   #makeBatch({ store }: StoreProcess, { prefix, keys }: Group): Batch {
@@ -233,11 +239,11 @@ export class StoreLoad {
       const key = keys[cluster.random() < 0.9 ? 0 : 1] as CheckedKey;
       const calls = key.valueBytes > 0 ? TEXT_CALLS : NUMBER_CALLS;
       const make = cluster.pick(this.excuses.isSplit ? BLIND_CALLS : calls);
-      return [key, make(store, key, this.#fresh())];
+      return [key, make(store, key, this.#randomValue())];
     });
   }
 
-  async #follow(caller: StoreProcess, group: Group, batch: Batch): Promise<void> {
+  async #recordBatch(caller: StoreProcess, group: Group, batch: Batch): Promise<void> {
     group.freeAtMs = Number.POSITIVE_INFINITY;
     await Promise.all(batch.map(([key, call]) => this.#record(caller, key, call)));
     group.freeAtMs = this.#cluster.sim.nowMs + GAP.leastMs;
@@ -264,11 +270,11 @@ export class StoreLoad {
     const isTimeout = error.code === "NOT_OWNER" || error.code === "REQUEST_FAILED";
     const mayTimeOut = this.excuses.timingOut?.includes(caller);
     if (!(isRefused || error.code === "STOPPED" || (isTimeout && mayTimeOut)))
-      throw new BrokenPromise(`${callText} from ${caller.name} failed: ${error.message}`);
+      throw new GuaranteeViolation(`${callText} from ${caller.name} failed: ${error.message}`);
     return "failed";
   }
 
-  #fresh(): number {
+  #randomValue(): number {
     return 1 + randomIndex(1_000_000_000, this.#cluster.random);
   }
 }

@@ -25,7 +25,7 @@ export const faultInMove: Incident = async (cluster, load) => {
   load.excuses = fault === "cut" ? { idle: victim } : { timingOut: [victim] };
   // In the remaining cases no member departs, and only the new member's share of the shards moves.
   if (random() < 0.7) {
-    await cluster.runWhile(() => cluster.weakness());
+    await cluster.runWhile(() => cluster.whyUnderReplicated());
     await load.burst();
     if (random() < 0.5) sim.leave(giver);
     else cluster.watch(giver.peer.cordon("it goes", { untilRestart: true }));
@@ -40,7 +40,7 @@ export const faultInMove: Incident = async (cluster, load) => {
   if (fault === "cut") sim.heal();
   else if (fault === "pause") sim.resume(victim);
   else if (victim !== giver) cluster.start(victim);
-  await cluster.runWhile(() => cluster.weakness());
+  await cluster.runWhile(() => cluster.whyUnderReplicated());
   await dismiss(cluster, giver);
 };
 

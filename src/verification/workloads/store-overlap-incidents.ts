@@ -18,9 +18,9 @@ const LONGEST_START_GAP_MS = 15_000;
 export const killOldReplicas: Incident = async (cluster, load) => {
   for (let left = cluster.pick([1, 2]); left > 0; left -= 1) {
     await age(cluster, load, RELEASE_GAP_MS);
-    await cluster.runWhile(() => cluster.weakness());
+    await cluster.runWhile(() => cluster.whyUnderReplicated());
     const old = cluster.shuffled();
-    await startAsMany(cluster, load);
+    await doubleReplicas(cluster, load);
     await killTogether(cluster, load, old);
     await load.check();
   }
@@ -34,9 +34,9 @@ export const killOldReplicas: Incident = async (cluster, load) => {
 export const restlessOverlap: Incident = async (cluster, load) => {
   const { sim, random } = cluster;
   await age(cluster, load, PROBATION_MS);
-  await cluster.runWhile(() => cluster.weakness());
+  await cluster.runWhile(() => cluster.whyUnderReplicated());
   const old = cluster.shuffled();
-  const restless = cluster.pick(await startAsMany(cluster, load));
+  const restless = cluster.pick(await doubleReplicas(cluster, load));
   for (let left = cluster.pick([0, 1, 3]); left > 0; left -= 1) {
     await load.burst();
     sim.crash(restless);
@@ -53,7 +53,7 @@ export const restlessOverlap: Incident = async (cluster, load) => {
 };
 
 /** Starts one new replica for each running replica. Returns the new replicas as soon as all of them are ready. */
-async function startAsMany(cluster: StoreCluster, load: StoreLoad): Promise<SimPeer[]> {
+async function doubleReplicas(cluster: StoreCluster, load: StoreLoad): Promise<SimPeer[]> {
   const newcomers = cluster.shuffled().map(() => cluster.takeSpare());
   const gapMs = cluster.pick([0, cluster.drawMs(LONGEST_START_GAP_MS)]);
   const readiness: Promise<void>[] = [];

@@ -6,7 +6,7 @@ import { randomIndex } from "../../base/core/random.js";
 import { thrownStack } from "../../base/core/thrown.js";
 import type { Violation } from "../../simulator/checkers/violation.js";
 import { forkRandom } from "../../simulator/world/random.js";
-import { BrokenPromise, StoreCluster, type StoreShape } from "./store-cluster.js";
+import { GuaranteeViolation, StoreCluster, type StoreShape } from "./store-cluster.js";
 import {
   crashInCompaction,
   crashSome,
@@ -64,7 +64,7 @@ export async function playStoreRun(
     await play(cluster, script);
     return { violation: undefined, story, traceHash: sim.traceHash };
   } catch (error) {
-    const message = error instanceof BrokenPromise ? error.message : thrownStack(error);
+    const message = error instanceof GuaranteeViolation ? error.message : thrownStack(error);
     cluster.tell(`BROKEN: store: ${message}`);
     const violation: Violation = { invariant: "store", atMs: sim.nowMs, message };
     return { violation, story, traceHash: sim.traceHash };
@@ -76,7 +76,7 @@ async function play(cluster: StoreCluster, script: Incident): Promise<void> {
   const load = new StoreLoad(cluster);
   cluster.tell(`a store run: ${JSON.stringify(shape)}`);
   for (let count = 0; count < shape.members; count += 1) cluster.start(cluster.takeSpare());
-  await cluster.runWhile(() => cluster.unrest());
+  await cluster.runWhile(() => cluster.whyUnsettled());
   await load.fill();
   await script(cluster, load);
   load.judge();

@@ -103,7 +103,7 @@ export class MockCluster {
   }
 
   /** Sets a member's health to `not-serving`. */
-  sicken(address: string, reason: string): void {
+  markNotServing(address: string, reason: string): void {
     this.#change(
       address,
       EventType.UPDATED,

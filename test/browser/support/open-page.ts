@@ -62,7 +62,7 @@ export function rowOf(page: Page, name: string) {
 }
 
 /** Clicks the button `name` to open its dialog, unless a dialog is already open. Then fills in `fields` and submits. */
-export async function act(page: Page, name: string, fields: Record<string, string> = {}) {
+export async function submitDialog(page: Page, name: string, fields: Record<string, string> = {}) {
   const dialog = page.getByRole("dialog");
   if ((await dialog.count()) === 0)
     await page.getByRole("button", { name: RegExp(`^ ?${name}\\b`) }).click();

@@ -42,7 +42,7 @@ export class FaultAgent implements AsyncDisposable {
   readonly #log: string;
   readonly #reading = new AbortController();
   #process: Child | undefined;
-  #road: Child | undefined;
+  #socketProxy: Child | undefined;
 
   constructor(setup: AgentSetup) {
     this.#setup = setup;
@@ -66,7 +66,7 @@ export class FaultAgent implements AsyncDisposable {
     this.#process = startNode(argv, { namespace, env, stdio: ["ignore", log, log] });
     closeSync(log);
     const ends = [`UNIX-LISTEN:${this.#socket},fork,unlink-early`, `TCP:${ADMIN}`];
-    this.#road = start("socat", ends, { namespace, stdio: ["ignore", "ignore", "ignore"] });
+    this.#socketProxy = start("socat", ends, { namespace, stdio: ["ignore", "ignore", "ignore"] });
   }
 
   /** Streams the agent's events to `onEvent` and generates topic traffic, until the agent exits. */
@@ -109,7 +109,7 @@ export class FaultAgent implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#reading.abort();
-    this.#road?.kill("SIGKILL");
+    this.#socketProxy?.kill("SIGKILL");
     this.signal("SIGKILL");
     await this.ended();
   }

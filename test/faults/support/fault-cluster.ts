@@ -49,7 +49,7 @@ export class FaultCluster {
   readonly #setup: ClusterSetup;
   readonly #running = new Map<Host, FaultAgent>();
   /** The latest value of the `round` metadata key that each running agent has set. */
-  readonly #said = new Map<Host, string>();
+  readonly #latestRounds = new Map<Host, string>();
   readonly #prepared: AsyncDisposable | undefined;
   /** The hosts whose event stream has delivered an update of round 1. */
   readonly #streaming = new Set<Host>();
@@ -74,7 +74,7 @@ export class FaultCluster {
     try {
       const prepared = await setup.prepare?.(network, folder);
       const cluster = new FaultCluster(network, folder, setup, prepared);
-      const meeting = latestStart.then(() => cluster.#meet());
+      const meeting = latestStart.then(() => cluster.#startAndConverge());
       latestStart = meeting.catch(() => undefined);
       await meeting;
       return cluster;
@@ -84,7 +84,7 @@ export class FaultCluster {
     }
   }
 
-  async #meet(): Promise<void> {
+  async #startAndConverge(): Promise<void> {
     this.sightings.begin("start");
     try {
       const first = this.hosts.slice(0, this.#setup.agents);
@@ -141,7 +141,7 @@ export class FaultCluster {
       },
     });
     this.#running.set(host, agent);
-    this.#said.set(host, "0");
+    this.#latestRounds.set(host, "0");
     agent.start();
     await this.until(async () => void (await agent.members()), START_BOUND_MS);
     agent.follow();
@@ -153,7 +153,7 @@ export class FaultCluster {
     agent.signal("SIGKILL");
     await agent.ended();
     this.#running.delete(host);
-    this.#said.delete(host);
+    this.#latestRounds.delete(host);
     await agent[Symbol.asyncDispose]();
   }
 
@@ -166,15 +166,15 @@ export class FaultCluster {
   }
 
   /** Returns the latest `round` metadata value that the agent on `host` has set. */
-  saidBy(host: Host): string {
-    const said = this.#said.get(host);
+  latestRoundOf(host: Host): string {
+    const said = this.#latestRounds.get(host);
     if (said === undefined) throw new Error(`no agent runs on ${host.name}`);
     return said;
   }
 
   /** Records the `round` metadata value to expect from `host`, for a value that was not set through `update`. */
   notes(host: Host, text: string): void {
-    this.#said.set(host, text);
+    this.#latestRounds.set(host, text);
   }
 
   /** Sets the `round` metadata key of these agents to a new value. */
@@ -182,7 +182,7 @@ export class FaultCluster {
     this.#rounds += 1;
     for (const host of hosts) {
       await this.agent(host).setText(KEY, String(this.#rounds));
-      this.#said.set(host, String(this.#rounds));
+      this.#latestRounds.set(host, String(this.#rounds));
     }
   }
 
@@ -195,7 +195,7 @@ export class FaultCluster {
     seen: readonly Host[] = among,
     boundMs = AGREEMENT_BOUND_MS,
   ): Promise<void> {
-    const expected = seen.map((host) => `${host.name} ${this.#said.get(host)}`).sort();
+    const expected = seen.map((host) => `${host.name} ${this.#latestRounds.get(host)}`).sort();
     await this.until(async () => {
       const lists = await Promise.all(among.map((host) => this.agent(host).members()));
       for (const list of lists) expect(liveOf(list)).toEqual(expected);

@@ -16,7 +16,7 @@ const PROGRAMS = {
 } as const;
 
 /** Returns the reason why the fault tests cannot run on this machine, or undefined if they can. */
-export function whyNot(): string | undefined {
+export function missingPrerequisite(): string | undefined {
   if (process.platform !== "linux") return "they need the network namespaces of Linux";
   if (process.getuid?.() !== 0) return "only root may make network namespaces";
   const missing = Object.entries(PROGRAMS).filter(([program]) => !isInstalled(program));

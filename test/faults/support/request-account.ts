@@ -11,7 +11,7 @@ const name = "work";
 const TIMEOUT = { seconds: 60n };
 
 /** Tracks which requests one test has sent and which have run. */
-export class RequestAccount {
+export class RequestTracker {
   readonly #cluster: FaultCluster;
   readonly #sent: string[] = [];
   readonly #ran: string[] = [];
@@ -21,8 +21,8 @@ export class RequestAccount {
   }
 
   /** Registers a handler at every agent. */
-  static async open(cluster: FaultCluster): Promise<RequestAccount> {
-    const account = new RequestAccount(cluster);
+  static async open(cluster: FaultCluster): Promise<RequestTracker> {
+    const account = new RequestTracker(cluster);
     for (const host of cluster.hosts) {
       const { client } = cluster.agent(host);
       await client.pollRequests({ name, wait: { nanos: 1_000_000 } });

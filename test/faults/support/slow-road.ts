@@ -20,12 +20,12 @@ export function slowIp({ ip }: Host): string {
 }
 
 /** The processes of the delayed network: the relay, and one tunnel endpoint for each host. */
-export class SlowRoad implements AsyncDisposable {
+export class DelayedNetwork implements AsyncDisposable {
   readonly #processes: Child[] = [];
 
   /** Connects all hosts through a relay on the hub, with a one-way delay of `delayMs`. */
-  static async build({ hosts, hub }: Network, delayMs: number): Promise<SlowRoad> {
-    const road = new SlowRoad();
+  static async build({ hosts, hub }: Network, delayMs: number): Promise<DelayedNetwork> {
+    const road = new DelayedNetwork();
     try {
       await road.#build(hosts, hub, delayMs);
       return road;

@@ -9,7 +9,7 @@ import { JournalReplay } from "../../../src/store/disk/journal-replay.js";
 import { LoadedCopies } from "../../../src/store/disk/loaded-copies.js";
 import { StoreNet } from "../../support/store/net.js";
 import { damaged, drawnDamage } from "../drawn-frames.js";
-import { FUZZ_BOUND_MS, tryOften, tryOftenAsync } from "../fuzz-run.js";
+import { checkProperty, checkPropertyAsync, FUZZ_BOUND_MS } from "../fuzz-run.js";
 
 const FILE = readFileSync(new URL("../../released/store-journal-1.bin", import.meta.url));
 const BLOCKS = [...new SegmentReader().add(FILE)];
@@ -17,23 +17,27 @@ const BLOCKS = [...new SegmentReader().add(FILE)];
 test("a corrupted journal segment yields only blocks that were really written, whatever the read chunk size", {
   timeout: FUZZ_BOUND_MS,
 }, () => {
-  tryOften(500, fc.tuple(drawnDamage, fc.integer({ min: 5, max: 5_000 })), ([damages, size]) => {
-    const [bytes, reader, blocks] = [damaged(FILE, damages), new SegmentReader(), []];
-    try {
-      for (let at = 0; at < bytes.length; at += size)
-        for (const block of reader.add(bytes.subarray(at, at + size))) blocks.push(block);
-    } catch (error) {
-      expect(error.message).toMatch(/is damaged|is not a journal|has format/);
-    }
-    expect(blocks.every((block, index) => block.equals(BLOCKS[index]))).toBe(true);
-  });
+  checkProperty(
+    500,
+    fc.tuple(drawnDamage, fc.integer({ min: 5, max: 5_000 })),
+    ([damages, size]) => {
+      const [bytes, reader, blocks] = [damaged(FILE, damages), new SegmentReader(), []];
+      try {
+        for (let at = 0; at < bytes.length; at += size)
+          for (const block of reader.add(bytes.subarray(at, at + size))) blocks.push(block);
+      } catch (error) {
+        expect(error.message).toMatch(/is damaged|is not a journal|has format/);
+      }
+      expect(blocks.every((block, index) => block.equals(BLOCKS[index]))).toBe(true);
+    },
+  );
 });
 
 test(
   "a journal block with a valid checksum but corrupt content is either replayed or rejected with a reason",
   { timeout: FUZZ_BOUND_MS },
   () =>
-    tryOftenAsync(
+    checkPropertyAsync(
       300,
       fc.tuple(fc.constantFrom(...BLOCKS), drawnDamage),
       async ([block, damages]) => {

@@ -86,7 +86,7 @@ test("kill -9 during a write leaves a complete snapshot, and does not prevent th
     const writer = startNode(["--import", "tsx", WRITER, folder, String(lastGeneration)]);
     // After its first line of output, the writer writes snapshots continuously.
     await writer.lines.next();
-    await untilTurns(Math.floor(random() * 2_000));
+    await waitEventLoopIterations(Math.floor(random() * 2_000));
     await writer.stop();
 
     const dir = new DataDir(folder, MAX_BYTES);
@@ -105,7 +105,7 @@ test("kill -9 during a write leaves a complete snapshot, and does not prevent th
 });
 
 /** Waits for `count` event-loop iterations, a finer delay than a timer can give. */
-async function untilTurns(count: number): Promise<void> {
+async function waitEventLoopIterations(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn += 1) {
     await new Promise((resolve) => setImmediate(resolve));
   }

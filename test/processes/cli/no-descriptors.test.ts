@@ -25,7 +25,7 @@ afterEach(() => {
 });
 
 /** Opens connections until the agent has no file descriptors left. */
-async function takeAll({ address }: TestAgent): Promise<void> {
+async function exhaustDescriptors({ address }: TestAgent): Promise<void> {
   const [host = "", port] = address.split(":");
   let closed = 0;
   for (let count = 0; count < 2 * DESCRIPTORS; count += 1) {
@@ -51,7 +51,7 @@ function statusOf({ admin }: TestAgent, path: string): Promise<number | undefine
 test("an agent without free descriptors answers every admin path, and serves the dashboard again when descriptors are freed", async () => {
   await using agent = await startAgent([], { descriptors: DESCRIPTORS });
   expect(await statusOf(agent, "/v1/health")).toBe(200);
-  await takeAll(agent);
+  await exhaustDescriptors(agent);
   for (const path of PATHS) expect(await statusOf(agent, path), path).toBeGreaterThanOrEqual(200);
   expect(await statusOf(agent, "/")).toBe(500);
   await agent.says(/^a request could not be answered: EMFILE/);
@@ -65,7 +65,7 @@ test("an agent's health check fails while no descriptor is free, and passes agai
   const flags = ["--check-command", "true", "--check-interval", "20ms"];
   await using agent = await startAgent(flags, { descriptors: DESCRIPTORS });
   await agent.says("the service passes its check");
-  await takeAll(agent);
+  await exhaustDescriptors(agent);
   await agent.says(/^the service fails: .*EMFILE/);
   for (const socket of sockets) socket.destroy();
   await eventually(() => {
@@ -78,7 +78,7 @@ test("an agent keeps its settings if a reload fails for lack of descriptors", as
   const config = join(testFolder(), "settings.yaml");
   writeFileSync(config, "name: a\n");
   await using agent = await startAgent(["--config", config], { descriptors: DESCRIPTORS });
-  await takeAll(agent);
+  await exhaustDescriptors(agent);
   agent.signal("SIGHUP");
   await agent.says(/^the reload failed, so nothing has changed: .*EMFILE/);
   for (const socket of sockets) socket.destroy();

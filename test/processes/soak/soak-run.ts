@@ -42,7 +42,7 @@ const EXCUSED_MS = 30_000;
 /** The time limit for all peers to agree, at the start and at the end. */
 const PATIENCE_MS = 60_000;
 /** The maximum number of false failures or list differences that are printed. All of them are counted. */
-const MAX_TOLD = 20;
+const MAX_PRINTED = 20;
 const UPDATE_STEP_MS = 20;
 const DEPARTURES: readonly Departure[] = ["leave", "stop", "restart"];
 
@@ -132,7 +132,7 @@ export class Soak {
     }
     const differences = await this.#settle();
     if (differences.length > 0) {
-      throw new Error(`not all joined: ${differences.slice(0, MAX_TOLD).join("; ")}`);
+      throw new Error(`not all joined: ${differences.slice(0, MAX_PRINTED).join("; ")}`);
     }
   }
 
@@ -215,7 +215,7 @@ export class Soak {
 
   #onFalseFailure(failure: FalseFailure): void {
     this.#falseFailures.push(failure);
-    if (this.#falseFailures.length > MAX_TOLD) return;
+    if (this.#falseFailures.length > MAX_PRINTED) return;
     const atS = ((failure.atMs - this.#startedAtMs) / 1_000).toFixed(1);
     console.error(`after ${atS} s, ${failure.by}: ${failure.what} of ${failure.of}, which lives`);
   }

@@ -27,7 +27,7 @@ function nowMs(): number {
   return performance.timeOrigin + performance.now();
 }
 
-function tell(report: WorkerReport): void {
+function sendReport(report: WorkerReport): void {
   process.send?.(report);
 }
 
@@ -36,7 +36,7 @@ async function start(id: number, address: string, seeds: readonly string[]): Pro
   const watched: Watched = { peer, updates: 0, heard: new Map() };
   peers.set(id, watched);
   void watch(watched);
-  tell({ type: "started", id, address: peer.address });
+  sendReport({ type: "started", id, address: peer.address });
 }
 
 async function watch(watched: Watched): Promise<void> {
@@ -56,10 +56,10 @@ function onEvent(watched: Watched, event: PeerEvent): void {
     case "member-failed":
     case "member-left":
       watched.heard.delete(event.member.address);
-      judge(address, event.member.address, event.type);
+      reportIfFalseFailure(address, event.member.address, event.type);
       break;
     case "self-refuted":
-      judge(address, address, event.type);
+      reportIfFalseFailure(address, address, event.type);
       break;
     default:
       break;
@@ -67,10 +67,10 @@ function onEvent(watched: Watched, event: PeerEvent): void {
 }
 
 /** Reports a false failure, unless the departure of the member `of` was announced. */
-function judge(by: string, of: string, what: string): void {
+function reportIfFalseFailure(by: string, of: string, what: string): void {
   const atMs = nowMs();
   if ((excused.get(of) ?? 0) >= atMs) return;
-  tell({ type: "false-failure", failure: { by, of, what, atMs } });
+  sendReport({ type: "false-failure", failure: { by, of, what, atMs } });
 }
 
 function noteUpdate({ heard }: Watched, { address, info }: Member): void {
@@ -132,7 +132,7 @@ function listAll(): PeerList[] {
   });
 }
 
-async function carryOut(request: WorkerRequest): Promise<void> {
+async function handleRequest(request: WorkerRequest): Promise<void> {
   switch (request.type) {
     case "start":
       await start(request.id, "127.0.0.1:0", request.seeds);
@@ -145,17 +145,17 @@ async function carryOut(request: WorkerRequest): Promise<void> {
       break;
     case "excuse":
       excused.set(request.address, request.untilMs);
-      tell({ type: "excused" });
+      sendReport({ type: "excused" });
       break;
     case "sample":
-      tell({ type: "sample", sample: takeSample() });
+      sendReport({ type: "sample", sample: takeSample() });
       break;
     case "list":
-      tell({ type: "list", lists: listAll(), delays, overtaken, eventsDropped });
+      sendReport({ type: "list", lists: listAll(), delays, overtaken, eventsDropped });
       break;
     case "stop":
       await Promise.all(Array.from(peers.values(), ({ peer }) => peer.stop()));
-      tell({ type: "stopped" });
+      sendReport({ type: "stopped" });
       break;
     default:
       request satisfies never;
@@ -163,10 +163,10 @@ async function carryOut(request: WorkerRequest): Promise<void> {
 }
 
 process.on("message", (request: WorkerRequest) => {
-  carryOut(request).catch((error: unknown) => {
+  handleRequest(request).catch((error: unknown) => {
     console.error(error);
     process.exit(1);
   });
 });
 process.on("disconnect", () => process.exit());
-tell({ type: "ready" });
+sendReport({ type: "ready" });

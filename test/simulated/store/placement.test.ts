@@ -11,7 +11,7 @@ const fill = (store, count, bytes = 10_000, prefix = "") =>
   Promise.all(range(count).map((key) => store.set(`${prefix}${key}`, new Uint8Array(bytes))));
 
 /** Returns a cluster with `running` members. Another `later` members are stopped until the test calls `join`. */
-async function grown(running, later, options) {
+async function clusterWithLaterMembers(running, later, options) {
   const world = await cluster(running + later, options);
   const { sim, open } = world;
   for (const peer of sim.peers.slice(running)) sim.leave(peer);
@@ -24,7 +24,7 @@ async function grown(running, later, options) {
 }
 
 test("a new member gets its share of a large store only after a minute without membership changes", async () => {
-  const { sim, store, run, join } = await grown(2, 1);
+  const { sim, store, run, join } = await clusterWithLaterMembers(2, 1);
   await run(fill(store, 300));
   join(2);
   await sim.runForAsync(55_000);
@@ -35,7 +35,7 @@ test("a new member gets its share of a large store only after a minute without m
 });
 
 test("a holder reuses its placement plan if the inputs have not changed", async () => {
-  const { sim, join } = await grown(2, 1);
+  const { sim, join } = await clusterWithLaterMembers(2, 1);
   // A released copy stays listed until its member's answer arrives.
   sim.narrow(sim.peer(1), 2);
   const { planning } = memberOf(sim.peer(0)).core.holder.mover;
@@ -52,7 +52,7 @@ test("a holder reuses its placement plan if the inputs have not changed", async 
 });
 
 test("while a shard is copied to a new member, it keeps its backup, calls succeed, and `ready` does not fail", async () => {
-  const { sim, store, run, join } = await grown(2, 1, { timeoutMs: 2_000 });
+  const { sim, store, run, join } = await clusterWithLaterMembers(2, 1, { timeoutMs: 2_000 });
   await run(fill(store, 800, 20_000));
   join(2);
   await sim.runForAsync(59_000);
@@ -64,7 +64,7 @@ test("while a shard is copied to a new member, it keeps its backup, calls succee
 });
 
 test("a leaving member's copies are transferred once, and each shard has two complete copies throughout", async () => {
-  const { sim, store, run, join, sum } = await grown(2, 1);
+  const { sim, store, run, join, sum } = await clusterWithLaterMembers(2, 1);
   await run(fill(store, 300));
   await run(join(2).ready());
   const leaver = memberOf(sim.peer(1));
@@ -85,7 +85,7 @@ test("a leaving member's copies are transferred once, and each shard has two com
 });
 
 test("when all old members are cordoned, a holder hands over only after each of its shards has a copy at a new member", async () => {
-  const { sim, store, run, join } = await grown(2, 2);
+  const { sim, store, run, join } = await clusterWithLaterMembers(2, 2);
   await run(fill(store, 300));
   await run(Promise.all([join(2).ready(), join(3).ready()]));
   const old = sim.peers.slice(0, 2);
@@ -104,7 +104,7 @@ test("when all old members are cordoned, a holder hands over only after each of 
 });
 
 test("older members move copies to new members before they would exceed maxBytes", async () => {
-  const { sim, store, run, join } = await grown(1, 7, { maxBytes: 4 * MIB });
+  const { sim, store, run, join } = await clusterWithLaterMembers(1, 7, { maxBytes: 4 * MIB });
   await run(fill(store, 1_000, 3_000));
   await run(Promise.all(range(7).map((index) => join(1 + index).ready())));
   expect(copyCounts(sim)[0]).toBe(SHARDS);
@@ -135,7 +135,7 @@ test.each(["refuse", "evict"])(
 );
 
 test("a holder with low bandwidth copies to few members at a time, so that it does not mistake any of them for silent", async () => {
-  const { sim, store, run, join } = await grown(1, 6);
+  const { sim, store, run, join } = await clusterWithLaterMembers(1, 6);
   await run(fill(store, 300));
   await run(join(1).ready());
   await run(Promise.all(range(5).map((index) => join(2 + index).ready())));
@@ -149,7 +149,7 @@ test("a holder with low bandwidth copies to few members at a time, so that it do
 });
 
 test("a leave that is interrupted by stop() reports the shards whose only complete copy the member had", async () => {
-  const { sim, store, run, join, errors } = await grown(1, 1);
+  const { sim, store, run, join, errors } = await clusterWithLaterMembers(1, 1);
   await run(fill(store, 300));
   const { peer } = sim.peer(0);
   sim.narrow(sim.peer(0), 20);

@@ -6,7 +6,7 @@ import { peerMetrics } from "../../../src/metrics/index.js";
 import { cluster, range, SHARDS } from "./cluster.js";
 
 /** Returns three holders with no moves pending, and an array that collects the moves that they log. */
-async function watched(peerOptions = {}) {
+async function clusterWithMoveLog(peerOptions = {}) {
   const moves = [];
   const info = (fields, message) => fields.store && moves.push({ ...fields, message });
   const world = await cluster(3, {
@@ -25,7 +25,7 @@ test.each([
   ["crash", "failover"],
   ["pause", "failover"],
 ])("after a holder's %s, each other member logs one %s", async (fault, kind) => {
-  const { sim, store, moves, sum } = await watched();
+  const { sim, store, moves, sum } = await clusterWithMoveLog();
   const gone = sim.peer(2);
   const { heldShards: shards } = gone.peer.storeStats()[0].own;
   sim[fault](gone);
@@ -41,7 +41,7 @@ test.each([
 });
 
 test("a crash is logged as a failover even if the member restarts immediately", async () => {
-  const { sim, moves } = await watched();
+  const { sim, moves } = await clusterWithMoveLog();
   sim.crash(sim.peer(2));
   sim.restart(sim.peer(2));
   await sim.runForAsync(10_000);
@@ -49,7 +49,7 @@ test("a crash is logged as a failover even if the member restarts immediately", 
 });
 
 test("a caller that opened the store late logs a single failover that spans a period without any holder", async () => {
-  const { sim, open, moves } = await watched();
+  const { sim, open, moves } = await clusterWithMoveLog();
   const [holder, caller, successor] = sim.peers;
   for (const peer of [caller, successor]) {
     sim.restart(peer);
@@ -65,7 +65,7 @@ test("a caller that opened the store late logs a single failover that spans a pe
 });
 
 test("the stale registry entries of a member that resumes from a pause are not counted as moved shards", async () => {
-  const { sim, moves, sum } = await watched();
+  const { sim, moves, sum } = await clusterWithMoveLog();
   const paused = sim.peer(2);
   sim.pause(paused);
   await sim.runForAsync(20_000);
@@ -85,7 +85,7 @@ test("the stale registry entries of a member that resumes from a pause are not c
 });
 
 test("the logged duration of a recovery extends until the last member with a journal has returned", async () => {
-  const { sim, open, moves } = await watched({ dataDir: "disk" });
+  const { sim, open, moves } = await clusterWithMoveLog({ dataDir: "disk" });
   for (const peer of sim.peers) sim.crash(peer);
   for (const peer of sim.peers) {
     sim.restart(peer);

@@ -26,7 +26,7 @@ async function withReader() {
   const [, writer, reader] = stores;
   for (const _ of range(2)) await run(Promise.all(KEYS.map((key) => reader.get(key))));
   every(sim, 50, () => sim.peer(2).host.work(0, () => reader.get("other")));
-  const writeInTurn = async (keys: string[]) => {
+  const writeSequentially = async (keys: string[]) => {
     const startMs = sim.nowMs;
     for (const key of keys) await writer.set(key, 1);
     return sim.nowMs - startMs;
@@ -38,7 +38,7 @@ async function withReader() {
     await sim.runForAsync(1_000);
     return cache.hitCount > hitCount;
   };
-  return { sim, run, writeInTurn, usesCache };
+  return { sim, run, writeInTurn: writeSequentially, usesCache };
 }
 
 test.each([20, 100])(

@@ -11,7 +11,7 @@ export function cluster(seed: number, peers: number): Simulator {
 }
 
 /** Runs until each running peer lists as many members as are running. */
-export function expectWhole(sim: Simulator, withinMs: number): void {
+export function expectFullMemberLists(sim: Simulator, withinMs: number): void {
   const isWhole = () => sim.running.every(({ listSize }) => listSize === sim.running.length);
   expect(sim.runUntil(isWhole, { withinMs })).toBeDefined();
 }

@@ -5,6 +5,6 @@ export const MINUTE_MS = 60 * SECOND_MS;
 export const HOUR_MS = 60 * MINUTE_MS;
 export const DAY_MS = 24 * HOUR_MS;
 /** Long enough for a frame to be delivered, and far shorter than any grace period. */
-export const HEARD_MS = 20;
+export const DELIVERY_MS = 20;
 /** Long enough for many links to open. */
 export const LINKED_MS = 200;

@@ -39,7 +39,7 @@ export function forged(address: string, what: Partial<MemberRecord> = {}): Membe
 }
 
 /** Returns an address at which the simulation has no machine. */
-export function nowhere(index: number): string {
+export function unusedAddressOf(index: number): string {
   return `10.8.${index >> 8}.${index & 255}:7946`;
 }
 
@@ -56,15 +56,15 @@ export class ForgedLink {
   finds: ProbeResult | undefined;
   /** The number of late probes of a quality check that is reported in the answer to an indirect probe. */
   late = 0;
-  readonly #say: (frame: Frame) => void;
+  readonly #send: (frame: Frame) => void;
 
   constructor(address: string, say: (frame: Frame) => void) {
     this.address = address;
-    this.#say = say;
+    this.#send = say;
   }
 
   sends(frame: Frame): void {
-    this.#say(frame);
+    this.#send(frame);
   }
 
   /**
@@ -76,17 +76,17 @@ export class ForgedLink {
     more: { first?: boolean; unconfirmed?: boolean } = {},
   ): void {
     const whole = records.map(wholeRecord);
-    this.#say({ type: "rumors", records: whole, first: false, unconfirmed: false, ...more });
+    this.#send({ type: "rumors", records: whole, first: false, unconfirmed: false, ...more });
   }
 
   /** Sends records as the last frame of an anti-entropy exchange. */
   exchanges(...records: readonly MemberRecord[]): void {
-    this.#say({ type: "records", seq: 0, records, last: true });
+    this.#send({ type: "records", seq: 0, records, last: true });
   }
 
   /** Answers a probe, reporting that both member lists are equal. */
   agrees(seq: number): void {
-    this.#say({ type: "probe-answer", seq, comparison: { type: "same" } });
+    this.#send({ type: "probe-answer", seq, comparison: { type: "same" } });
   }
 
   /** Returns the received frames of the given type. */
@@ -140,34 +140,34 @@ export class Forger {
     this.#lastId += 1;
     const linkId = this.#lastId;
     this.#effects.push({ type: "open-link", linkId, address: to, timeoutMs: LINK_TIMEOUT_MS });
-    return this.#hold(linkId, address);
+    return this.#registerLink(linkId, address);
   }
 
   /** Makes the driver collect the queued effects, which it does after any call to `updateInfo`. */
-  #utter(): void {
+  #flushEffects(): void {
     this.peer.peer.updateInfo({ name: "forger" });
   }
 
   /** Opens links to `to` for `count` forged members, each of which announces its own record. */
   members(to: SimPeer, count: number, from = 0): ForgedLink[] {
     return Array.from({ length: count }, (_, index) => {
-      const link = this.links(to, nowhere(from + index));
+      const link = this.links(to, unusedAddressOf(from + index));
       link.tells([forged(link.address)], { first: true });
       return link;
     });
   }
 
-  #hold(linkId: number, address: string): ForgedLink {
+  #registerLink(linkId: number, address: string): ForgedLink {
     const link = new ForgedLink(address, (frame) => {
       this.#effects.push({ type: "send", linkId, frame });
-      this.#utter();
+      this.#flushEffects();
     });
     this.#links.set(linkId, link);
     return link;
   }
 
   #handle(input: NodeInput): void {
-    if (input.type === "link-accepted") this.#hold(input.linkId, this.#core.address);
+    if (input.type === "link-accepted") this.#registerLink(input.linkId, this.#core.address);
     if (input.type === "link-ended") this.#end(input.linkId);
     if (input.type === "frame") this.#onFrame(input.linkId, input.frame);
   }

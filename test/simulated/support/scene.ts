@@ -5,7 +5,7 @@ import type { NodeEffect } from "../../../src/membership/core/links/node-io.js";
 import type { MemberRecord } from "../../../src/membership/core/table/member-record.js";
 import type { PeerOptions } from "../../../src/peer/options/options.js";
 import type { SimPeer } from "../../../src/simulator/world/sim-peer.js";
-import { HEARD_MS, HOUR_MS, LINKED_MS } from "./durations.js";
+import { DELIVERY_MS, HOUR_MS, LINKED_MS } from "./durations.js";
 import { type ForgedLink, Forger } from "./forger.js";
 import { type Stage, scenario } from "./stage.js";
 
@@ -71,15 +71,19 @@ export function nth<T>(items: readonly T[], index: number): T {
 }
 
 /** Sends a record as a rumor over `link`, and advances time until the subject has received it. */
-export function tell({ stage }: Scene, link: ForgedLink, record: MemberRecord): void {
+export function deliverRumor({ stage }: Scene, link: ForgedLink, record: MemberRecord): void {
   link.tells([record]);
-  stage.pass(HEARD_MS);
+  stage.pass(DELIVERY_MS);
 }
 
 /**
  * Links `count` forged members to the subject, waits `afterMs`, and returns the links of two that are its neighbours.
  */
-export function twoOf({ stage, subject, forger }: Scene, count: number, afterMs = LINKED_MS) {
+export function twoNeighbours(
+  { stage, subject, forger }: Scene,
+  count: number,
+  afterMs = LINKED_MS,
+) {
   const links = forger.members(subject, count);
   stage.pass(afterMs);
   const watchers = subject.peer.watchersOf(subject.address);

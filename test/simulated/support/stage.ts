@@ -9,7 +9,7 @@ import type { SimulatorOptions } from "../../../src/simulator/world/simulator-op
 const SEED = 1;
 
 /** After this long, a cluster that has just started counts as stable. */
-export const CALM_MS = 6_000;
+export const STABLE_AFTER_MS = 6_000;
 
 type StageOptions = Omit<SimulatorOptions, "seed"> & {
   /**

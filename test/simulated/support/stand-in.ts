@@ -17,7 +17,11 @@ const CODEC = new LegacyRecordCache(DEFAULT_LIMITS);
 export const OUR_VERSION = 63_000_000;
 
 /** Builds a legacy peer record, which is live unless `more` overrides that. */
-export function said(address: string, version: number, more: Partial<PeerRecord> = {}): PeerRecord {
+export function legacyRecord(
+  address: string,
+  version: number,
+  more: Partial<PeerRecord> = {},
+): PeerRecord {
   return { address, version, deleted: false, name: "said", ...more };
 }
 

@@ -47,7 +47,11 @@ function simulateBroken(...flags: string[]): Promise<Ended> {
  * Runs the command with a patched simulator that executes the statement `happens` as soon as the run with `seed`
  * starts.
  */
-function simulateWhere(happens: string, seed: number, ...flags: string[]): Promise<Ended> {
+function simulateWithInjectedStatement(
+  happens: string,
+  seed: number,
+  ...flags: string[]
+): Promise<Ended> {
   return simulateWith(
     `import { Simulator } from ${built("simulator/index.js")};
     const { runFor } = Simulator.prototype;
@@ -141,7 +145,7 @@ describe("gossip simulate: many random runs", () => {
 
 describe("the worker processes of gossip simulate", () => {
   test("shrink and report a run that throws, and complete the other runs", async () => {
-    const { code, stdout, stderr } = await simulateWhere(
+    const { code, stdout, stderr } = await simulateWithInjectedStatement(
       'throw new Error("no such thing")',
       4,
       ...["--runs", "5", "--peers", "2", "--workers", "2"],
@@ -155,7 +159,7 @@ describe("the worker processes of gossip simulate", () => {
   });
 
   test("are replaced when they die, and their current run fails", async () => {
-    const { code, stdout, stderr } = await simulateWhere(
+    const { code, stdout, stderr } = await simulateWithInjectedStatement(
       'process.kill(process.pid, "SIGKILL")',
       3,
       ...["--seed", "3", "--runs", "2", "--workers", "1", "--json"],

@@ -36,7 +36,7 @@ function endless(): Budget {
 }
 
 /** A budget that is used up after its clock has been read `count` times. */
-function looks(count: number): Budget {
+function budgetOfClockReads(count: number): Budget {
   let looked = 0;
   return new Budget(() => looked++, count);
 }
@@ -178,7 +178,7 @@ describe("budgets", () => {
     const cluster = converged(5);
     const virtual = cluster.wait(() => false, { withinMs: 500, budget: endless() });
     expect(virtual).toEqual({ isReached: false, tookMs: 500, cut: "virtual time" });
-    const real = cluster.wait(() => false, { withinMs: 500_000, budget: looks(3) });
+    const real = cluster.wait(() => false, { withinMs: 500_000, budget: budgetOfClockReads(3) });
     expect(real).toMatchObject({ isReached: false, cut: "CPU time" });
     expect(real.tookMs).toBeLessThan(500_000);
   });
@@ -238,7 +238,7 @@ describe("each experiment", () => {
     "%s stops at its budget, and gives each row an outcome",
     async (_name, experiment) => {
       const context = { seed: 3, scale: "part", onProgress: () => {} } as const;
-      const budget = looks(120);
+      const budget = budgetOfClockReads(120);
       const result = await experiment.run({ ...context, budget });
       expect(result.rows.length).toBeGreaterThan(0);
       for (const row of result.rows) {

@@ -8,7 +8,7 @@ import { registerGossipResolver } from "gossip/grpc";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { eventually } from "../../support/eventually.js";
 import { startCluster, startPeer } from "../../support/peers.js";
-import { expectPassedOverAndBack, isSick } from "./sick-member.js";
+import { expectAvoidedThenRestored, isSick } from "./sick-member.js";
 
 const PATH = "/test.Names/Get";
 const same = (bytes: Buffer): Buffer => bytes;
@@ -136,7 +136,7 @@ test("a member that answers with errors is avoided, and gets calls again after i
     const client = clientOf(`${peer.info.name}:///?port=grpc`);
     return () => nameBy(client);
   });
-  await expectPassedOverAndBack(peers, calls);
+  await expectAvoidedThenRestored(peers, calls);
 });
 
 test("a hundred channels can share one peer, and a new channel fails with an explanation after the peer has stopped", async () => {

@@ -14,7 +14,7 @@ export function isSick(peer: Peer): boolean {
  * and reach it again afterwards. Each function in `calls` makes a call from one of the other peers, and returns the
  * name of the member that answered.
  */
-export async function expectPassedOverAndBack(
+export async function expectAvoidedThenRestored(
   [first, , sick]: readonly [Peer, Peer, Peer],
   calls: readonly (() => Promise<string>)[],
 ): Promise<void> {

@@ -10,7 +10,7 @@ import { type Dispatcher, fetch, request } from "undici";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { eventually } from "../../support/eventually.js";
 import { startCluster, startPeer } from "../../support/peers.js";
-import { expectPassedOverAndBack, isSick } from "./sick-member.js";
+import { expectAvoidedThenRestored, isSick } from "./sick-member.js";
 
 /**
  * Starts an HTTP server for each peer that answers with the peer's name, and announces its port in the peer's metadata.
@@ -126,7 +126,7 @@ test("a member that answers with errors is avoided, and gets requests again afte
   const peers = (await startCluster(3)) as [Peer, Peer, Peer];
   await serveNames(peers);
   const dispatchers = peers.slice(0, 2).map((peer) => dispatcherOf(peer));
-  await expectPassedOverAndBack(
+  await expectAvoidedThenRestored(
     peers,
     dispatchers.map((dispatcher) => () => ask(dispatcher)),
   );

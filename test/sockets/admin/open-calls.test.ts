@@ -11,7 +11,7 @@ import { startAgent } from "./clients.js";
  * Starts an agent and an HTTP/2 client with a flow-control window of zero, so that responses stay buffered at the
  * agent.
  */
-async function startDeaf(limits: Partial<AdminLimits>): Promise<{
+async function startNonReadingClient(limits: Partial<AdminLimits>): Promise<{
   readonly url: string;
   readonly session: ClientHttp2Session;
 }> {
@@ -38,14 +38,14 @@ function ask(session: ClientHttp2Session, count: number): { readonly ended: numb
 }
 
 test("a call whose response is not read is closed after answerTimeoutMs", async () => {
-  const { url, session } = await startDeaf({ answerTimeoutMs: 50 });
+  const { url, session } = await startNonReadingClient({ answerTimeoutMs: 50 });
   const calls = ask(session, 3);
   await eventually(() => expect(calls.ended).toBe(3));
   expect((await fetch(`${url}/v1/info`)).status).toBe(200);
 });
 
 test("at maxCalls, a call whose response is not read is closed to admit a new call", async () => {
-  const { url, session } = await startDeaf({ maxCalls: 3 });
+  const { url, session } = await startNonReadingClient({ maxCalls: 3 });
   const calls = ask(session, 3);
   await eventually(async () => {
     expect((await fetch(`${url}/v1/info`)).status).toBe(200);

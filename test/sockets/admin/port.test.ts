@@ -29,7 +29,7 @@ test("a request that starts like the HTTP/2 preface and then diverges is treated
 
 test("an HTTP/2 request that arrives byte by byte is answered", async () => {
   const { admin } = await startAgent({ name: "two" });
-  const session = connectHttp2(`http://localhost:${await startDribble(admin)}`);
+  const session = connectHttp2(`http://localhost:${await startByteByByteProxy(admin)}`);
   onTestFinished(() => session.destroy());
   const stream = session.request({ ":path": "/v1/info" });
   let text = "";
@@ -189,7 +189,7 @@ function open(admin: Admin) {
 }
 
 /** Starts a proxy that forwards client data to the admin port one byte at a time, and returns the proxy's port. */
-async function startDribble(admin: Admin): Promise<number> {
+async function startByteByByteProxy(admin: Admin): Promise<number> {
   const { host, port } = parseAddress(admin.address) ?? expect.fail();
   const server = createServer((socket) => {
     const onward = connect({ host, port, noDelay: true });

@@ -89,7 +89,7 @@ function linesOf(count: number, happens: (logger: RecordingLogger) => () => void
 }
 
 /** Returns whether a link that this side has closed tolerates `count` more frames without cutting its connection. */
-function bearsLateFrames(count: number): boolean {
+function toleratesLateFrames(count: number): boolean {
   let isCut = false;
   const connection = {
     name: "other",
@@ -111,7 +111,7 @@ function bearsLateFrames(count: number): boolean {
 }
 
 /** Returns whether a refused call tolerates `count` more chunks of data without cutting its connection. */
-function bearsLatePieces(count: number): boolean {
+function toleratesLateChunks(count: number): boolean {
   let isCut = false;
   const connection = {
     caller: "other",
@@ -143,7 +143,7 @@ function bearsLatePieces(count: number): boolean {
 /**
  * Returns whether `count` health watch calls can stay open at the same time. The newest call is served in either case.
  */
-async function keepsTools(count: number): Promise<boolean> {
+async function keepsHealthWatches(count: number): Promise<boolean> {
   const { address } = await startPeer();
   const caller = new Http2Caller(address);
   const begin = () => caller.begin({ ":path": HEALTH_WATCH_METHOD }).read().send("").end();
@@ -215,7 +215,7 @@ async function dialsOriginals(count: number): Promise<boolean> {
  * Returns whether `askLinks` opens links to all of `count` members within a few milliseconds. The members are asked in
  * batches of 16.
  */
-function opensToAsk(count: number): boolean {
+function opensLinksForAskLinks(count: number): boolean {
   const lone = new LoneNode();
   const strangers = Array.from({ length: 100 }, (_, index) => addressOf(index + 100));
   lone.knows(...strangers);
@@ -269,7 +269,7 @@ function isCorrected(leadMs: number): boolean {
 }
 
 /** Returns whether a peer warns when another member reports a generation for it that lies `leadMs` in the future. */
-function isToldOfStart(leadMs: number): boolean {
+function warnsOfFutureGeneration(leadMs: number): boolean {
   const lone = new LoneNode();
   const reporter = lone.meets("10.0.0.9:7946");
   reporter.tells(forged(lone.core.address, { generation: GENERATION + leadMs }));
@@ -321,8 +321,8 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
       return await isFulfilled(readConfigFile(file));
     }),
   ],
-  "Frames that may still come over a link that we closed": [fixed(1_000, bearsLateFrames)],
-  "Pieces that may still come for a call that was refused": [fixed(1_000, bearsLatePieces)],
+  "Frames that may still come over a link that we closed": [fixed(1_000, toleratesLateFrames)],
+  "Pieces that may still come for a call that was refused": [fixed(1_000, toleratesLateChunks)],
   "Pieces of any length that a message may come in": [
     fixed(1_000, (pieces) => {
       const reader = new MessageReader({ maxBytes: MIB, encoding: undefined, onMessage: NOTHING });
@@ -330,7 +330,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
       return Array.from(bytes, (byte) => reader.push(Buffer.of(byte))).at(-1) === undefined;
     }),
   ],
-  "Calls of gRPC's tools": [fixed(64, keepsTools)],
+  "Calls of gRPC's tools": [fixed(64, keepsHealthWatches)],
   "Waiting requests of one health or reflection call": [fixed(64, answersTogether)],
   "Bytes of a health or reflection request": [fixed(4_096, takesFromTools)],
   "Incarnation, and version, of a record of the native protocol": [
@@ -338,7 +338,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
     fixed(2 ** 30, (version) => isBelieved({ version })),
   ],
   "Legacy peers in one hello": [fixed(64, dialsOriginals)],
-  "Links opened a second for askLinks": [fixed(20, opensToAsk)],
+  "Links opened a second for askLinks": [fixed(20, opensLinksForAskLinks)],
   "Declarations remembered until contradicted, and reporters that were wrong": [
     fixed(1_024, remembersDeclarations),
     fixed(1_024, remembersReporters),
@@ -400,7 +400,7 @@ const DURATIONS: Readonly<Record<string, readonly Row[]>> = {
     fixed(24 * 3_600_000, (leadMs) => isBelieved({ generation: OWN.generation + leadMs })),
   ],
   "How far ahead another may say that we started before people are told": [
-    fixed(3_600_000, (leadMs) => !isToldOfStart(leadMs)),
+    fixed(3_600_000, (leadMs) => !warnsOfFutureGeneration(leadMs)),
   ],
   "How far our clock may be from that of most others before theirs is taken": [
     fixed(12 * 3_600_000, (leadMs) => !isCorrected(leadMs)),

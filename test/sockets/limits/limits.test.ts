@@ -40,7 +40,7 @@ function addresses(count: number): string[] {
 }
 
 /** Returns whether a codec with the given limits decodes all of `records` without rejecting any. */
-function isTakenIn(limits: Partial<Limits>, ...records: readonly MemberRecord[]): boolean {
+function isDecoded(limits: Partial<Limits>, ...records: readonly MemberRecord[]): boolean {
   const boundless = Object.fromEntries(
     Object.keys(DEFAULT_LIMITS).map((name) => [name, Number.MAX_SAFE_INTEGER]),
   );
@@ -112,14 +112,14 @@ const LIMITS = {
     return inbox.dropped === 0;
   }),
   maxNameBytes: few((bytes, maxNameBytes) =>
-    isTakenIn({ maxNameBytes }, forged(addressOf(1), { name: "x".repeat(bytes) })),
+    isDecoded({ maxNameBytes }, forged(addressOf(1), { name: "x".repeat(bytes) })),
   ),
   maxAddressLength: few(
-    (length, maxAddressLength) => isTakenIn({ maxAddressLength }, forged(longAddress(length))),
+    (length, maxAddressLength) => isDecoded({ maxAddressLength }, forged(longAddress(length))),
     30,
   ),
   maxVersion: few((version, maxVersion) =>
-    isTakenIn({ maxVersion }, forged(addressOf(1), { version })),
+    isDecoded({ maxVersion }, forged(addressOf(1), { version })),
   ),
   maxVersionJump: few((jump, maxVersionJump) => {
     const lone = new LoneCore({ limits: { maxVersionJump } });
@@ -195,7 +195,7 @@ const LIMITS = {
     });
   }),
   maxRecordsPerFrame: few((count, maxRecordsPerFrame) =>
-    isTakenIn({ maxRecordsPerFrame }, ...addresses(count).map((address) => forged(address))),
+    isDecoded({ maxRecordsPerFrame }, ...addresses(count).map((address) => forged(address))),
   ),
   maxRequestsPerSecond: few((count, maxRequestsPerSecond) => {
     const lone = new LoneNode({ limits: { maxRequestsPerSecond } });
@@ -234,13 +234,13 @@ const LIMITS = {
     return lone.rejected("too-many-failure-reports") === 0;
   }),
   maxMetadataKeys: few((count, maxMetadataKeys) =>
-    isTakenIn(
+    isDecoded(
       { maxMetadataKeys },
       forged(addressOf(1), { metadata: metadata(...addresses(count)) }),
     ),
   ),
   maxMetadataBytes: few((bytes, maxMetadataBytes) =>
-    isTakenIn(
+    isDecoded(
       { maxMetadataBytes },
       forged(addressOf(1), { metadata: metadata("k".repeat(bytes)) }),
     ),
@@ -255,7 +255,7 @@ const LIMITS = {
     return lone.rejected("metadata-full") === 0;
   }, 2_000),
   maxMetadataKeyBytes: few((bytes, maxMetadataKeyBytes) =>
-    isTakenIn(
+    isDecoded(
       { maxMetadataKeyBytes },
       forged(addressOf(1), { metadata: metadata("k".repeat(bytes)) }),
     ),

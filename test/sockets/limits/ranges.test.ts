@@ -23,7 +23,7 @@ const MOST: Partial<Limits> = { maxVersion: 2 ** 31 - 2, maxPayloadBytes: 1_048_
  * Values for related limits, chosen so that their constraints on each other do not narrow the range of the limit under
  * test.
  */
-const ROOM = { maxExchanges: 1, maxDials: 1, maxConnections: Number.MAX_SAFE_INTEGER };
+const RELATED_LIMITS = { maxExchanges: 1, maxDials: 1, maxConnections: Number.MAX_SAFE_INTEGER };
 
 const DURATIONS = {
   pingPeriodMs: [10, 3_600_000],
@@ -66,7 +66,7 @@ describe.each(Object.keys(DEFAULT_LIMITS) as (keyof Limits)[])("the limit %s", (
   const least = name === "maxConnections" ? 3 : (LEAST[name] ?? 1);
   const most = MOST[name] ?? Number.MAX_SAFE_INTEGER;
   const resolve = (value: unknown) =>
-    resolveOptions({ address: ADDRESS, limits: { ...ROOM, [name]: value } });
+    resolveOptions({ address: ADDRESS, limits: { ...RELATED_LIMITS, [name]: value } });
 
   // Do not test the largest safe integer, because raising some limits requires raising others with them.
   test.each([least, Math.min(most, MOST_TIMER_MS - 1)])("accepts %d", (value) => {

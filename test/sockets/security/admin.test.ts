@@ -48,7 +48,7 @@ function clientsOf({ url: baseUrl }: Admin, { token, cert }: ClientSetup = {}) {
 /**
  * Attempts an action with each protocol, and returns the error messages. An entry is undefined if the action succeeded.
  */
-async function actionFaults(admin: Admin, setup: ClientSetup = {}): Promise<unknown[]> {
+async function actionErrors(admin: Admin, setup: ClientSetup = {}): Promise<unknown[]> {
   const faults: unknown[] = [];
   for (const client of clientsOf(admin, setup)) {
     faults.push(await client.setInfo({ name: "renamed" }).then(() => undefined, messageOf));
@@ -89,9 +89,9 @@ describe("on an address other than loopback", () => {
 describe("the admin token", () => {
   test("is required for every action, even on loopback, but not for reads", async () => {
     const { admin, peer } = await startAgent({}, { token: TOKEN });
-    expect(await actionFaults(admin)).toEqual(REFUSED);
-    expect(await actionFaults(admin, { token: `${TOKEN}x` })).toEqual(REFUSED);
-    expect(await actionFaults(admin, { token: TOKEN.slice(0, -1) })).toEqual(REFUSED);
+    expect(await actionErrors(admin)).toEqual(REFUSED);
+    expect(await actionErrors(admin, { token: `${TOKEN}x` })).toEqual(REFUSED);
+    expect(await actionErrors(admin, { token: TOKEN.slice(0, -1) })).toEqual(REFUSED);
     expect(peer.info.name).toBe("");
     const [client] = clientsOf(admin);
     for (const act of [
@@ -103,7 +103,7 @@ describe("the admin token", () => {
     }
     expect(await client?.getHealth({})).toMatchObject({ address: peer.address });
     expect((await fetch(`${admin.url}/v1/members`)).status).toBe(200);
-    expect(await actionFaults(admin, { token: TOKEN })).toEqual(DONE);
+    expect(await actionErrors(admin, { token: TOKEN })).toEqual(DONE);
     expect(peer.info.name).toBe("renamed");
   });
 
@@ -137,18 +137,18 @@ describe("the admin service over TLS", () => {
     for (const client of clientsOf(admin)) {
       expect(await client.getHealth({})).toMatchObject({ address: peer.address });
     }
-    expect(await actionFaults(admin)).toEqual(REFUSED);
-    expect(await actionFaults(admin, { cert: stranger })).toEqual(REFUSED);
-    expect(await actionFaults(admin, { cert: await authority.selfSigned() })).toEqual(REFUSED);
-    expect(await actionFaults(admin, { token: TOKEN })).toEqual(REFUSED);
-    expect(await actionFaults(admin, { cert: own })).toEqual(DONE);
+    expect(await actionErrors(admin)).toEqual(REFUSED);
+    expect(await actionErrors(admin, { cert: stranger })).toEqual(REFUSED);
+    expect(await actionErrors(admin, { cert: await authority.selfSigned() })).toEqual(REFUSED);
+    expect(await actionErrors(admin, { token: TOKEN })).toEqual(REFUSED);
+    expect(await actionErrors(admin, { cert: own })).toEqual(DONE);
   });
 
   test("accepts either the token or a client certificate for actions", async () => {
     const { admin } = await startAgent({}, { tls: own, token: TOKEN });
-    expect(await actionFaults(admin)).toEqual(REFUSED);
-    expect(await actionFaults(admin, { token: TOKEN })).toEqual(DONE);
-    expect(await actionFaults(admin, { cert: own })).toEqual(DONE);
+    expect(await actionErrors(admin)).toEqual(REFUSED);
+    expect(await actionErrors(admin, { token: TOKEN })).toEqual(DONE);
+    expect(await actionErrors(admin, { cert: own })).toEqual(DONE);
   });
 
   test("refuses an unauthenticated action before the caller has sent its body", async () => {
@@ -175,7 +175,7 @@ describe("the admin service over TLS", () => {
   test("refuses actions with an expired client certificate", async () => {
     const { admin } = await startAgent({}, { tls: own });
     const past = await authority.issue({ from: -7_200_000, to: -3_600_000 });
-    expect(await actionFaults(admin, { cert: past })).toEqual(REFUSED);
+    expect(await actionErrors(admin, { cert: past })).toEqual(REFUSED);
   });
 
   test("does not answer plain HTTP", async () => {
@@ -206,7 +206,7 @@ describe("the admin service over TLS", () => {
     expect(await act()).toEqual(DONE);
     await admin.reloadTls(own);
     for (const fault of await act()) expect(fault).toBeDefined();
-    expect(await actionFaults(admin, { cert: own })).toEqual(DONE);
+    expect(await actionErrors(admin, { cert: own })).toEqual(DONE);
   });
 
   test("names an unreadable certificate file at the start, and does not subscribe to the peer's events", async () => {

@@ -3,7 +3,7 @@
 
 import { status } from "@grpc/grpc-js";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { HostileLink, lie } from "../../attack/hostile-link.js";
+import { forgeRecord, HostileLink } from "../../attack/hostile-link.js";
 import { eventually } from "../../support/eventually.js";
 import { portOf } from "../../support/hosts.js";
 import { errorOf, expectAllSeeAll, startCluster, startPeer } from "../../support/peers.js";
@@ -118,7 +118,7 @@ describe("the option allowedAddresses", () => {
     });
     onTestFinished(() => liar.close());
     const inside = `127.0.0.1:${portOf(closed.address) - 1}`;
-    liar.tells([...outside, inside].map((address) => lie(address)));
+    liar.tells([...outside, inside].map((address) => forgeRecord(address)));
     await eventually(() => expect(friend.members().has(inside)).toBe(true));
     expect(closed.stats().rejected["not-allowed"]).toBe(2 * outside.length);
     for (const address of outside) {

@@ -41,7 +41,7 @@ async function expectServing(address: string): Promise<void> {
 }
 
 /** Blocks the thread, like a stopped process or a busy application. */
-function standStill(durationMs: number): void {
+function blockThread(durationMs: number): void {
   const endMs = performance.now() + durationMs;
   while (performance.now() < endMs);
 }
@@ -61,7 +61,7 @@ describe("a caller that does not finish its request", () => {
     const call = caller.begin().read().send("one");
     // Once this call is answered, the server has begun the earlier call too.
     expect(await caller.begin({ ":path": UNARY }).read().end().status()).toBe("0 OK");
-    standStill(800);
+    blockThread(800);
     call.send("two").end();
     expect(await call.status()).toBe("0 OK");
     expect(call.bytesReceived).toBe(framed(message("one")).length + framed(message("two")).length);

@@ -59,7 +59,7 @@ function openLink(transport: Transport, address: string, onFrame = (_: Link) => 
 }
 
 /** Uses an address in every way: a call, links that stay open or close at different stages, and a port probe. */
-function reachOut(transport: Transport, address: string): void {
+function useInEveryWay(transport: Transport, address: string): void {
   call(transport, address);
   openLink(transport, address);
   openLink(transport, address).close();
@@ -91,7 +91,7 @@ async function listen(transport: Transport, handler: CallHandler): Promise<strin
  * Runs a round, and records the resources that it leaked. Checks immediately, so that no later event-loop iteration can
  * clean up.
  */
-async function look(name: string, round: () => Promise<void>): Promise<void> {
+async function checkForLeaks(name: string, round: () => Promise<void>): Promise<void> {
   const before = resources();
   await round();
   const after = resources();
@@ -115,9 +115,9 @@ async function turns(count: number): Promise<void> {
 /** Calls the addresses, and closes the caller while the calls are in progress. */
 async function runCaller(create: () => Transport, addresses: readonly string[]): Promise<void> {
   for (const count of TURNS) {
-    await look(`caller after ${count} turns`, async () => {
+    await checkForLeaks(`caller after ${count} turns`, async () => {
       const caller = create();
-      for (const address of addresses) reachOut(caller, address);
+      for (const address of addresses) useInEveryWay(caller, address);
       await turns(count);
       await caller.close();
     });
@@ -128,12 +128,12 @@ async function runCaller(create: () => Transport, addresses: readonly string[]):
 async function runPair(create: () => Transport): Promise<void> {
   for (const count of TURNS) {
     for (const isListenerFirst of [true, false]) {
-      await look(`pair after ${count} turns`, async () => {
+      await checkForLeaks(`pair after ${count} turns`, async () => {
         const [caller, listener] = [create(), create()];
         const answers = await listen(listener, (_, respond) => respond([]));
         const mute = create();
         const silent = await listen(mute, () => {});
-        for (const address of [answers, silent, answers]) reachOut(caller, address);
+        for (const address of [answers, silent, answers]) useInEveryWay(caller, address);
         await turns(count);
         if (isListenerFirst) await Promise.all([listener, mute, caller].map((one) => one.close()));
         else await Promise.all([caller, listener, mute].map((one) => one.close()));
@@ -147,7 +147,7 @@ async function runLink(create: () => Transport): Promise<void> {
   const [caller, listener] = [create(), create()];
   const address = await listen(listener, () => {});
   for (const count of TURNS) {
-    await look(`link after ${count} turns`, async () => {
+    await checkForLeaks(`link after ${count} turns`, async () => {
       const before = resources();
       const link = openLink(caller, address);
       await turns(count);
@@ -161,7 +161,7 @@ async function runLink(create: () => Transport): Promise<void> {
 
 /** Closes a listener while the parent process has connections to it. */
 async function runListener(create: () => Transport): Promise<void> {
-  await look("listener with callers", async () => {
+  await checkForLeaks("listener with callers", async () => {
     const listener = create();
     const address = await listen(listener, () => {});
     process.send?.({ type: "listening", address } satisfies Report);
@@ -174,8 +174,8 @@ async function runListener(create: () => Transport): Promise<void> {
 async function run({ addresses, tls: material }: Task): Promise<void> {
   const tls = material === undefined ? undefined : new TransportTls(material);
   const create = (): Transport => new GrpcTransport(DEFAULT_LIMITS, { tls });
-  await look("unused", () => create().close());
-  await look("on its way to listen", async () => {
+  await checkForLeaks("unused", () => create().close());
+  await checkForLeaks("on its way to listen", async () => {
     const listener = create();
     const listening = listen(listener, () => {}).catch(() => {});
     await Promise.all([listening, listener.close()]);

@@ -35,7 +35,7 @@ export const STOP_GRACE_MS = 5_000;
 /** Extra time for the leave of an agent with stores, to hand over and save its copies. */
 export const STORES_HAND_OVER_MS = 120_000;
 /** How long shutdown waits for the last change of the peer's info to be saved. */
-const KEEPING_MS = 2_000;
+const SAVE_INFO_TIMEOUT_MS = 2_000;
 /** How long flushing the log may take. */
 const FLUSH_MS = 1_000;
 
@@ -106,7 +106,7 @@ interface Started {
 }
 
 /** The sources of reloads and signals while an agent runs. */
-interface Heard {
+interface AgentInputs {
   readonly config: ConfigSource | undefined;
   readonly signals: EndSignals;
   readonly hangups: Hangups;
@@ -116,7 +116,7 @@ interface Heard {
  * Runs the agent, and leaves the cluster on any error. Other members already know the peer, and would otherwise suspect
  * it.
  */
-async function runOrLeave(started: Started, heard: Heard): Promise<void> {
+async function runOrLeave(started: Started, heard: AgentInputs): Promise<void> {
   try {
     await run(started, heard);
   } catch (error) {
@@ -127,7 +127,7 @@ async function runOrLeave(started: Started, heard: Heard): Promise<void> {
 
 async function run(
   { peer, settings, logger }: Started,
-  { config, signals, hangups }: Heard,
+  { config, signals, hangups }: AgentInputs,
 ): Promise<void> {
   for (const [name, options] of Object.entries(settings.stores)) peer.store(name, options);
   // Collapse repeated log lines, because external programs and checks may fail in the same way many times.
@@ -152,9 +152,9 @@ async function run(
   const running = { peer, admin, check, keeping, listening, outOfTime, settings, logger, signals };
   const signal = await Promise.race([signals.first, admin?.left ?? new Promise<void>(() => {})]);
   const reason = signal ?? "a request to the admin service";
-  if (signal !== undefined) tellOfLeaving(reason, running);
+  if (signal !== undefined) logLeaving(reason, running);
   await end(reason, running);
-  repeating.tellRepeats?.();
+  repeating.flushRepeats?.();
 }
 
 /** Exits the process, even if work is still running. A signal during the exit takes effect immediately. */
@@ -210,7 +210,7 @@ interface Running {
   readonly signals: EndSignals;
 }
 
-function tellOfLeaving(reason: string, { peer, settings, logger }: Running): void {
+function logLeaving(reason: string, { peer, settings, logger }: Running): void {
   const within = formatDuration(leaveTimeoutMsOf(settings));
   const message = `leaving because of ${reason}: the others are told, within ${within}`;
   logger.info({ address: peer.address, reason }, message);
@@ -240,7 +240,7 @@ async function end(reason: string, running: Running): Promise<void> {
   await Promise.all([check.stop(), peer.leave(), ...listening]);
   clearTimeout(listenersTimer);
   await admin?.close();
-  await Promise.race([keeping, sleep(KEEPING_MS, undefined, { ref: false })]);
+  await Promise.race([keeping, sleep(SAVE_INFO_TIMEOUT_MS, undefined, { ref: false })]);
   clearTimeout(timer);
   logger.info({ address, reason }, "ended");
 }

@@ -2,7 +2,7 @@
 
 import { Command } from "commander";
 import { metadataHints } from "gossip/internal/peer.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { withDevDefaults } from "./dev-agent.js";
 import type { FlagTexts, GivenSettings } from "./settings-precedence.js";
 import {
@@ -54,7 +54,7 @@ export function agentCommand(): Command {
     )
     .option("--json", "print JSON with --check; otherwise log it")
     .action((flags: AgentFlags, self: Command) => agent(flags, flagTextsOf(self)));
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip agent --name a", "the first peer, on this machine only"],
       ["gossip agent --listen 127.0.0.1:0 --seed 127.0.0.1:7946 --admin none", "a second one"],

@@ -4,7 +4,7 @@ import { eventually } from "../../../../test/support/eventually.js";
 import { type Check, type CheckResult, ServiceHealth, withdrawHealth } from "./service-health.js";
 
 /** A fake peer that records every info and health update. */
-class Told {
+class RecordingPeer {
   readonly address = "127.0.0.1:1";
   readonly infos: PeerInfo[] = [];
   readonly faults: (string | undefined)[] = [];
@@ -34,13 +34,13 @@ function failing(reason: string): CheckResult {
   return { type: "failing", reason };
 }
 
-function start(peer: Told, check: Check, timeoutMs = 60_000): ServiceHealth {
+function start(peer: RecordingPeer, check: Check, timeoutMs = 60_000): ServiceHealth {
   return new ServiceHealth(peer, { check, intervalMs: 1, timeoutMs, logger: SILENT_LOGGER });
 }
 
 describe("service health", () => {
   test("is published only when it changes, with the reason of the first failure", async () => {
-    const peer = new Told();
+    const peer = new RecordingPeer();
     const passing: CheckResult = { type: "passing" };
     const results = [passing, passing, failing("a"), failing("b"), passing];
     const health = start(peer, scripted(results));
@@ -56,18 +56,18 @@ describe("service health", () => {
   });
 
   test("is failing if the check times out, and is not published if the check is stopped", async () => {
-    const peer = new Told();
+    const peer = new RecordingPeer();
     const late = start(peer, scripted([]), 5);
     await eventually(() => expect(peer.infos).toHaveLength(1));
     await late.stop();
     expect(peer.info.metadata).toMatchObject({ "health-reason": "no answer within 5 ms" });
-    const stopped = new Told();
+    const stopped = new RecordingPeer();
     await start(stopped, scripted([])).stop();
     expect(stopped.infos).toEqual([]);
   });
 
   test("is published again after another update removed it from the metadata", async () => {
-    const peer = new Told();
+    const peer = new RecordingPeer();
     const health = start(peer, async () => ({ type: "passing" }));
     await eventually(() => expect(peer.infos).toHaveLength(1));
     peer.info = { name: "b" };
@@ -78,7 +78,7 @@ describe("service health", () => {
   });
 
   test("has a failure reason of one line and at most 200 characters", async () => {
-    const peer = new Told();
+    const peer = new RecordingPeer();
     const health = start(peer, scripted([failing(`two\n  lines ${"x".repeat(1_000)}\ud800`)]));
     await eventually(() => expect(peer.infos).toHaveLength(1));
     await health.stop();
@@ -88,7 +88,7 @@ describe("service health", () => {
   });
 
   test("is failing if the check throws, and recovers on a later check", async () => {
-    const peer = new Told();
+    const peer = new RecordingPeer();
     let checks = 0;
     const health = start(peer, async () => {
       checks += 1;
@@ -102,7 +102,7 @@ describe("service health", () => {
   });
 
   test("is still checked periodically after publishing it fails", async () => {
-    const peer = new Told();
+    const peer = new RecordingPeer();
     let refusals = 0;
     peer.updateInfo = () => {
       refusals += 1;

@@ -12,7 +12,7 @@ export const HEALTH_KEY = "health";
 export const REASON_KEY = "health-reason";
 /** The reason is sent to every peer, so it is kept short. */
 const MAX_REASON_CHARACTERS = 200;
-const UNTOLD = "the health of the service cannot be published";
+const PUBLISH_FAILED = "the health of the service cannot be published";
 /** How long a check may take to end after its timeout. */
 const END_GRACE_MS = 1_000;
 
@@ -60,7 +60,7 @@ export class ServiceHealth {
     while (!signal.aborted) {
       const result = await this.#checkOnce();
       if (signal.aborted) return;
-      this.#tell(result);
+      this.#publish(result);
       await sleep(this.#options.intervalMs, undefined, { signal }).catch(() => {});
     }
   }
@@ -90,7 +90,7 @@ export class ServiceHealth {
    * Publishes the result if it changed between passing and failing. The reason of the first failure is kept, because
    * each update is sent to every peer, and a varying reason would cause endless updates.
    */
-  #tell(result: CheckResult): void {
+  #publish(result: CheckResult): void {
     const { address, info } = this.#peer;
     const { [HEALTH_KEY]: known, [REASON_KEY]: _reason, ...rest } = info.metadata ?? {};
     if (known === result.type) return;
@@ -109,7 +109,7 @@ export class ServiceHealth {
       this.#peer.setHealth(told[REASON_KEY]);
     } catch (error) {
       const reason = thrownText(error);
-      logger.warn({ address }, `${UNTOLD}: ${reason}`, UNTOLD);
+      logger.warn({ address }, `${PUBLISH_FAILED}: ${reason}`, PUBLISH_FAILED);
     }
   }
 }

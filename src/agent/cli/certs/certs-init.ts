@@ -1,7 +1,7 @@
 // `gossip certs init`: creates the certificate authority.
 
 import type { Command } from "commander";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { type CertsFlags, CertsFolder, certsWriter, validityOf } from "./certs-folder.js";
 import { printCertificate } from "./certs-show.js";
 
@@ -24,7 +24,7 @@ export function certsInitCommand(): Command {
       await folder.write(files, made);
       printCertificate(made.cert, files, json === true);
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip certs init", "certs/ca.pem, and its key certs/ca-key.pem"],
       ["gossip certs init --dir next --days 365", "another, to take its place"],

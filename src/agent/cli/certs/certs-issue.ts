@@ -3,7 +3,7 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { parseAddress, thrownText } from "gossip/internal/peer.js";
 import { collect, collectAddress } from "../common/arguments.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { usage } from "../common/usage.js";
 import {
   type CertsFlags,
@@ -32,7 +32,7 @@ export function certsIssueCommand(): Command {
     .option("--peer <host:port>", "an address that the peer advertises", collectAddress, [])
     .option("--host <host>", "a DNS name or an IP address of the peer", collectHost, [])
     .action((name: string, flags: IssueFlags) => issue(name, flags));
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip certs issue worker-1 --peer 10.0.0.5:7946", "certs/worker-1.pem and its key"],
       ["gossip certs issue web --peer web:7946 --host 10.0.0.6", "by name and by address"],

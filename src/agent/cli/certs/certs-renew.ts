@@ -4,7 +4,7 @@ import { X509Certificate } from "node:crypto";
 import type { Command } from "commander";
 import { TlsIdentity } from "gossip/internal/peer.js";
 import { readText } from "../common/file-text.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import {
   type CertsFlags,
   CertsFolder,
@@ -31,7 +31,7 @@ export function certsRenewCommand(): Command {
       await folder.write(files, made);
       printCertificate(made.cert, files, json === true);
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip certs renew worker-1", "then SIGHUP to the agent, which reloads it"],
       ["gossip certs renew worker-1 --days 30", "for a shorter time"],

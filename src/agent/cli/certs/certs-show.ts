@@ -5,7 +5,7 @@ import { Command } from "commander";
 import { printable, TlsIdentity, thrownText } from "gossip/internal/peer.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { readText } from "../common/file-text.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { formatDuration } from "../output/output.js";
 import type { CertsFiles } from "./certs-folder.js";
 
@@ -15,7 +15,7 @@ export function certsShowCommand(): Command {
     .argument("<file>", "a certificate, as PEM")
     .option("--json", "print JSON")
     .action((file: string, { json }: { readonly json?: true }) => show(file, json === true));
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip certs show certs/worker-1.pem", "its names, and when it ends"],
       ["gossip certs show certs/ca.pem --json", "for programs"],

@@ -1,7 +1,7 @@
 // `gossip certs`: a development CA, and the certificates that it signs.
 
 import { Command } from "commander";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { certsInitCommand } from "./certs-init.js";
 import { certsIssueCommand } from "./certs-issue.js";
 import { certsRenewCommand } from "./certs-renew.js";
@@ -19,7 +19,7 @@ export function certsCommand(): Command {
     .addCommand(certsIssueCommand())
     .addCommand(certsRenewCommand())
     .addCommand(certsShowCommand());
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip certs init", "an authority, in ./certs"],
       ["gossip certs issue worker-1 --peer 10.0.0.5:7946", "a certificate for one peer"],

@@ -7,9 +7,9 @@ import type { Reply } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { type ClientFlags, clientCommand, follow } from "../common/admin-client.js";
 import { parseFilter } from "../common/arguments.js";
 import { CommandFailed } from "../common/command-failed.js";
-import { givenValue, takingValue, type ValueFlags } from "../common/given-value.js";
+import { addValueArguments, givenValue, type ValueFlags } from "../common/given-value.js";
 import { type HeaderFlags, headerOption } from "../common/header-flag.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";
 import { streamPrinter } from "../output/answer-output.js";
 import { ANSWER_TIMEOUT_MS, valueText } from "./request.js";
@@ -27,8 +27,8 @@ export function askCommand(): Command {
       "only members that match, like role=api and not cordoned",
       parseFilter,
     );
-  takingValue(command).addOption(headerOption()).action(askMembers);
-  return teach(command, {
+  addValueArguments(command).addOption(headerOption()).action(askMembers);
+  return addHelp(command, {
     examples: [
       ["gossip ask cache-size", "everyone"],
       ["gossip ask cache-size --where role=api --json", "some, with a line of JSON each"],

@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { durationOf } from "../../admin/messages.js";
 import { AGENT_GRACE_MS, ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
 /** The default timeout of `gossip ready`. It allows for other members that are still starting. */
@@ -20,7 +20,7 @@ export function cordonCommand(): Command {
         console.log(`the peer of the agent at ${flags.admin} takes no new work`);
       });
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ['gossip cordon "new disks"', "it owns no keys from now on"],
       ["gossip members --where cordoned", "who is"],
@@ -38,7 +38,7 @@ export function uncordonCommand(): Command {
         console.log(`the peer of the agent at ${flags.admin} takes work`);
       });
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [["gossip uncordon", "after gossip cordon"]],
   });
 }
@@ -54,7 +54,7 @@ export function readyCommand(): Command {
         console.log(`the peer of the agent at ${flags.admin} takes work`);
       });
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip ready && ./start.sh", "once the agent is part of its cluster"],
       ["gossip ready --timeout 1m", "where the others take long to start"],

@@ -6,7 +6,7 @@ import type { DiagnoseResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { EXIT_CRITICAL, EXIT_FAILURE } from "../common/exit-codes.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
 export function doctorCommand(): Command {
@@ -25,7 +25,7 @@ export function doctorCommand(): Command {
         },
       );
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip doctor", "takes about three seconds"],
       ["gossip doctor --format jsonl", "a line of JSON for each finding"],

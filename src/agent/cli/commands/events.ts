@@ -5,7 +5,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import { durationMsOf } from "gossip/internal/peer.js";
 import { agentNowMs, type ClientFlags, clientCommand, follow } from "../common/admin-client.js";
 import { parseCount } from "../common/arguments.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";
 import { streamPrinter } from "../output/answer-output.js";
 import { eventLine } from "../output/member-table.js";
@@ -33,7 +33,7 @@ export function eventsCommand(): Command {
     .option("--count <n>", "exit after this many events", parseCount)
     .option("--no-follow", "exit after the events so far")
     .action(showEvents);
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip events", "until Ctrl-C"],
       ["gossip events --last 20", "with what happened before"],

@@ -6,7 +6,7 @@ import { printable } from "gossip/internal/peer.js";
 import type { ExplainResponse, Member } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { Dialect, MemberStatus } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { agentNowMs, ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { addressOf } from "../common/member-argument.js";
 import { printAnswer } from "../output/answer-output.js";
 import { metadataText, statusText } from "../output/member-table.js";
@@ -23,7 +23,7 @@ export function explainCommand(): Command {
         console.log(explanation(answer, agentNowMs(flags)).join("\n"));
       });
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip explain 10.0.0.7:7946", "why is it listed as it is?"],
       ["gossip explain worker-3", "by name"],

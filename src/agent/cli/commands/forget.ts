@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { addressOf } from "../common/member-argument.js";
 import { printAnswer } from "../output/answer-output.js";
 
@@ -16,7 +16,7 @@ export function forgetCommand(): Command {
       const answer = await ask(flags, (client, options) => client.forget({ address }, options));
       printAnswer("forget", answer, flags, () => console.log(`${printable(address)} is forgotten`));
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip members --status failed left", "who can be forgotten"],
       ["gossip forget 10.0.0.7:7946", "it spreads to every peer"],

@@ -5,7 +5,7 @@ import { metadataHints, pairOf, printable } from "gossip/internal/peer.js";
 import type { Info } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
 import { CommandFailed } from "../common/command-failed.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { usage } from "../common/usage.js";
 import { printAnswer } from "../output/answer-output.js";
 import { valueText } from "../output/member-table.js";
@@ -23,7 +23,7 @@ export function infoCommand(): Command {
     .addCommand(getCommand())
     .addCommand(setCommand())
     .addCommand(unsetCommand());
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip info get", "all of it"],
       ["gossip info set zone=eu-1 role=web", "add or change two keys"],
@@ -38,7 +38,7 @@ function getCommand(): Command {
     .description("print the name and the metadata, or the value of one key")
     .argument("[key]", "a key of the metadata")
     .action(getInfo);
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip info get", "all of it"],
       ["gossip info get zone", "the value alone, for scripts"],
@@ -53,7 +53,7 @@ function setCommand(): Command {
     .argument("[key=value...]", "what to set", collectPair, {})
     .option("--name <name>", "the new name")
     .action(setInfo);
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip info set zone=eu-1 role=web", "two keys"],
       ['gossip info set motd="hello there"', "a value with a space"],
@@ -67,7 +67,7 @@ function unsetCommand(): Command {
     .description("remove keys from the metadata")
     .argument("<key...>", "the keys")
     .action((removedKeys: string[], flags: ClientFlags) => changeInfo({ removedKeys }, flags));
-  return teach(command, {
+  return addHelp(command, {
     examples: [["gossip info unset role zone", "a missing key is not an error"]],
   });
 }

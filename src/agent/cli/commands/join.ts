@@ -5,7 +5,7 @@ import { printable } from "gossip/internal/peer.js";
 import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
 import { collectAddress } from "../common/arguments.js";
 import { CommandFailed } from "../common/command-failed.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 import { plainTable } from "../output/table.js";
 
@@ -31,7 +31,7 @@ export function joinCommand(): Command {
         "none of the seeds answered: see each seed's reason; the agent keeps trying in the background",
       );
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip join 10.0.0.6:7946", "one is enough: the peers find the rest"],
       ["gossip join gossip.internal:7946", "a name stands for all addresses behind it"],

@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { Command } from "commander";
 import { KEY_BYTES } from "gossip/internal/peer.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 
 const EXAMPLES = [
   ["export GOSSIP_KEYS=$(gossip keys generate)", "give every member the same value"],
@@ -20,6 +20,6 @@ export function keysCommand(): Command {
     .action(() => console.log(randomBytes(KEY_BYTES).toString("base64")));
   const command = new Command("keys")
     .description("make the shared key of a cluster")
-    .addCommand(teach(generate, { examples: EXAMPLES, text: TEXT }));
-  return teach(command, { examples: EXAMPLES, text: TEXT });
+    .addCommand(addHelp(generate, { examples: EXAMPLES, text: TEXT }));
+  return addHelp(command, { examples: EXAMPLES, text: TEXT });
 }

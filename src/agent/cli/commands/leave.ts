@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
 /** The agent's leave timeout, plus a margin. */
@@ -17,7 +17,7 @@ export function leaveCommand(): Command {
         console.log(`the agent at ${flags.admin} has left the cluster`);
       });
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip leave", "the agent on this machine"],
       ["gossip leave --admin 127.0.0.1:7981", "the one with that admin address"],

@@ -14,7 +14,7 @@ import {
 } from "../common/admin-client.js";
 import { parseFilter } from "../common/arguments.js";
 import { CommandFailed } from "../common/command-failed.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";
 import { listAll } from "../common/member-list.js";
 import { usage } from "../common/usage.js";
@@ -55,7 +55,7 @@ export function membersCommand(): Command {
     .action((flags: MembersFlags) => {
       return flags.watch === true ? watchMembers(flags) : listMembers(flags);
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip members", "the agent itself is marked with *"],
       ["gossip members --status failed left", "those that are dead"],
@@ -73,7 +73,7 @@ export function membersCommand(): Command {
 async function listMembers(flags: MembersFlags): Promise<void> {
   const wanted = wantedBy(flags);
   const answer = await listAll(wanted, flags);
-  if (answer.counts?.live === 1) await tellWhyAlone(flags);
+  if (answer.counts?.live === 1) await warnIfAlone(flags);
   printAnswer("members", answer, flags, () => {
     console.log(shownTable(answer.members, flags));
     const picked = isFiltered(flags) ? `${answer.members.length} picked, of ` : "";
@@ -86,7 +86,7 @@ async function listMembers(flags: MembersFlags): Promise<void> {
 }
 
 /** Warns if a lone agent is cut off or has not found its cluster, which the list does not show. */
-async function tellWhyAlone(flags: MembersFlags): Promise<void> {
+async function warnIfAlone(flags: MembersFlags): Promise<void> {
   const asked = ask(flags, (client, options) => client.getHealth({}, options));
   // Ignore a failure of this extra call, because the list has already arrived.
   const health = await asked.catch(() => undefined);

@@ -5,7 +5,7 @@ import { printable } from "gossip/internal/peer.js";
 import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
 import { AdminRefusal } from "../common/admin-failure.js";
 import { parseCount, parseFilter } from "../common/arguments.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
 interface OwnerFlags extends ClientFlags {
@@ -34,7 +34,7 @@ export function ownerCommand(): Command {
         for (const { address } of answer.owners) console.log(printable(address));
       });
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip owner cart-17", "one address"],
       ["gossip owner cart-17 --count 3 --spread zone", "for copies in several zones"],

@@ -3,9 +3,9 @@
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
-import { givenValue, takingValue, type ValueFlags } from "../common/given-value.js";
+import { addValueArguments, givenValue, type ValueFlags } from "../common/given-value.js";
 import { type HeaderFlags, headerOption } from "../common/header-flag.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
 interface PublishFlags extends ClientFlags, ValueFlags, HeaderFlags {
@@ -20,7 +20,7 @@ export function publishCommand(): Command {
     .option("--no-retain", "send only to members with a subscriber, and keep nothing")
     .option("--flush", "wait until every member that should have the message has it")
     .addOption(headerOption());
-  takingValue(command).action(
+  addValueArguments(command).action(
     async (topic: string, text: string | undefined, flags: PublishFlags) => {
       const value = await givenValue(text, flags);
       const { messageHeader: headers = {}, flush = false, retain } = flags;
@@ -32,7 +32,7 @@ export function publishCommand(): Command {
       console.error(`warning: these members run an older release, and cannot confirm: ${members}`);
     },
   );
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       [`gossip publish deploys '{"version": 42}'`, "JSON"],
       ["gossip publish pictures --file logo.png", "what is in a file"],

@@ -9,9 +9,9 @@ import type { Value } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { AGENT_GRACE_MS, ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
 import { parseFilter } from "../common/arguments.js";
 import { CommandFailed } from "../common/command-failed.js";
-import { givenValue, takingValue, type ValueFlags } from "../common/given-value.js";
+import { addValueArguments, givenValue, type ValueFlags } from "../common/given-value.js";
 import { type HeaderFlags, headerOption } from "../common/header-flag.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { addressOf } from "../common/member-argument.js";
 import { printAnswer } from "../output/answer-output.js";
 
@@ -28,8 +28,8 @@ export function requestCommand(): Command {
     .description("send a request to one member, and print its answer")
     .argument("<member>", "its address, or its name if that is unique among live members")
     .argument("<name>", "the name of the handler");
-  takingValue(command).addOption(headerOption()).action(request);
-  return teach(command, {
+  addValueArguments(command).addOption(headerOption()).action(request);
+  return addHelp(command, {
     examples: [
       ["gossip request worker-3 cache-size", "without a value"],
       [`gossip request worker-3 reindex '{"index": "books"}'`, "with JSON"],
@@ -46,12 +46,12 @@ export function requestAnyCommand(): Command {
     .argument("<name>", "the name of the handlers")
     .option("--where <filter>", "only members that match, like role=api", parseFilter)
     .option("--near <key>", "prefer members with the agent's value of this metadata key");
-  takingValue(command)
+  addValueArguments(command)
     .addOption(headerOption())
     .action((name: string, value: string | undefined, flags: RequestFlags) =>
       request(undefined, name, value, flags),
     );
-  return teach(command, {
+  return addHelp(command, {
     examples: [["gossip request-any cache-size --near zone", "in this zone, if possible"]],
     text: "Members answer by peer.handle, or by gossip agent --handle.",
     failure: "it was not answered; the reason says whether the handler may have run",

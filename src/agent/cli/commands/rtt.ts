@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import type { Link } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { addressOf } from "../common/member-argument.js";
 import { printAnswer } from "../output/answer-output.js";
 import { fitted, formatDuration, spanMs } from "../output/output.js";
@@ -28,7 +28,7 @@ export function rttCommand(): Command {
         console.log(fitted(plainTable(HEAD, rows, flags)));
       });
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip rtt", "the links of the agent's own peer"],
       ["gossip rtt worker-3", "those of another, which is asked for them over a link"],

@@ -6,7 +6,7 @@ import { printable } from "gossip/internal/peer.js";
 import type { ShardGroup, ShardMove } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
 import { AdminRefusal } from "../common/admin-failure.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 import { fitted, formatTime } from "../output/output.js";
 import { plainTable } from "../output/table.js";
@@ -21,7 +21,7 @@ export function shardsCommand(): Command {
     .argument("[name]", "list each shard of this set, or this singleton")
     .option("--moves", "list the latest moves instead")
     .action((name: string | undefined, flags: ShardsFlags) => showShards(name ?? "", flags));
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip shards", "every set and singleton, with its holders"],
       ["gossip shards carts", "the holder of each shard"],

@@ -6,8 +6,13 @@ import { printable } from "gossip/internal/peer.js";
 import type { StateEntry, Value } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags, clientCommand, follow } from "../common/admin-client.js";
 import { parseCount, parseLifetime } from "../common/arguments.js";
-import { requiredValue, takingValue, type ValueFlags, warnIfBytes } from "../common/given-value.js";
-import { teach } from "../common/help.js";
+import {
+  addValueArguments,
+  requiredValue,
+  type ValueFlags,
+  warnIfBytes,
+} from "../common/given-value.js";
+import { addHelp } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";
 import { printAnswer, streamPrinter } from "../output/answer-output.js";
 import { formatDuration, spanMs } from "../output/output.js";
@@ -29,7 +34,7 @@ export function mapCommand(): Command {
     .argument("<key>", "the key")
     .action(getKey);
   const set = subcommand("set", "set a key", "gossip map set flags checkout true --seen-by-all");
-  takingValue(set.argument("<key>", "the key").option(...SEEN)).action(setKey);
+  addValueArguments(set.argument("<key>", "the key").option(...SEEN)).action(setKey);
   const remove = subcommand("delete", "delete a key", "gossip map delete flags checkout")
     .argument("<key>", "the key")
     .option(...SEEN)
@@ -47,7 +52,7 @@ export function mapCommand(): Command {
     .action(watchMap);
   const command = new Command("map").description("read and change the maps that all members share");
   for (const each of [get, set, remove, list, watch]) command.addCommand(each);
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip map set flags checkout true", "JSON, for every member"],
       ["gossip map list", "all maps"],
@@ -62,7 +67,7 @@ export function presenceCommand(): Command {
     .argument("[name]", "the set's name")
     .option(...PREFIX)
     .action(listPresence);
-  return teach(command, {
+  return addHelp(command, {
     examples: [["gossip presence online", "who is connected where"]],
   });
 }
@@ -76,7 +81,7 @@ function subcommand(name: string, description: string, example: string): Command
       "the lifetime of the map's keys, or 0ms for none; by default that of the existing map",
       parseLifetime,
     );
-  return teach(command, { examples: [[example, description]] });
+  return addHelp(command, { examples: [[example, description]] });
 }
 
 function mapOf(map: string, { expireAfter }: StateFlags) {

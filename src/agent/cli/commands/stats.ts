@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 import { plainTable } from "../output/table.js";
 
@@ -27,7 +27,7 @@ export function statsCommand(): Command {
         console.log(plainTable(["FIGURE", "VALUE"], rows, flags));
       });
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip stats", "all figures"],
       ["gossip stats --filter rejected", "rejected input, by reason"],

@@ -7,8 +7,13 @@ import { printable } from "gossip/internal/peer.js";
 import { DEFAULT_USAGE_ROWS } from "../../admin/usage-tally.js";
 import { ask, type ClientFlags, clientCommand, download } from "../common/admin-client.js";
 import { parseLifetime } from "../common/arguments.js";
-import { requiredValue, takingValue, type ValueFlags, warnIfBytes } from "../common/given-value.js";
-import { teach } from "../common/help.js";
+import {
+  addValueArguments,
+  requiredValue,
+  type ValueFlags,
+  warnIfBytes,
+} from "../common/given-value.js";
+import { addHelp } from "../common/help.js";
 import { printAnswer, streamPrinter } from "../output/answer-output.js";
 import { startProgress } from "../output/progress.js";
 import { textOf } from "./state.js";
@@ -30,7 +35,7 @@ export function storeCommand(): Command {
     subcommand("get", "print the value of a key", "sessions 4fT9")
       .argument(...KEY)
       .action(getKey),
-    takingValue(subcommand("set", "set a key", "prices tea 250 --ttl 1h").argument(...KEY))
+    addValueArguments(subcommand("set", "set a key", "prices tea 250 --ttl 1h").argument(...KEY))
       .option(
         "--ttl <duration>",
         "the key's lifetime, or 0 for ever; by default the store's",
@@ -67,7 +72,7 @@ export function storeCommand(): Command {
     "read, change, export and import a store's keys",
   );
   for (const each of subcommands) command.addCommand(each);
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip store delete sessions 4fT9", "ends one session"],
       ["gossip store usage cache", "what fills a store"],
@@ -81,7 +86,7 @@ function subcommand(name: string, description: string, example: string): Command
   const command = clientCommand(name, { timeoutMs: TIMEOUT_MS, hasFormats: name !== "export" })
     .description(description)
     .argument("<store>", "the store's name");
-  return teach(command, { examples: [[`gossip store ${name} ${example}`, description]] });
+  return addHelp(command, { examples: [[`gossip store ${name} ${example}`, description]] });
 }
 
 async function getKey(store: string, key: string, flags: StoreFlags): Promise<void> {

@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import type { ListStoresResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 import { plainTable } from "../output/table.js";
 
@@ -25,7 +25,7 @@ export function storesCommand(): Command {
       for (const address of new Set(short.map((share) => share.address)))
         console.error(`warning: ${printable(address)} is short of memory: see gossip doctor`);
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [["gossip stores", "every store, summed over the live members"]],
     text: "OPEN, NO-BACKUP and LOST count shards. BYTES includes the backups. FULL is that of the fullest holder.",
   });

@@ -5,7 +5,7 @@ import { printable } from "gossip/internal/peer.js";
 import type { SubscribeResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { type ClientFlags, clientCommand, follow } from "../common/admin-client.js";
 import { parseCount } from "../common/arguments.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";
 import { streamPrinter } from "../output/answer-output.js";
 import { valueText } from "./request.js";
@@ -26,7 +26,7 @@ export function subscribeCommand(): Command {
     .option("--pattern", "the name is a pattern: * matches one token, and > the rest")
     .option("--ready", "first print ready, once all members know of the subscription")
     .action(subscribe);
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip subscribe deploys", "until Ctrl-C"],
       ["gossip subscribe deploys --from retained --count 1", "the oldest that is still there"],

@@ -16,7 +16,7 @@ import {
 } from "../common/admin-client.js";
 import { parseDuration } from "../common/arguments.js";
 import { CommandFailed } from "../common/command-failed.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";
 import { listAll } from "../common/member-list.js";
 import { usage } from "../common/usage.js";
@@ -42,7 +42,7 @@ export function topCommand(): Command {
     .action((flags: Omit<TopFlags, "interval"> & { readonly interval?: number }) => {
       return top({ ...flags, interval: flags.interval ?? DEFAULT_INTERVAL_MS });
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip top", "until q or Ctrl-C"],
       ["gossip top --once", "for a report"],
@@ -56,7 +56,7 @@ async function top(flags: TopFlags): Promise<void> {
   if (flags.format === "csv") throw usage("gossip top has no columns: take --format jsonl");
   if (flags.format !== "table") return printLines(flags);
   if (flags.once === true || !process.stdout.isTTY) {
-    return console.log(topFrame(await look(flags, []), PLAIN_SIZE, agentNowMs(flags)));
+    return console.log(topFrame(await fetchView(flags, []), PLAIN_SIZE, agentNowMs(flags)));
   }
   await drawLive(flags);
 }
@@ -65,7 +65,7 @@ async function top(flags: TopFlags): Promise<void> {
 async function printLines(flags: TopFlags): Promise<void> {
   endOnSignal();
   for (;;) {
-    const { health, list } = await look(flags, []);
+    const { health, list } = await fetchView(flags, []);
     const line = {
       health: plainJson(GetHealthResponseSchema, health),
       list: plainJson(ListMembersResponseSchema, list),
@@ -79,7 +79,7 @@ async function printLines(flags: TopFlags): Promise<void> {
 async function drawLive(flags: TopFlags): Promise<void> {
   const events: Event[] = [];
   // Report a missing agent before taking over the terminal.
-  let view = await look(flags, events);
+  let view = await fetchView(flags, events);
   const { openScreen } = await import("../output/live-screen.js");
   const screen = openScreen();
   let problem = "";
@@ -89,14 +89,14 @@ async function drawLive(flags: TopFlags): Promise<void> {
       screen.draw(`${topFrame(view, screen.size, agentNowMs(flags), problem)}\n\nq ends`);
       await sleep(flags.interval, undefined, { signal: screen.quit }).catch(() => {});
       if (screen.quit.aborted) break;
-      [view, problem] = await lookAgain(flags, events, view);
+      [view, problem] = await refreshView(flags, events, view);
     }
   } finally {
     screen.close();
   }
 }
 
-async function look(flags: TopFlags, events: readonly Event[]): Promise<TopView> {
+async function fetchView(flags: TopFlags, events: readonly Event[]): Promise<TopView> {
   const [health, list, stats] = await Promise.all([
     ask(flags, (client, options) => client.getHealth({}, options)),
     listAll({}, flags),
@@ -106,13 +106,13 @@ async function look(flags: TopFlags, events: readonly Event[]): Promise<TopView>
 }
 
 /** Fetches a new view. If the agent does not answer, returns the previous view and the error message. */
-async function lookAgain(
+async function refreshView(
   flags: TopFlags,
   events: readonly Event[],
   before: TopView,
 ): Promise<readonly [TopView, string]> {
   try {
-    return [await look(flags, events), ""];
+    return [await fetchView(flags, events), ""];
   } catch (error) {
     if (error instanceof CommandFailed) return [before, error.message];
     throw error;

@@ -2,7 +2,7 @@
 
 import { Command } from "commander";
 import { VERSION } from "gossip/internal/peer.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 
 export function versionCommand(): Command {
   const command = new Command("version")
@@ -15,7 +15,7 @@ export function versionCommand(): Command {
       else
         for (const [name, version] of Object.entries(versions)) console.log(`${name} ${version}`);
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip version", "of this command; a running agent may be another"],
       ["gossip version --json", "for scripts"],

@@ -177,7 +177,10 @@ async function newClient(flags: ConnectionFlags): Promise<AdminClient> {
     baseUrl: `${tls === undefined ? "http" : "https"}://${admin}`,
     httpVersion: "1.1",
     nodeOptions: { createConnection: directConnection({ timeoutMs: flags.timeout, tls }) },
-    interceptors: [clocked(admin), ...(token === undefined ? [] : [bearing(token)])],
+    interceptors: [
+      clockOffsetInterceptor(admin),
+      ...(token === undefined ? [] : [bearerInterceptor(token)]),
+    ],
   });
   return createClient(AdminService, transport);
 }
@@ -213,7 +216,7 @@ async function readPem(source: string, flag: string): Promise<string> {
   return await readText(source, `name a file as PEM with ${flag}`);
 }
 
-function bearing(token: string): Interceptor {
+function bearerInterceptor(token: string): Interceptor {
   // Validate the token here, because the error from `Headers` would print it.
   if (!/^[\x20-\x7e]*$/.test(token)) {
     throw usage(
@@ -230,7 +233,7 @@ function bearing(token: string): Interceptor {
  * Clock offsets up to this size are ignored, because the Date header has a resolution of one second and takes time to
  * arrive.
  */
-const NEAR_MS = 3_000;
+const MAX_IGNORED_OFFSET_MS = 3_000;
 /** How far each agent's clock is ahead of ours, according to its last response. */
 const clockLeadsMs = new Map<string, number>();
 
@@ -239,12 +242,12 @@ export function agentNowMs({ admin }: Pick<ConnectionFlags, "admin">): number {
   return Date.now() + (clockLeadsMs.get(admin) ?? 0);
 }
 
-function clocked(admin: string): Interceptor {
+function clockOffsetInterceptor(admin: string): Interceptor {
   return (next) => async (request) => {
     const response = await next(request);
     const leadMs = Date.parse(response.header.get("date") ?? "") - Date.now();
     // Without a Date header, assume that the clocks agree.
-    clockLeadsMs.set(admin, Math.abs(leadMs) > NEAR_MS ? leadMs : 0);
+    clockLeadsMs.set(admin, Math.abs(leadMs) > MAX_IGNORED_OFFSET_MS ? leadMs : 0);
     return response;
   };
 }

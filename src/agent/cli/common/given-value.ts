@@ -20,7 +20,7 @@ export interface ValueFlags {
 }
 
 /** Adds the argument and the flags that supply a value. */
-export function takingValue(command: Command): Command {
+export function addValueArguments(command: Command): Command {
   return command
     .argument(
       "[value]",

@@ -11,7 +11,7 @@ import {
 } from "./exit-codes.js";
 
 /** The extra help of a command. */
-export interface Lesson {
+export interface CommandHelp {
   /** Command lines, with what each does. */
   readonly examples: readonly (readonly [command: string, meaning: string])[];
   /** Paragraphs, wrapped by hand. */
@@ -21,7 +21,7 @@ export interface Lesson {
 }
 
 /** Appends the examples, text and exit codes to the command's help. */
-export function teach(command: Command, lesson: Lesson): Command {
+export function addHelp(command: Command, lesson: CommandHelp): Command {
   const { examples, text, failure = EXIT_MEANINGS[EXIT_FAILURE] } = lesson;
   // Only commands that call an agent have `--timeout`. They get the exit codes for an absent or refusing agent.
   const asksAgent = [command, ...command.commands].some(({ options }) =>

@@ -8,7 +8,7 @@ import * as v from "valibot";
 import { startAdmin } from "../../admin/start-admin.js";
 
 const ANY_FREE_PORT = "127.0.0.1:0";
-const MAX_LOOK_PERIOD_MS = 100;
+const MAX_POLL_PERIOD_MS = 100;
 /** The timeout of calls, equal to the demo's timeout for one step. */
 const PATIENCE = { timeoutMs: 60_000 };
 
@@ -61,7 +61,7 @@ peer.handle("who", {}, () => setup.name);
 
 /** Polls until the condition holds. The interval grows, to limit the load on a busy machine. */
 async function until(isTrue: () => boolean): Promise<void> {
-  for (let looks = 1; !isTrue(); looks++) await sleep(Math.min(2 * looks, MAX_LOOK_PERIOD_MS));
+  for (let looks = 1; !isTrue(); looks++) await sleep(Math.min(2 * looks, MAX_POLL_PERIOD_MS));
 }
 
 /** The actions of the demo. Those that check a condition resolve when it holds at this process. */

@@ -20,10 +20,10 @@ type DemoEvent =
   | { readonly type: "end"; readonly text: string };
 
 /** Prints one event to standard output. */
-export type Tell = (event: DemoEvent) => void;
+export type PrintEvent = (event: DemoEvent) => void;
 
 /** Prints an event as text. */
-export function tellPeople(event: DemoEvent): void {
+export function printAsText(event: DemoEvent): void {
   switch (event.type) {
     case "dashboard":
       return console.log(dashboardText(event.agent));
@@ -40,7 +40,7 @@ export function tellPeople(event: DemoEvent): void {
 }
 
 /** Prints an event as JSON. Scenes are left out. */
-export function tellPrograms(event: DemoEvent): void {
+export function printAsJson(event: DemoEvent): void {
   switch (event.type) {
     case "dashboard": {
       const { name, admin, pid } = event.agent;

@@ -5,17 +5,17 @@ import { CommandFailed } from "../common/command-failed.js";
 import { formatDuration } from "../output/output.js";
 import type { DemoAgent } from "./demo-agent.js";
 import { type DemoCast, NAMES } from "./demo-cluster.js";
-import type { Tell } from "./demo-output.js";
+import type { PrintEvent } from "./demo-output.js";
 
 /** A step takes a second or two on an idle machine. The first timeout ends the demo. */
 const STEP_TIMEOUT_MS = 60_000;
-const LOOK_PERIOD_MS = 20;
+const POLL_PERIOD_MS = 20;
 const SESSIONS = 200;
 
 /** The processes, output and pacing that the demo script uses. */
 export interface Stage {
   readonly cast: DemoCast;
-  readonly tell: Tell;
+  readonly tell: PrintEvent;
   /** The pause before each scene, so that viewers can follow. */
   readonly pauseMs: number;
   /** Aborts when the user ends the demo. */
@@ -72,7 +72,7 @@ export async function playRound(stage: Stage, round: number): Promise<void> {
   await scene(`${SESSIONS} users log in at alice, who puts them into the store "sessions".`);
   await step("login", "each session is kept at two processes", () => alice.call("logIn", users));
 
-  const victim = await inTime("the singleton runs", singletonHolder(cast));
+  const victim = await withStepTimeout("the singleton runs", singletonHolder(cast));
   const { name, address } = victim;
   await scene(`${name} holds sessions, runs the singleton "billing", and is killed (kill -9).`);
   await step("crash", `the other four have noticed that ${name} is dead`, async () => {
@@ -105,7 +105,7 @@ function narrator({ cast, tell, pauseMs, quit }: Stage, round: number) {
       startMs = performance.now();
     },
     async step(step: string, text: string, act: () => Promise<unknown>): Promise<void> {
-      await inTime(text, act());
+      await withStepTimeout(text, act());
       const afterMs = performance.now() - startMs;
       tell({ type: "step", step, round, text, afterMs, agents: cast.agents });
     },
@@ -115,13 +115,13 @@ function narrator({ cast, tell, pauseMs, quit }: Stage, round: number) {
 async function singletonHolder(cast: DemoCast): Promise<DemoAgent> {
   while (cast.running.length > 0) {
     for (const agent of cast.running) if (await agent.call("runsSingleton")) return agent;
-    await sleep(LOOK_PERIOD_MS);
+    await sleep(POLL_PERIOD_MS);
   }
   throw wrong("no process is left");
 }
 
 /** Rejects if `outcome` takes too long. `text` says what should have happened. */
-export function inTime<T>(text: string, outcome: Promise<T>): Promise<T> {
+export function withStepTimeout<T>(text: string, outcome: Promise<T>): Promise<T> {
   const late = sleep(STEP_TIMEOUT_MS, undefined, { ref: false }).then(() => {
     const within = formatDuration(STEP_TIMEOUT_MS);
     throw wrong(`timed out after ${within} while waiting until ${text}`);

@@ -3,10 +3,10 @@
 
 import { Command } from "commander";
 import { CommandFailed } from "../common/command-failed.js";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import { DemoCast, NAMES } from "./demo-cluster.js";
-import { tellPeople, tellPrograms } from "./demo-output.js";
-import { inTime, playRound, type Stage } from "./demo-story.js";
+import { printAsJson, printAsText } from "./demo-output.js";
+import { playRound, type Stage, withStepTimeout } from "./demo-story.js";
 
 /** Long enough to see on the dashboard what a step did. */
 const PAUSE_MS = 4_000;
@@ -23,7 +23,7 @@ export function demoCommand(): Command {
     .option("--once", "run once, without pauses; the default without a terminal, or with CI set")
     .option("--json", "print JSON, a line for each step")
     .action((flags: DemoFlags) => demo(flags));
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip demo", "again and again, until Ctrl-C"],
       ["gossip demo --once", "does it work here?"],
@@ -44,7 +44,7 @@ async function demo({ once, json }: DemoFlags): Promise<void> {
     void cast.end("kill");
   };
   for (const signal of END_SIGNALS) process.on(signal, quit);
-  const tell = json === true ? tellPrograms : tellPeople;
+  const tell = json === true ? printAsJson : printAsText;
   const stage = { cast, tell, pauseMs: isRepeated ? PAUSE_MS : 0, quit: quitter.signal };
   try {
     await (isRepeated ? playOn(stage) : playOnce(stage));
@@ -75,6 +75,6 @@ async function playOn(stage: Stage): Promise<never> {
 
 /** Starts the first agent, and prints its dashboard address before anything else. */
 async function open({ cast, tell }: Stage): Promise<void> {
-  const agent = await inTime("the first process starts", cast.start(NAMES[0], 1));
+  const agent = await withStepTimeout("the first process starts", cast.start(NAMES[0], 1));
   tell({ type: "dashboard", agent });
 }

@@ -13,16 +13,16 @@ const PLOT_MODE = 0o666;
 /** Throws if the plot cannot be drawn or written, so that a long simulation is not wasted. */
 export async function checkPlot(path: string): Promise<void> {
   if (!path.endsWith(".svg")) throw usage(`--plot writes SVG: ${path} must end in .svg`);
-  await tryOrTell(path, () => access(dirname(path), constants.W_OK));
+  await tryWrite(path, () => access(dirname(path), constants.W_OK));
   await loadEcharts();
 }
 
 /** Writes the plot, replacing any existing file. */
 export async function writePlot(path: string, svg: string): Promise<void> {
-  await tryOrTell(path, () => replaceRegularFile(path, svg, PLOT_MODE));
+  await tryWrite(path, () => replaceRegularFile(path, svg, PLOT_MODE));
 }
 
-async function tryOrTell(path: string, write: () => Promise<unknown>): Promise<void> {
+async function tryWrite(path: string, write: () => Promise<unknown>): Promise<void> {
   try {
     await write();
   } catch (cause) {

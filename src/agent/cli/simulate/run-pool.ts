@@ -59,7 +59,7 @@ class RunPool {
   readonly #workers = new Set<RunWorker>();
   readonly #outcomes = new Map<number, RunOutcome>();
   /** Seeds to reassign, because their worker exited before it started them. */
-  readonly #again: number[] = [];
+  readonly #seedsToReassign: number[] = [];
   #nextSeed: number;
   #waiter: Waiter | undefined;
   #onEmpty: (() => void) | undefined;
@@ -76,7 +76,7 @@ class RunPool {
   outcomeOf(seed: number): Promise<RunOutcome> {
     return new Promise((resolve, reject) => {
       this.#waiter = { seed, resolve, reject };
-      this.#tellWaiter();
+      this.#settleWaiter();
     });
   }
 
@@ -111,7 +111,7 @@ class RunPool {
     const { firstSeed, runs, peers } = this.#options;
     while (worker.seeds.length < SEEDS_AHEAD) {
       const isLeft = this.#nextSeed < firstSeed + runs;
-      const seed = this.#again.shift() ?? (isLeft ? this.#nextSeed++ : undefined);
+      const seed = this.#seedsToReassign.shift() ?? (isLeft ? this.#nextSeed++ : undefined);
       if (seed === undefined) return;
       worker.run(seed, peers);
     }
@@ -121,11 +121,11 @@ class RunPool {
     if (!this.#workers.delete(worker)) return;
     const [seed, ...unbegun] = worker.seeds;
     if (!worker.isReady) {
-      this.#again.push(...worker.seeds);
+      this.#seedsToReassign.push(...worker.seeds);
       if (flags.length > 0 && worker.isOfBadOption) return this.#startWorker([]);
       this.#fail(new CommandFailed(`a worker of the simulator could not start: it ${how}`));
     } else if (seed !== undefined) {
-      this.#again.push(...unbegun);
+      this.#seedsToReassign.push(...unbegun);
       this.#startWorker(flags);
       this.#note(brokenRun(seed, this.#options.peers, `its worker ${how}`));
     } else if (worker.owesCoverage) {
@@ -136,15 +136,15 @@ class RunPool {
 
   #note(outcome: RunOutcome): void {
     this.#outcomes.set(outcome.seed, outcome);
-    this.#tellWaiter();
+    this.#settleWaiter();
   }
 
   #fail(error: Error): void {
     this.#failure ??= error;
-    this.#tellWaiter();
+    this.#settleWaiter();
   }
 
-  #tellWaiter(): void {
+  #settleWaiter(): void {
     const waiter = this.#waiter;
     if (waiter === undefined) return;
     const outcome = this.#outcomes.get(waiter.seed);

@@ -11,7 +11,7 @@ const loading = Promise.all([
   import("gossip/internal/peer.js"),
 ]);
 
-async function obey(order: RunOrder): Promise<void> {
+async function handleOrder(order: RunOrder): Promise<void> {
   if (order.type === "end") return await end();
   await tell({ type: "ran", outcome: await run(order.seed, order.peers) });
   // Yield to the event loop, because pending callbacks of the run's peers keep the whole simulation in memory until
@@ -57,7 +57,7 @@ function tell(report: RunReport): Promise<void> {
 
 let turn = loading.then(() => tell({ type: "ready" }));
 process.on("message", (order: RunOrder) => {
-  turn = turn.then(() => obey(order));
+  turn = turn.then(() => handleOrder(order));
 });
 // The parent has exited, or has all its results.
 process.on("disconnect", () => process.exit());

@@ -1,7 +1,7 @@
 // `gossip simulate`: runs clusters in virtual time, as one random run, many random runs, or a named experiment.
 
 import { Command } from "commander";
-import { teach } from "../common/help.js";
+import { addHelp } from "../common/help.js";
 import {
   checkFlags,
   DEFAULT_SEED,
@@ -44,7 +44,7 @@ export function simulateCommand(): Command {
         await (await import("./random-runs.js")).simulateRandom(flags);
       } else await (await import("./experiments.js")).runExperiment(flags.experiment, flags);
     });
-  return teach(command, {
+  return addHelp(command, {
     examples: [
       ["gossip simulate --seed 7", "one random run, with its faults"],
       ["gossip simulate --seed 7 --peers 5 --faults 1,4", "the same with two of its faults"],

@@ -49,7 +49,7 @@ export const admin: AdminClient = createClient(
 );
 
 /** The call options for requests that a user is waiting for. */
-export const asked = { timeoutMs: CALL_TIMEOUT_MS };
+export const userCallOptions = { timeoutMs: CALL_TIMEOUT_MS };
 
 /** The message to show for a failed call. */
 export function reasonOf(error: unknown): string {

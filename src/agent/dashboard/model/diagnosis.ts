@@ -11,7 +11,7 @@ import { pause } from "./pause.js";
 export const diagnosis = makeSignal<DiagnoseResponse | undefined>(undefined);
 
 /** Periodically requests a diagnosis from the agent, until `signal` aborts. */
-export async function lookAtDiagnosis(signal: AbortSignal): Promise<void> {
+export async function pollDiagnosis(signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     const options = { signal, timeoutMs: DIAGNOSIS_TIMEOUT_MS };
     const answer = await admin.diagnose({}, options).catch(() => undefined);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { means, rates, type Sample, spanOf, values, withTold } from "./figures.js";
+import { means, mergeSamples, rates, type Sample, spanOf, values } from "./figures.js";
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -59,12 +59,12 @@ test("thins a long time span to even steps, and keeps the sample with the most f
 test("new samples from the agent replace the known samples of the same period, and earlier samples are kept", () => {
   const known = [sample(1_000, { n: 1 }), sample(2_000, { n: 2 }), sample(3_000, { n: 3 })];
   const told = [sample(2_000, { n: 20 }), sample(4_000, { n: 40 })];
-  expect(withTold(known, told)).toEqual([known[0], ...told]);
-  expect(withTold(known, [])).toBe(known);
+  expect(mergeSamples(known, told)).toEqual([known[0], ...told]);
+  expect(mergeSamples(known, [])).toBe(known);
 });
 
 test("drops samples that are older than an hour", () => {
   const known = [sample(0, { n: 1 }), sample(MINUTE_MS, { n: 2 })];
   const told = [sample(HOUR_MS + 1_000, { n: 3 })];
-  expect(timesOf(withTold(known, told))).toEqual([MINUTE_MS, HOUR_MS + 1_000]);
+  expect(timesOf(mergeSamples(known, told))).toEqual([MINUTE_MS, HOUR_MS + 1_000]);
 });

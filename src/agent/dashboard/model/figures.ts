@@ -17,14 +17,14 @@ export const samples = signal<readonly Sample[]>([]);
 
 /** Adds the samples of one response. */
 export function takeFigures(told: readonly Sample[]): void {
-  samples.value = withTold(samples.peek(), told);
+  samples.value = mergeSamples(samples.peek(), told);
 }
 
 /**
  * Merges the new samples `told` into `known`, replacing all known samples from the first new sample on. Drops samples
  * that are too old.
  */
-export function withTold(known: readonly Sample[], told: readonly Sample[]): readonly Sample[] {
+export function mergeSamples(known: readonly Sample[], told: readonly Sample[]): readonly Sample[] {
   const [first, last] = [told[0], told.at(-1)];
   if (first === undefined || last === undefined) return known;
   const before = known.filter(({ atMs }) => atMs < first.atMs);

@@ -39,7 +39,7 @@ export const FIGURES_KEPT_MS = 3_600_000;
  * How often the whole history is reloaded while a chart is visible, so that the page thins out old
  * samples as the agent does.
  */
-export const FIGURES_ANEW_MS = 600_000;
+export const FIGURES_RELOAD_MS = 600_000;
 
 /**
  * Charts that span more than this time show one sample per `FIGURES_STEP_MS`, because the agent keeps older samples

@@ -2,11 +2,11 @@
 // shows it.
 
 import { signal as makeSignal } from "@preact/signals";
-import { admin, asked } from "./admin-client.js";
+import { admin, userCallOptions } from "./admin-client.js";
 import { takeFigures } from "./figures.js";
 import {
-  FIGURES_ANEW_MS,
   FIGURES_PERIOD_MS,
+  FIGURES_RELOAD_MS,
   LARGE_CLUSTER,
   LARGE_REACH_PERIOD_MS,
   LINKS_PERIOD_MS,
@@ -19,12 +19,12 @@ import { type AskedRoundTrips, lacksRoundTrip } from "./member-list.js";
 import { self, table } from "./member-snapshot.js";
 import { epochMs, lengthMs } from "./member-view.js";
 import { pause } from "./pause.js";
-import { reachMap, type Told, toldFrom, toldFromLinks } from "./reach.js";
+import { type ProbeReport, probeReportFrom, probeReportFromLinks, reachMap } from "./reach.js";
 
 const SHOWN_EVERY_MS = 200;
 
 /** Polls the members' reach reports in rounds. */
-export async function lookAtReach(signal: AbortSignal): Promise<void> {
+export async function pollReach(signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     await quietly(() => askForReach(signal));
     const isLarge = (table.peek()?.size ?? 0) > LARGE_CLUSTER;
@@ -38,7 +38,7 @@ export async function lookAtReach(signal: AbortSignal): Promise<void> {
  * allows per host.
  */
 async function askForReach(signal: AbortSignal): Promise<void> {
-  const fresh = new Map<string, Told>();
+  const fresh = new Map<string, ProbeReport>();
   const answered = new Set<string>();
   let timer: ReturnType<typeof setTimeout> | undefined;
   const show = (): void => {
@@ -50,7 +50,7 @@ async function askForReach(signal: AbortSignal): Promise<void> {
     if (reach === undefined) continue;
     if (answered.has(reach.address)) return;
     answered.add(reach.address);
-    fresh.set(reach.address, toldFrom(reach));
+    fresh.set(reach.address, probeReportFrom(reach));
     if (timer === undefined) timer = setTimeout(show, SHOWN_EVERY_MS);
   }
 }
@@ -62,13 +62,13 @@ function withoutUnknown<Kept>(map: ReadonlyMap<string, Kept>): ReadonlyMap<strin
 }
 
 /** Polls this agent's own links, which are available before the other members have reported. */
-export async function lookAtLinks(signal: AbortSignal): Promise<void> {
+export async function pollLinks(signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     await quietly(async () => {
       const own = self.peek()?.address;
       if (own === undefined || reachMap.peek().has(own)) return;
-      const { links } = await admin.listLinks({}, { ...asked, signal });
-      reachMap.value = new Map([...reachMap.peek(), [own, toldFromLinks(links)]]);
+      const { links } = await admin.listLinks({}, { ...userCallOptions, signal });
+      reachMap.value = new Map([...reachMap.peek(), [own, probeReportFromLinks(links)]]);
     });
     await pause(LINKS_PERIOD_MS, signal);
   }
@@ -84,7 +84,7 @@ export const askedRoundTrips = makeSignal<AskedRoundTrips>(new Map());
 const askedAtMs = new Map<string, number>();
 
 /** Measures the missing round trips, a few at a time. */
-export async function lookAtRoundTrips(signal: AbortSignal): Promise<void> {
+export async function pollRoundTrips(signal: AbortSignal): Promise<void> {
   const askers = Array.from({ length: ROUND_TRIPS_AT_ONCE }, () => askForRoundTrips(signal));
   await Promise.all(askers);
 }
@@ -98,7 +98,10 @@ async function askForRoundTrips(signal: AbortSignal): Promise<void> {
     }
     askedAtMs.set(address, Date.now());
     await quietly(async () => {
-      const { roundTrip } = await admin.measureRoundTrip({ address }, { ...asked, signal });
+      const { roundTrip } = await admin.measureRoundTrip(
+        { address },
+        { ...userCallOptions, signal },
+      );
       const ms = lengthMs(roundTrip);
       if (ms === undefined) return;
       askedRoundTrips.value = withoutUnknown(new Map([...askedRoundTrips.peek(), [address, ms]]));
@@ -115,13 +118,13 @@ function isDue(address: string): boolean {
 }
 
 /** Loads the agent's history of figures, and then polls for new samples. */
-export async function lookAtFigures(signal: AbortSignal): Promise<void> {
+export async function pollFigures(signal: AbortSignal): Promise<void> {
   let cursor = "";
   let wholeAtMs = 0;
   while (!signal.aborted) {
     await quietly(async () => {
-      if (performance.now() - wholeAtMs > FIGURES_ANEW_MS) cursor = "";
-      const answer = await admin.getStatsHistory({ cursor }, { ...asked, signal });
+      if (performance.now() - wholeAtMs > FIGURES_RELOAD_MS) cursor = "";
+      const answer = await admin.getStatsHistory({ cursor }, { ...userCallOptions, signal });
       if (cursor === "") wholeAtMs = performance.now();
       cursor = answer.cursor;
       takeFigures(

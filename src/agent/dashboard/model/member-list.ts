@@ -49,7 +49,12 @@ export function roundTripTo(member: MemberView, asked: AskedRoundTrips): number 
 }
 
 /** Whether the page should measure a member's round trip, because the agent has none and the member can be measured. */
-export function lacksRoundTrip({ isSelf, isOriginal, status, roundTripMs }: MemberView): boolean {
+export function lacksRoundTrip({
+  isSelf,
+  isLegacy: isOriginal,
+  status,
+  roundTripMs,
+}: MemberView): boolean {
   return !isSelf && !isOriginal && isPresent(status) && roundTripMs === undefined;
 }
 

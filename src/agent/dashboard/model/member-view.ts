@@ -30,7 +30,7 @@ export interface MemberView {
   /** The reason for its health or phase, such as the output of its check. */
   readonly reason: string;
   readonly isSelf: boolean;
-  readonly isOriginal: boolean;
+  readonly isLegacy: boolean;
   readonly startedAtMs: number | undefined;
   readonly incarnation: number;
   readonly version: number;
@@ -59,7 +59,7 @@ export function memberView(member: Member): MemberView {
     health: member.health === "" ? "serving" : member.health,
     reason: member.reason,
     isSelf: member.isSelf,
-    isOriginal: member.dialect === Dialect.SEED,
+    isLegacy: member.dialect === Dialect.SEED,
     startedAtMs: epochMs(member.startedAt),
     incarnation: member.incarnation,
     version: member.version,

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { pairs, type ReachMap, reachState, type Told, troubles } from "./reach.js";
+import { type ProbeReport, pairs, type ReachMap, reachState, troubles } from "./reach.js";
 
 /** Builds a reach map. `{ a: { b: true } }` means that `a` reports that it reaches `b`. */
 function reach(told: Record<string, Record<string, boolean> | undefined>): ReachMap {
   return new Map(
-    Object.entries(told).map(([from, reached]): [string, Told] => [
+    Object.entries(told).map(([from, reached]): [string, ProbeReport] => [
       from,
       {
         hasAnswered: reached !== undefined,

@@ -5,20 +5,20 @@ import type { Link, Reach } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { lengthMs } from "./member-view.js";
 
 /** The result of one member's latest probe of another member. */
-interface Reached {
+interface ProbeResult {
   readonly isOk: boolean;
   readonly roundTripMs: number | undefined;
 }
 
 /** One member's report of the members that it has probed. */
-export interface Told {
+export interface ProbeReport {
   /** False if the member did not answer the agent's request for its report. */
   readonly hasAnswered: boolean;
-  readonly reached: ReadonlyMap<string, Reached>;
+  readonly reached: ReadonlyMap<string, ProbeResult>;
 }
 
 /** The reports of all members, by address. */
-export type ReachMap = ReadonlyMap<string, Told>;
+export type ReachMap = ReadonlyMap<string, ProbeReport>;
 
 /** The latest probe report of each member. */
 export const reachMap = signal<ReachMap>(new Map());
@@ -96,7 +96,7 @@ export function troubles(found: readonly Pair[]): Trouble[] {
 }
 
 /** Converts a member's probe report from the admin API's message to the dashboard's model. */
-export function toldFrom(reach: Reach): Told {
+export function probeReportFrom(reach: Reach): ProbeReport {
   const reached = reach.reached.map(
     ({ address, ok, roundTrip }) =>
       [address, { isOk: ok, roundTripMs: lengthMs(roundTrip) }] as const,
@@ -108,7 +108,7 @@ export function toldFrom(reach: Reach): Told {
  * Builds a probe report from this agent's own links. Every linked member counts as reached, because the list of links
  * does not show whether a member has stopped answering probes.
  */
-export function toldFromLinks(links: readonly Link[]): Told {
+export function probeReportFromLinks(links: readonly Link[]): ProbeReport {
   const reached = links.map(
     (link) => [link.address, { isOk: true, roundTripMs: lengthMs(link.roundTrip) }] as const,
   );

@@ -3,7 +3,7 @@ import { ValueSchema as JsonSchema } from "@bufbuild/protobuf/wkt";
 import { expect, test } from "vitest";
 import { ValueSchema } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { VALUE_CHARACTERS } from "./limits.js";
-import { shownValue, visible } from "./stored-text.js";
+import { escapeInvisible, shownValue } from "./stored-text.js";
 
 const json = (value: JsonValue) =>
   create(ValueSchema, { kind: { case: "json", value: fromJson(JsonSchema, value) } });
@@ -11,7 +11,7 @@ const data = (value: Uint8Array<ArrayBuffer>) =>
   create(ValueSchema, { kind: { case: "data", value } });
 
 test("escapes control characters and direction marks, and keeps other text", () => {
-  expect(visible("a\n\u001b\u202e\u061c<é😀>")).toBe("a\\u000a\\u001b\\u202e\\u061c<é😀>");
+  expect(escapeInvisible("a\n\u001b\u202e\u061c<é😀>")).toBe("a\\u000a\\u001b\\u202e\\u061c<é😀>");
 });
 
 test.each([

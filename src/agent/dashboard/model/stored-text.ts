@@ -18,7 +18,7 @@ export interface ShownValue {
 }
 
 /** Escapes invisible characters as `\uXXXX`, as the `gossip` command does. */
-export function visible(text: string): string {
+export function escapeInvisible(text: string): string {
   return text.replace(
     INVISIBLE,
     (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
@@ -37,7 +37,7 @@ export function shownValue(value: Value | undefined): ShownValue {
 }
 
 function shown(format: ShownValue["format"], whole: string): ShownValue {
-  const text = whole.slice(0, VALUE_CHARACTERS).split("\n").map(visible).join("\n");
+  const text = whole.slice(0, VALUE_CHARACTERS).split("\n").map(escapeInvisible).join("\n");
   return { format, text, isCut: whole.length > VALUE_CHARACTERS };
 }
 

@@ -5,7 +5,7 @@ import type { CallOptions } from "@connectrpc/connect";
 import { signal } from "@preact/signals";
 import type { ListStoresResponse, StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { admin } from "./admin-client.js";
-import { type Sample, withTold } from "./figures.js";
+import { mergeSamples, type Sample } from "./figures.js";
 
 /** The samples of each store, keyed by store name, oldest first. */
 export const storeSamples = signal<ReadonlyMap<string, readonly Sample[]>>(new Map());
@@ -14,7 +14,7 @@ export async function readStores(options: CallOptions): Promise<ListStoresRespon
   const answer = await admin.listStores({}, options);
   const extended = answer.stores.map((store) => {
     const known = storeSamples.peek().get(store.name) ?? [];
-    return [store.name, withTold(known, [sampleOf(store, answer.unanswered === 0)])] as const;
+    return [store.name, mergeSamples(known, [sampleOf(store, answer.unanswered === 0)])] as const;
   });
   storeSamples.value = new Map(extended);
   return answer;

@@ -1,7 +1,7 @@
 // The dialogs for join, cordon, uncordon, forget and leave. The dialogs for set-info, publish and ask are in separate
 // files.
 
-import { admin, asked } from "../model/admin-client.js";
+import { admin, userCallOptions } from "../model/admin-client.js";
 import { askForHealth } from "../model/connection.js";
 import { self } from "../model/member-snapshot.js";
 import { goTo } from "../model/route.js";
@@ -9,7 +9,7 @@ import { action, endAction } from "./action.js";
 import { Dialog } from "./dialog.js";
 import { InfoDialog } from "./info-dialog.js";
 import { AskDialog, PublishDialog } from "./message-dialogs.js";
-import { tell } from "./notice.js";
+import { showNotice } from "./notice.js";
 
 /** Renders the dialog of the current action, if there is one. */
 export function ActionDialogs() {
@@ -45,7 +45,7 @@ function JoinDialog() {
       .filter((address) => address !== "");
     // No timeout here: the agent limits the wait for each seed.
     const { outcomes } = await admin.join({ addresses });
-    for (const { address, answered } of outcomes) if (answered) tell(`${address} answered`);
+    for (const { address, answered } of outcomes) if (answered) showNotice(`${address} answered`);
     // Throwing keeps the dialog open with the error, so that the user can correct a mistyped address.
     const faults = outcomes.filter(({ answered }) => !answered).map(({ reason }) => reason);
     if (faults.length > 0) throw new Error(faults.join("\n"));
@@ -66,8 +66,8 @@ function JoinDialog() {
 
 function CordonDialog() {
   const cordon = async (form: FormData): Promise<void> => {
-    await admin.cordon({ reason: String(form.get("reason")) }, asked);
-    tell("This agent is cordoned");
+    await admin.cordon({ reason: String(form.get("reason")) }, userCallOptions);
+    showNotice("This agent is cordoned");
   };
   return (
     <Dialog title="Cordon this agent?" confirm="Cordon" onConfirm={cordon} onClose={endAction}>
@@ -83,8 +83,8 @@ function CordonDialog() {
 
 function UncordonDialog() {
   const uncordon = async (): Promise<void> => {
-    await admin.uncordon({}, asked);
-    tell("This agent is no longer cordoned");
+    await admin.uncordon({}, userCallOptions);
+    showNotice("This agent is no longer cordoned");
   };
   return (
     <Dialog
@@ -100,8 +100,8 @@ function UncordonDialog() {
 
 function ForgetDialog({ address, title }: { readonly address: string; readonly title: string }) {
   const forget = async (): Promise<void> => {
-    await admin.forget({ address }, asked);
-    tell(`${title} is forgotten`);
+    await admin.forget({ address }, userCallOptions);
+    showNotice(`${title} is forgotten`);
     goTo({ type: "members" });
   };
   return (
@@ -122,8 +122,8 @@ function ForgetDialog({ address, title }: { readonly address: string; readonly t
 
 function LeaveDialog() {
   const leave = async (): Promise<void> => {
-    await admin.leave({}, asked);
-    tell("The agent has left the cluster and ends");
+    await admin.leave({}, userCallOptions);
+    showNotice("The agent has left the cluster and ends");
     await askForHealth();
   };
   return (

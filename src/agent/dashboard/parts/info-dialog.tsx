@@ -1,13 +1,13 @@
 // The dialog that edits the agent's own name and metadata.
 
 import { useState } from "preact/hooks";
-import { admin, asked } from "../model/admin-client.js";
+import { admin, userCallOptions } from "../model/admin-client.js";
 import { self } from "../model/member-snapshot.js";
 import { endAction } from "./action.js";
 import { Dialog } from "./dialog.js";
 import { Icon } from "./icon.js";
 import { type InfoRow, infoChange } from "./info-change.js";
-import { tell } from "./notice.js";
+import { showNotice } from "./notice.js";
 
 let nextRow = 1;
 
@@ -25,8 +25,8 @@ export function InfoDialog() {
   );
   const save = async (): Promise<void> => {
     const change = infoChange(before?.name ?? "", text, name, rows);
-    await admin.setInfo(change, asked);
-    tell("The info is set and sent to the other members");
+    await admin.setInfo(change, userCallOptions);
+    showNotice("The info is set and sent to the other members");
   };
   return (
     <Dialog title="Set the info" confirm="Set" onConfirm={save} onClose={endAction}>

@@ -1,7 +1,7 @@
 // A clickable key or key prefix of a store. It is a button and not a link, so that keys stay out of the browser's
 // history.
 
-import { visible } from "../model/stored-text.js";
+import { escapeInvisible } from "../model/stored-text.js";
 
 interface KeyButtonProps {
   readonly text: string;
@@ -11,7 +11,7 @@ interface KeyButtonProps {
 export function KeyButton({ text, onChoose }: KeyButtonProps) {
   return (
     <button type="button" class="key-button" onClick={() => onChoose(text)}>
-      {visible(text)}
+      {escapeInvisible(text)}
     </button>
   );
 }

@@ -4,13 +4,13 @@ import { fromJsonString } from "@bufbuild/protobuf";
 import { durationFromMs, ValueSchema } from "@bufbuild/protobuf/wkt";
 import { signal } from "@preact/signals";
 import type { AskAllResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { admin, asked } from "../model/admin-client.js";
+import { admin, userCallOptions } from "../model/admin-client.js";
 import { counted } from "../model/format.js";
 import { ASK_TIMEOUT_MS } from "../model/limits.js";
 import { goTo } from "../model/route.js";
 import { endAction } from "./action.js";
 import { Dialog } from "./dialog.js";
-import { tell } from "./notice.js";
+import { showNotice } from "./notice.js";
 
 /** The last question that was sent from this page, with its replies. */
 export const lastQuestion = signal<(AskAllResponse & { readonly name: string }) | undefined>(
@@ -21,8 +21,8 @@ export const lastQuestion = signal<(AskAllResponse & { readonly name: string }) 
 export function PublishDialog(props: { readonly topic: string }) {
   const publish = async (form: FormData): Promise<void> => {
     const topic = String(form.get("topic"));
-    await admin.publish({ topic, value: enteredValue(form) }, asked);
-    tell(`Published on ${topic}`);
+    await admin.publish({ topic, value: enteredValue(form) }, userCallOptions);
+    showNotice(`Published on ${topic}`);
     goTo({ type: "topics", topic });
   };
   return (
@@ -42,9 +42,12 @@ export function AskDialog() {
     const name = String(form.get("name"));
     const where = String(form.get("where"));
     const timeout = durationFromMs(ASK_TIMEOUT_MS);
-    const response = await admin.askAll({ name, where, value: enteredValue(form), timeout }, asked);
+    const response = await admin.askAll(
+      { name, where, value: enteredValue(form), timeout },
+      userCallOptions,
+    );
     lastQuestion.value = { ...response, name };
-    tell(`Asked ${counted(response.replies.length + response.omitted, "member")}`);
+    showNotice(`Asked ${counted(response.replies.length + response.omitted, "member")}`);
   };
   return (
     <Dialog title="Ask the members" confirm="Ask" onConfirm={ask} onClose={endAction}>

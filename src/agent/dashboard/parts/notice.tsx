@@ -13,7 +13,7 @@ const notices = signal<readonly Notice[]>([]);
 let nextId = 1;
 
 /** Shows a notice. */
-export function tell(text: string): void {
+export function showNotice(text: string): void {
   const notice = { id: nextId++, text };
   notices.value = [...notices.value, notice];
   setTimeout(() => {

@@ -5,7 +5,7 @@ import { useEffect } from "preact/hooks";
 /**
  * Runs the polling task `look` while the component is mounted and the page is visible. Otherwise its signal is aborted.
  */
-export function useLooking(look: (signal: AbortSignal) => Promise<void>): void {
+export function useWhileVisible(look: (signal: AbortSignal) => Promise<void>): void {
   useEffect(() => {
     let stop: AbortController | undefined;
     const update = (): void => {

@@ -2,10 +2,10 @@
 
 import type { CallOptions } from "@connectrpc/connect";
 import { useCallback, useState } from "preact/hooks";
-import { asked, reasonOf } from "../model/admin-client.js";
+import { reasonOf, userCallOptions } from "../model/admin-client.js";
 import { POLL_PERIOD_MS } from "../model/limits.js";
 import { pause } from "../model/pause.js";
-import { useLooking } from "./use-looking.js";
+import { useWhileVisible } from "./use-looking.js";
 
 export interface Polled<T> {
   /** The last successful response. It is kept when a later call fails. */
@@ -26,7 +26,7 @@ export function usePolled<T>(call: (options: CallOptions, previous?: T) => Promi
     while (!signal.aborted) {
       let placeholder = "";
       try {
-        answer = await call({ ...asked, signal }, answer);
+        answer = await call({ ...userCallOptions, signal }, answer);
       } catch (error) {
         placeholder = reasonOf(error);
       }
@@ -34,6 +34,6 @@ export function usePolled<T>(call: (options: CallOptions, previous?: T) => Promi
       await pause(POLL_PERIOD_MS, signal);
     }
   };
-  useLooking(useCallback(look, [call]));
+  useWhileVisible(useCallback(look, [call]));
   return state.call === call ? state : WAITING;
 }

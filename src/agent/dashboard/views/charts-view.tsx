@@ -5,14 +5,14 @@ import { useComputed, useSignal } from "@preact/signals";
 import { chartsFor } from "../model/charts.js";
 import { samples, spanOf } from "../model/figures.js";
 import { timeOfDay } from "../model/format.js";
-import { lookAtFigures } from "../model/looking.js";
+import { pollFigures } from "../model/looking.js";
 import { Chart } from "../parts/chart.js";
 import { SpanChoice, type SpanMin, spanMsOf } from "../parts/span-choice.js";
-import { useLooking } from "../parts/use-looking.js";
+import { useWhileVisible } from "../parts/use-looking.js";
 import { Empty, View } from "../parts/view.js";
 
 export function ChartsView() {
-  useLooking(lookAtFigures);
+  useWhileVisible(pollFigures);
   const spanMin = useSignal<SpanMin>(60);
   const shown = useComputed(() => spanOf(samples.value, spanMsOf(spanMin.value)));
   const times = useComputed(() => shown.value.map(({ atMs }) => atMs / 1_000));

@@ -85,7 +85,7 @@ function open(
       },
       onOpen: (address) => goTo({ type: "member", address }),
     });
-    close = keepUp(scene, element, model);
+    close = syncScene(scene, element, model);
     onOpen(scene);
   });
   return () => {
@@ -118,7 +118,7 @@ async function tryToLoad(closing: AbortSignal): Promise<typeof SceneModule | und
   return await import("./graph-scene.js").catch(() => undefined);
 }
 
-function keepUp(
+function syncScene(
   scene: SceneModule.GraphScene,
   element: HTMLElement,
   model: ReadonlySignal<GraphModel>,

@@ -50,7 +50,7 @@ function disc(context: CanvasRenderingContext2D, x: number, y: number, radius: n
 }
 
 /** How a link is drawn. */
-export interface LinkLook {
+export interface LinkStyle {
   readonly color: string;
   readonly widthPx: number;
 }
@@ -65,13 +65,13 @@ const LINK_PX = 1.5;
 const ONE_WAY_PX = 2.5;
 
 /** The styles of one-way links and of normal links. */
-export interface LinkLooks {
-  readonly oneWay: LinkLook;
-  readonly usual: LinkLook;
+export interface LinkStyles {
+  readonly oneWay: LinkStyle;
+  readonly usual: LinkStyle;
 }
 
 /** Returns the link styles for a graph with `among` links. */
-export function linkLooks(among: number, { failed, link }: Palette): LinkLooks {
+export function linkStyles(among: number, { failed, link }: Palette): LinkStyles {
   const strength = Math.min(1, Math.max(LEAST_STRENGTH, Math.sqrt(STRONG_LINKS / among)));
   const alpha = Math.round(strength * 255).toString(16);
   const widthPx = among > STRONG_LINKS ? LINK_PX / 2 : LINK_PX;

@@ -11,9 +11,9 @@ import {
   drawSpread,
   type GraphNode,
   hitNode,
-  type LinkLook,
-  type LinkLooks,
-  linkLooks,
+  type LinkStyle,
+  type LinkStyles,
+  linkStyles,
 } from "./graph-drawing.js";
 
 /** A link to draw. */
@@ -49,7 +49,7 @@ export class GraphScene {
   #links: GraphLink[] = [];
   #spreads: Spread[] = [];
   #palette: Palette;
-  #looks: LinkLooks;
+  #looks: LinkStyles;
   #isMoving = false;
   /** The current automatic viewport (centre and zoom). It is applied until the user pans or zooms. */
   #frame: Frame | undefined;
@@ -57,7 +57,7 @@ export class GraphScene {
 
   constructor(element: HTMLElement, palette: Palette, events: SceneEvents) {
     this.#palette = palette;
-    this.#looks = linkLooks(0, palette);
+    this.#looks = linkStyles(0, palette);
     this.#graph = new ForceGraph<GraphNode, GraphLink>(element)
       .cooldownTicks(0)
       .autoPauseRedraw(true)
@@ -101,7 +101,7 @@ export class GraphScene {
     this.#isMoving = true;
     this.#redraw();
     // New link reports can move members to other rings of the layout. Adjust the viewport to keep all members in view.
-    this.#follow(this.#frame === undefined ? 0 : FIT_MS);
+    this.#fitViewport(this.#frame === undefined ? 0 : FIT_MS);
   }
 
   /** Starts the animation of a change. */
@@ -117,7 +117,7 @@ export class GraphScene {
 
   recolor(palette: Palette): void {
     this.#palette = palette;
-    this.#looks = linkLooks(this.#links.length, palette);
+    this.#looks = linkStyles(this.#links.length, palette);
     this.#graph.backgroundColor("rgba(0,0,0,0)");
     this.#graph.linkColor((link) => this.#lookOf(link).color);
   }
@@ -126,7 +126,7 @@ export class GraphScene {
   resize(widthPx: number, heightPx: number): void {
     this.#graph.width(widthPx).height(heightPx);
     this.#frame = undefined;
-    this.#follow(0);
+    this.#fitViewport(0);
   }
 
   /** Zooms by a factor, and turns off automatic framing. */
@@ -139,7 +139,7 @@ export class GraphScene {
   fit(): void {
     this.#isFollowing = true;
     this.#frame = undefined;
-    this.#follow(FIT_MS);
+    this.#fitViewport(FIT_MS);
   }
 
   /** Releases the graph's resources. */
@@ -162,7 +162,7 @@ export class GraphScene {
     if (key === this.#linksKey) return;
     this.#linksKey = key;
     this.#links = links.map(({ from, to, isOneWay }) => ({ source: from, target: to, isOneWay }));
-    this.#looks = linkLooks(links.length, this.#palette);
+    this.#looks = linkStyles(links.length, this.#palette);
   }
 
   /** Moves each member one animation step towards its target position. Called before each frame. */
@@ -198,7 +198,7 @@ export class GraphScene {
   /**
    * Centres and zooms the viewport to show the target positions of all members, unless the user has panned or zoomed.
    */
-  #follow(durationMs: number): void {
+  #fitViewport(durationMs: number): void {
     if (!this.#isFollowing) return;
     const goals = Array.from(this.#nodes.values(), ({ goalX = 0, goalY = 0 }) => ({
       x: goalX,
@@ -210,7 +210,7 @@ export class GraphScene {
     this.#graph.centerAt(frame.x, frame.y, durationMs).zoom(frame.scale, durationMs);
   }
 
-  #lookOf({ isOneWay }: GraphLink): LinkLook {
+  #lookOf({ isOneWay }: GraphLink): LinkStyle {
     return isOneWay ? this.#looks.oneWay : this.#looks.usual;
   }
 }

@@ -3,19 +3,19 @@
 import { useComputed, useSignal } from "@preact/signals";
 import { counted, milliseconds } from "../model/format.js";
 import { graphModel, isOneWay } from "../model/graph-model.js";
-import { lookAtLinks, lookAtReach } from "../model/looking.js";
+import { pollLinks, pollReach } from "../model/looking.js";
 import { self, table } from "../model/member-snapshot.js";
 import { reachMap } from "../model/reach.js";
 import { conditionOf, STATUSES } from "../model/status.js";
 import { Badge, StatusBadge } from "../parts/badge.js";
 import { MetadataChips } from "../parts/metadata-chips.js";
-import { useLooking } from "../parts/use-looking.js";
+import { useWhileVisible } from "../parts/use-looking.js";
 import { View } from "../parts/view.js";
 import { GraphCanvas } from "./graph-canvas.js";
 
 export function GraphView() {
-  useLooking(lookAtReach);
-  useLooking(lookAtLinks);
+  useWhileVisible(pollReach);
+  useWhileVisible(pollLinks);
   const hovered = useSignal<string | undefined>(undefined);
   const center = useComputed(() => self.value?.address ?? "");
   const model = useComputed(() =>

@@ -86,7 +86,7 @@ function MemberTools({
 
 function Record({ member }: { readonly member: MemberView }) {
   const now = nowMs.value;
-  const isOriginal = member.isOriginal;
+  const isOriginal = member.isLegacy;
   const rows = [
     ["Status", <StatusBadge key="status" status={member.status} />],
     ...conditionRows(member),

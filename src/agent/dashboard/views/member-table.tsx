@@ -176,7 +176,7 @@ const MemberRow = memo(function MemberRow({ member, columns, index }: RowProps) 
             <MemberName title={member.title} />
           </span>
           {member.isSelf ? <span class="tag">this agent</span> : null}
-          {member.isOriginal ? <span class="tag">original</span> : null}
+          {member.isLegacy ? <span class="tag">original</span> : null}
         </a>
         <span class="address">{member.address}</span>
       </th>

@@ -3,13 +3,13 @@
 import { useComputed } from "@preact/signals";
 import { counted } from "../model/format.js";
 import { LARGE_CLUSTER } from "../model/limits.js";
-import { lookAtReach } from "../model/looking.js";
+import { pollReach } from "../model/looking.js";
 import { table } from "../model/member-snapshot.js";
 import { pairs, reachMap, type Trouble, troubles } from "../model/reach.js";
 import { isPresent } from "../model/status.js";
 import { Icon } from "../parts/icon.js";
 import { MemberLink, MemberList } from "../parts/member-link.js";
-import { useLooking } from "../parts/use-looking.js";
+import { useWhileVisible } from "../parts/use-looking.js";
 import { Empty, View } from "../parts/view.js";
 import { ReachCanvas } from "./reach-canvas.js";
 import { ReachTable } from "./reach-table.js";
@@ -17,7 +17,7 @@ import { ReachTable } from "./reach-table.js";
 const TROUBLES_SHOWN = 50;
 
 export function ReachView() {
-  useLooking(lookAtReach);
+  useWhileVisible(pollReach);
   const members = useComputed(() =>
     [...(table.value?.values() ?? [])].filter(({ status }) => isPresent(status)),
   );

@@ -8,7 +8,7 @@ import { health } from "../model/connection.js";
 import { counted } from "../model/format.js";
 import { KEYS_MEASURED_UNASKED } from "../model/limits.js";
 import { hrefTo } from "../model/route.js";
-import { visible } from "../model/stored-text.js";
+import { escapeInvisible } from "../model/stored-text.js";
 import { TokenField } from "../parts/dialog.js";
 import { useCall } from "../parts/use-call.js";
 import { Empty } from "../parts/view.js";
@@ -65,7 +65,7 @@ function Contents({ store }: { readonly store: StoreSummary }) {
           <Empty>Scanning the keys. The store has {counted(keys, "key")}.</Empty>
         )}
         <p class="failure" role="alert">
-          {error !== undefined && visible(reasonOf(error))}
+          {error !== undefined && escapeInvisible(reasonOf(error))}
         </p>
       </section>
       {answer !== undefined && (
@@ -116,7 +116,7 @@ function SearchForm({ search, needsToken, onSearch }: SearchFormProps) {
       <label class="field">
         <span>Prefix</span>
         <input
-          value={isEdited ? typed.text : visible(search.prefix)}
+          value={isEdited ? typed.text : escapeInvisible(search.prefix)}
           onInput={({ currentTarget }) => setTyped({ search, text: currentTarget.value })}
           placeholder="All keys"
           autocomplete="off"

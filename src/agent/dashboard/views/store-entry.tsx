@@ -7,7 +7,7 @@ import type { GetStoreEntryResponse } from "../../gen/gossip/admin/v1/admin_pb.j
 import { admin, reasonOf } from "../model/admin-client.js";
 import { nowMs } from "../model/clock.js";
 import { dateTime, duration } from "../model/format.js";
-import { shownValue, visible } from "../model/stored-text.js";
+import { escapeInvisible, shownValue } from "../model/stored-text.js";
 import { useCall } from "../parts/use-call.js";
 import { Empty } from "../parts/view.js";
 
@@ -31,7 +31,7 @@ export function EntryDialog({ store, entryKey: key, onClose }: EntryDialogProps)
   return (
     <dialog ref={dialog} class="dialog entry-dialog" aria-label="Value" onClose={onClose}>
       <form method="dialog">
-        <h2>{visible(key)}</h2>
+        <h2>{escapeInvisible(key)}</h2>
         {answer === undefined ? <Empty>{placeholderFor(error)}</Empty> : <Entry entry={answer} />}
         <div class="dialog-foot">
           <button type="submit" class="button">

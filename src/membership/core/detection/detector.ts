@@ -76,13 +76,13 @@ export class Detector implements Module {
   };
 
   readonly facts: FactHandlers = {
-    period: (_, now) => this.#proveOwnNetwork(now),
+    period: (_, now) => this.#probeOwnConnectivity(now),
     // If this is the first frame after a period in which we received nothing from anyone, restart the running
     // suspicions, because the fault may have been ours.
     heard: (_, now) => {
       if (!this.#isolation.onHeard(now)) return;
       for (const suspicion of this.#suspicions.values()) suspicion.onHeardAgain(now);
-      this.#proveOwnNetwork(now);
+      this.#probeOwnConnectivity(now);
     },
     linked: ({ hello, isFirst }) => {
       if (isFirst) this.#context.table.setUnreachable(hello.address, false);
@@ -129,7 +129,7 @@ export class Detector implements Module {
         probe,
         probePort: (address) =>
           context.outbox.emit({ type: "port-probe", address, timeoutMs: timing.probeTimeoutMs }),
-        patienceMs: (address) => context.control.congestion.patienceWith(address),
+        patienceMs: (address) => context.control.congestion.extraWaitMsFor(address),
         onResult: (...found) => this.#onResult(...found),
       },
       timing.probeTimeoutMs,
@@ -139,7 +139,7 @@ export class Detector implements Module {
       probe,
       answer: (...answer) => this.#answer(...answer),
       mayVeto: (watcher, address) => this.#mayVeto(watcher, address),
-      mayBeDeaf: (...votes) => this.#mayBeDeaf(...votes),
+      mayBeDeaf: (...votes) => this.#mayBeIsolatedGroup(...votes),
       ask: (...asked) => this.#ask(...asked),
       declareFailed: (address, now) => {
         if (table.isDeclaredFailed) return;
@@ -153,13 +153,13 @@ export class Detector implements Module {
       health,
       history,
       probeAfresh: (address, now) => {
-        const link = context.control.openBeside(address, now);
+        const link = context.control.openSecondLink(address, now);
         if (link !== undefined) context.prober.probeOver(link, address, false, now);
       },
       congestion: context.control.congestion,
       checks: this.#checks,
       isolation: this.#isolation,
-      mayBeDeaf: (...votes) => this.#mayBeDeaf(...votes),
+      mayBeDeaf: (...votes) => this.#mayBeIsolatedGroup(...votes),
       lastDeadAtMs: () => this.#deadAtMs,
       ask: (...asked) => this.#ask(...asked),
       clear: (...cleared) => this.#clear(...cleared),
@@ -270,7 +270,7 @@ export class Detector implements Module {
     const record = table.live(address)?.record;
     if (suspicion === undefined || (record !== undefined && suspicion.isOf(record))) return;
     if (isListed) this.#noteCleared(address, "it rose above it", now);
-    this.#end(address);
+    this.#endSuspicion(address);
   }
 
   onTimeout(now: number): void {
@@ -285,7 +285,7 @@ export class Detector implements Module {
    * Probes a random healthy member to verify our own connectivity. A suspicion's timeout advances only while other
    * members acknowledge our probes.
    */
-  #proveOwnNetwork(now: number): void {
+  #probeOwnConnectivity(now: number): void {
     if (this.#suspicions.size === 0) return;
     const { random } = this.#context;
     const answering = this.#isolation.answering();
@@ -345,7 +345,7 @@ export class Detector implements Module {
     const askAtMs = now + this.#askDelayMs(address, result, checkMs, now);
     const suspicion = new Suspicion(this.#suspicionContext, record, result, askAtMs, now);
     this.#suspicions.set(address, suspicion);
-    if (this.#suspicions.size === 1 && result === "silent") this.#proveOwnNetwork(now);
+    if (this.#suspicions.size === 1 && result === "silent") this.#probeOwnConnectivity(now);
     suspicion.evaluate(now);
   }
 
@@ -384,7 +384,7 @@ export class Detector implements Module {
 
   #clear(address: string, reason: string, now: number): void {
     this.#noteCleared(address, reason, now);
-    this.#end(address);
+    this.#endSuspicion(address);
     const clearedAtMs = this.#clearedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
     remember(this.#clearedAtMs, address, RELAPSE_MS, now);
     if (now - clearedAtMs < RELAPSE_MS) this.#qualityChecks.beginOwn(address, now);
@@ -396,7 +396,11 @@ export class Detector implements Module {
    * must be more than twice the number of members that do not answer us. A full mesh needs no such check, because every
    * receiver of the declaration watches the member itself.
    */
-  #mayBeDeaf(address: string, asked: Iterable<string>, confirming: readonly string[]): boolean {
+  #mayBeIsolatedGroup(
+    address: string,
+    asked: Iterable<string>,
+    confirming: readonly string[],
+  ): boolean {
     if (this.#context.table.liveCount <= FULL_MESH_MEMBERS) return false;
     const unheard = new Set([...asked, ...this.#suspicions.keys()]);
     for (const each of [address, ...confirming]) unheard.delete(each);
@@ -424,7 +428,7 @@ export class Detector implements Module {
     const { table, wallClock, rumorSender, history, counters, outbox } = this.#context;
     counters.failuresDeclared += 1;
     history.add(address, { type: "declared-failed", reason }, now);
-    this.#end(address);
+    this.#endSuspicion(address);
     const entry = table.live(address);
     if (entry === undefined) return;
     const expiresAt = wallClock.expiry(now, entry.isUnproven);
@@ -449,12 +453,12 @@ export class Detector implements Module {
     }
     for (const address of addresses) {
       history.add(address, { type: "out-of-reach" }, now);
-      this.#end(address);
+      this.#endSuspicion(address);
       table.setUnreachable(address, true, "we hear from nobody");
     }
   }
 
-  #end(address: string): void {
+  #endSuspicion(address: string): void {
     this.#suspicions.delete(address);
     this.#context.table.setSuspected(address, false);
   }

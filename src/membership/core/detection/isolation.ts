@@ -64,7 +64,7 @@ export class Isolation {
 
   /** Records that a frame arrived from any peer. Returns true if no frame had arrived for the last two ping periods. */
   onHeard(now: number): boolean {
-    const wasDeaf = this.#heardAtMs < this.#latelyMs(now);
+    const wasDeaf = this.#heardAtMs < this.#recentSinceMs(now);
     this.#heardAtMs = now;
     return wasDeaf;
   }
@@ -76,7 +76,7 @@ export class Isolation {
 
   /** Whether a request or a port probe of ours was answered within the last two ping periods. */
   isProven(now: number): boolean {
-    return Math.max(this.#provenAtMs, this.#portProbedAtMs) >= this.#latelyMs(now);
+    return Math.max(this.#provenAtMs, this.#portProbedAtMs) >= this.#recentSinceMs(now);
   }
 
   /**
@@ -84,7 +84,7 @@ export class Isolation {
    * is closed, the result of any port probe is enough.
    */
   isProvenSince(startedAtMs: number, isPortClosed: boolean, now: number): boolean {
-    const sinceMs = Math.max(this.#latelyMs(now), Math.min(startedAtMs, now - 1));
+    const sinceMs = Math.max(this.#recentSinceMs(now), Math.min(startedAtMs, now - 1));
     if (this.#provenAtMs >= sinceMs) return true;
     return isPortClosed && this.#portProbedAtMs >= sinceMs;
   }
@@ -112,7 +112,7 @@ export class Isolation {
    * Probes a few random members to test our connectivity, preferring linked members. Repeated calls are throttled with
    * a backoff.
    */
-  askOthers(now: number): void {
+  probeOthers(now: number): void {
     const { table, random, probe, timing } = this.#context;
     if (this.isProven(now)) this.#attempts = 0;
     if (now < this.#askAtMs) return;
@@ -136,7 +136,7 @@ export class Isolation {
     return links.readyAddresses().filter((address) => table.get(address)?.isSuspected !== true);
   }
 
-  #latelyMs(now: number): number {
+  #recentSinceMs(now: number): number {
     return now - 2 * this.#context.timing.pingPeriodMs;
   }
 }

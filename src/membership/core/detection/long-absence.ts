@@ -27,7 +27,7 @@ export class LongAbsence implements Module {
    */
   #asked: Map<number, string> | undefined;
   /** The number of links from before the clock jump that have answered a probe since. */
-  #outlasting = 0;
+  #aliveLinkCount = 0;
 
   readonly facts: FactHandlers = {
     "clock-stepped": ({ byMs }, now) => this.onStep(byMs, now),
@@ -56,9 +56,9 @@ export class LongAbsence implements Module {
     if (this.#sleptMs === 0) this.#sleptAtMs = now;
     this.#sleptMs += byMs;
     if (this.#asked !== undefined || !this.isLong(now)) return;
-    const links = [...this.#context.links.values()].filter((link) => this.#isFromBefore(link));
+    const links = [...this.#context.links.values()].filter((link) => this.#predatesClockJump(link));
     this.#asked = new Map(links.map(({ id, address = "" }) => [id, address]));
-    this.#outlasting = 0;
+    this.#aliveLinkCount = 0;
     for (const link of links) this.#probe(link, now);
   }
 
@@ -90,11 +90,11 @@ export class LongAbsence implements Module {
   #isSettled(link: LinkState, answered: number | undefined, now: number): boolean {
     // Only the ack of a probe that was sent after the jump proves that an old link is alive. Any other frame may have
     // been buffered since before the sleep.
-    const isOutlasting = this.#isFromBefore(link) && this.#isAskedSince(link, answered);
-    if (this.#asked === undefined) return isOutlasting || !this.#isFromBefore(link);
-    if (isOutlasting && this.#asked.delete(link.id)) this.#outlasting += 1;
+    const isOutlasting = this.#predatesClockJump(link) && this.#isAskedSince(link, answered);
+    if (this.#asked === undefined) return isOutlasting || !this.#predatesClockJump(link);
+    if (isOutlasting && this.#asked.delete(link.id)) this.#aliveLinkCount += 1;
     const silent = this.#silent(this.#asked);
-    if (this.#outlasting > 0 && this.#outlasting >= silent.length) {
+    if (this.#aliveLinkCount > 0 && this.#aliveLinkCount >= silent.length) {
       // At least half of the old links are alive, so the clock was adjusted and we did not sleep. A minority would not
       // prove that, because their remote ends may have slept along with us.
       this.#sleptMs = 0;
@@ -121,7 +121,7 @@ export class LongAbsence implements Module {
     if (silent.length === 0 || now - this.#sleptAtMs > this.#context.timing.linkTimeoutMs)
       return false;
     const lost = silent.filter((id) => this.#context.links.get(id) === undefined).length;
-    return 2 * lost <= this.#outlasting + silent.length;
+    return 2 * lost <= this.#aliveLinkCount + silent.length;
   }
 
   #probe(link: LinkState, now: number): void {
@@ -132,7 +132,7 @@ export class LongAbsence implements Module {
     return (this.#context.table.get(address)?.record.status ?? "live") !== "live";
   }
 
-  #isFromBefore({ isReady, openedAtMs }: LinkState): boolean {
+  #predatesClockJump({ isReady, openedAtMs }: LinkState): boolean {
     return isReady && openedAtMs <= this.#sleptAtMs;
   }
 

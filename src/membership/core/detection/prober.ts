@@ -58,7 +58,7 @@ export class Prober implements Module {
   probe(address: string, now: number): boolean {
     const { control } = this.#context;
     // During congestion, keep at most one probe in flight to a slow member.
-    if (control.congestion.patienceWith(address) > 0 && this.pending.isProbing(address))
+    if (control.congestion.extraWaitMsFor(address) > 0 && this.pending.isProbing(address))
       return true;
     const link = control.linkTo(address, now);
     if (link !== undefined) this.probeOver(link, address, false, now);
@@ -91,7 +91,7 @@ export class Prober implements Module {
     const { links, control } = this.#context;
     for (const { address, linkId, sentAtMs } of this.pending.takeMissed(now)) {
       const link = links.get(linkId);
-      if (link !== undefined && this.#isOfFormerBoot(link)) {
+      if (link !== undefined && this.#leadsToEarlierProcess(link)) {
         // The link leads to an earlier process of the member, whose host vanished without closing it. Do not count a
         // miss, because the current process never received the probe.
         control.close(link, "its process has ended");
@@ -106,7 +106,7 @@ export class Prober implements Module {
     const { timing, health, newcomers, control } = this.#context;
     const timeoutMs = Math.max(
       timing.probeTimeoutMs * health.factor,
-      control.congestion.patienceWith(address),
+      control.congestion.extraWaitMsFor(address),
     );
     // Give the member that we are joining through more time. When many peers join through it at once, they would
     // otherwise all suspect it and redial it.
@@ -204,7 +204,7 @@ export class Prober implements Module {
   }
 
   /** Whether the link leads to an earlier process of the member than the one in the table. */
-  #isOfFormerBoot({ address, generation, isReady }: LinkState): boolean {
+  #leadsToEarlierProcess({ address, generation, isReady }: LinkState): boolean {
     const record = address === undefined ? undefined : this.#context.table.get(address)?.record;
     return isReady && record !== undefined && generation < record.generation;
   }

@@ -72,7 +72,7 @@ export class QualityChecks {
    * For each recently checked member: the end of the cooldown in which we start no check of our own, and whether it
    * failed the latest check.
    */
-  readonly #rests = new Map<string, { readonly untilMs: number; readonly isLate: boolean }>();
+  readonly #cooldowns = new Map<string, { readonly untilMs: number; readonly isLate: boolean }>();
   /**
    * Members that died while their link quality was in doubt. If one rejoins before the stored time, it is checked again
    * at once.
@@ -87,14 +87,14 @@ export class QualityChecks {
    * Starts a quality check on this peer's own behalf, unless the member is in its cooldown or a joint check is running.
    */
   beginOwn(address: string, now: number): void {
-    const rest = this.#rests.get(address);
+    const rest = this.#cooldowns.get(address);
     if ((rest !== undefined && rest.untilMs > now) || this.#joint.has(address)) return;
     this.#qualityCheckOf(address, now).isOwn = true;
   }
 
   /** True if the member failed a recent quality check, whoever requested it. */
   wasFoundLate(address: string): boolean {
-    return this.#rests.get(address)?.isLate === true;
+    return this.#cooldowns.get(address)?.isLate === true;
   }
 
   /** Runs a quality check for another watcher. */
@@ -149,7 +149,7 @@ export class QualityChecks {
     if (isInDoubt) this.#unsettled.set(address, now + RELAPSE_MS);
     this.#joint.delete(address);
     this.#qualityChecks.delete(address);
-    this.#rests.delete(address);
+    this.#cooldowns.delete(address);
   }
 
   /**
@@ -179,8 +179,8 @@ export class QualityChecks {
       this.#judge(address, joint, now);
       this.#joint.delete(address);
     }
-    for (const [address, { untilMs }] of this.#rests) {
-      if (now >= untilMs) this.#rests.delete(address);
+    for (const [address, { untilMs }] of this.#cooldowns) {
+      if (now >= untilMs) this.#cooldowns.delete(address);
     }
     for (const [address, untilMs] of this.#unsettled) {
       if (now >= untilMs) this.#unsettled.delete(address);
@@ -227,7 +227,7 @@ export class QualityChecks {
   #end(address: string, qualityCheck: QualityCheck, now: number): void {
     this.#qualityChecks.delete(address);
     const isLate = qualityCheck.late >= QUALITY_CHECK_LATE;
-    this.#rests.set(address, { untilMs: now + QUALITY_CHECK_REST_MS, isLate });
+    this.#cooldowns.set(address, { untilMs: now + QUALITY_CHECK_REST_MS, isLate });
     for (const asker of qualityCheck.askers) {
       this.#context.answer(asker, isLate ? "silent" : "reachable", qualityCheck.late);
     }

@@ -85,7 +85,7 @@ export class SilentLinks implements Module {
     } else if (silence.step === "redial") {
       silence.step = "suspect";
       link.missed = Math.max(link.missed, 1);
-      control.openBeside(address, now);
+      control.openSecondLink(address, now);
     } else {
       link.missed += 1;
       if (links.isSuperfluous(link)) control.close(link, "nothing comes over it");

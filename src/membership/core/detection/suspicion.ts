@@ -80,19 +80,19 @@ export class Suspicion {
   /**
    * Since when our own connectivity has been good without interruption. The suspicion timeout counts from this time.
    */
-  #soundSinceMs: number;
+  #connectedSinceMs: number;
   /** The result that each confirming watcher reported. */
   readonly #confirmations = new Map<string, Confirmation>();
   readonly #questions = new Map<string, Question>();
   /** The watchers that did not answer our indirect probe in time. */
-  readonly #unanswering = new Set<string>();
+  readonly #unresponsiveWatchers = new Set<string>();
   #hasAskedAgain = false;
   /** When we start sending indirect probes. Until then, we leave the coordination to another watcher. */
   #askAtMs: number;
   /** When we send indirect probes to all watchers, and not just the first few. */
   #askAllAtMs: number;
   /** When we check the member again. */
-  #lookAtMs: number;
+  #recheckAtMs: number;
   /** Whether we had recent acks from other peers when we last rechecked the member. */
   #wasProven = true;
   /** When enough watchers had first reported the member's port as closed. */
@@ -112,11 +112,11 @@ export class Suspicion {
     this.#record = record;
     this.ownResult = ownResult;
     this.#startedAtMs = now;
-    this.#soundSinceMs = now;
+    this.#connectedSinceMs = now;
     this.#askAtMs = askAtMs;
     // For a closed port, ask all watchers at once, so that the crash is confirmed without delay.
     this.#askAllAtMs = askAtMs + (ownResult === "refused" ? 0 : ASK_ALL_MS);
-    this.#lookAtMs = now + context.timing.probeTimeoutMs;
+    this.#recheckAtMs = now + context.timing.probeTimeoutMs;
   }
 
   /**
@@ -163,7 +163,7 @@ export class Suspicion {
    */
   onHeardAgain(now: number): void {
     this.#startedAtMs = now;
-    this.#soundSinceMs = now;
+    this.#connectedSinceMs = now;
   }
 
   /**
@@ -173,9 +173,9 @@ export class Suspicion {
     this.onHeardAgain(now);
     this.#confirmations.clear();
     this.#questions.clear();
-    this.#unanswering.clear();
+    this.#unresponsiveWatchers.clear();
     this.#refusedAtMs = Number.POSITIVE_INFINITY;
-    this.#lookAtMs = now;
+    this.#recheckAtMs = now;
     this.#askAtMs = now + this.#context.timing.probeTimeoutMs;
     this.#askAllAtMs = this.#askAtMs;
     this.dueAtMs = now;
@@ -184,12 +184,12 @@ export class Suspicion {
   /** Extends the deadlines by the length of a stall. */
   delayBy(durationMs: number): void {
     this.#startedAtMs += durationMs;
-    this.#soundSinceMs += durationMs;
-    this.#lookAtMs += durationMs;
+    this.#connectedSinceMs += durationMs;
+    this.#recheckAtMs += durationMs;
     this.#refusedAtMs += durationMs;
     this.#askAtMs += durationMs;
     this.#askAllAtMs += durationMs;
-    this.dueAtMs = Math.min(this.dueAtMs, this.#lookAtMs);
+    this.dueAtMs = Math.min(this.dueAtMs, this.#recheckAtMs);
     for (const question of this.#questions.values()) question.deadlineMs += durationMs;
   }
 
@@ -198,24 +198,24 @@ export class Suspicion {
    * if it is due.
    */
   evaluate(now: number): void {
-    this.#lookAgain(now);
-    this.#giveUpQuestions(now);
+    this.#recheckMember(now);
+    this.#expireIndirectProbes(now);
     const watchers = this.#context.table.otherWatchersOf(this.#record.address);
     if (now >= this.#askAtMs) this.#ask(watchers, now);
     this.#decide(watchers, now);
     this.dueAtMs = this.#nextAtMs(now);
   }
 
-  #lookAgain(now: number): void {
+  #recheckMember(now: number): void {
     const { isolation, timing, checks, probeAfresh } = this.#context;
     const isProven = isolation.isProven(now);
     const isBack = isProven && !this.#wasProven;
-    if (now < this.#lookAtMs && !isBack) return;
+    if (now < this.#recheckAtMs && !isBack) return;
     // Our connectivity has just returned. Restart the timeout, so that the member is probed again before it is declared
     // failed.
-    if (isBack) this.#soundSinceMs = now;
+    if (isBack) this.#connectedSinceMs = now;
     this.#wasProven = isProven;
-    this.#lookAtMs = now + (isProven ? 1 : UNPROVEN_PAUSE) * timing.probeTimeoutMs;
+    this.#recheckAtMs = now + (isProven ? 1 : UNPROVEN_PAUSE) * timing.probeTimeoutMs;
     // If this peer is overloaded, recheck a closed port with a cheap port probe. Opening a link would also detect a
     // restarted member, but costs too much to do for every recheck.
     if (this.ownResult === "refused" && this.#context.health.score > 1)
@@ -230,12 +230,12 @@ export class Suspicion {
    * Expires the indirect probes that were not answered in time, and starts a reachability check of each unresponsive
    * watcher.
    */
-  #giveUpQuestions(now: number): void {
+  #expireIndirectProbes(now: number): void {
     const { table, checks } = this.#context;
     for (const [watcher, { deadlineMs }] of this.#questions) {
       if (now < deadlineMs) continue;
       this.#questions.delete(watcher);
-      this.#unanswering.add(watcher);
+      this.#unresponsiveWatchers.add(watcher);
       if (table.get(watcher)?.isSuspected !== true) checks.begin(watcher, undefined, now);
     }
   }
@@ -247,7 +247,7 @@ export class Suspicion {
   #ask(watchers: ReadonlySet<string>, now: number): void {
     const { history, timing, health, ask } = this.#context;
     const { address } = this.#record;
-    const asked = [this.#questions, this.#confirmations, this.#unanswering];
+    const asked = [this.#questions, this.#confirmations, this.#unresponsiveWatchers];
     let room = now < this.#askAllAtMs ? FIRST_ASKED - this.#questions.size : watchers.size;
     for (const watcher of watchers) {
       if (room <= 0) return;
@@ -278,10 +278,11 @@ export class Suspicion {
     // declare failures right away. Until enough watchers confirm, it also restarts whenever this peer is found to be at
     // fault.
     const isSound = isolation.isProvenSince(this.#startedAtMs, isRefused, now);
-    if (!isSound) this.#soundSinceMs = now;
-    else if (!isConfirmed) this.#soundSinceMs = Math.max(this.#soundSinceMs, isolation.faultAtMs);
+    if (!isSound) this.#connectedSinceMs = now;
+    else if (!isConfirmed)
+      this.#connectedSinceMs = Math.max(this.#connectedSinceMs, isolation.faultAtMs);
     const waitMs = this.#waitMs(watchers.size, now);
-    this.#decideAtMs = this.#soundSinceMs + waitMs;
+    this.#decideAtMs = this.#connectedSinceMs + waitMs;
     if (!isSound) {
       if (now - this.#startedAtMs >= waitMs) this.#doubtOurselves(watchers, now);
       return;
@@ -307,7 +308,7 @@ export class Suspicion {
    */
   #mayBeDeaf(watchers: ReadonlySet<string>): boolean {
     if (this.ownResult === "refused") return false;
-    const asked = [...watchers, ...this.#unanswering];
+    const asked = [...watchers, ...this.#unresponsiveWatchers];
     return this.#context.mayBeDeaf(this.#record.address, asked, [...this.#confirmations.keys()]);
   }
 
@@ -318,7 +319,8 @@ export class Suspicion {
   #giveSecondChance(): void {
     if (this.#hasAskedAgain) return;
     this.#hasAskedAgain = true;
-    for (const watcher of this.#context.isolation.answering()) this.#unanswering.delete(watcher);
+    for (const watcher of this.#context.isolation.answering())
+      this.#unresponsiveWatchers.delete(watcher);
   }
 
   /**
@@ -337,10 +339,10 @@ export class Suspicion {
    */
   #doubtOurselves(watchers: ReadonlySet<string>, now: number): void {
     const { isolation, setOutOfReach } = this.#context;
-    const isAskedOut = [...watchers].every((watcher) => this.#unanswering.has(watcher));
+    const isAskedOut = [...watchers].every((watcher) => this.#unresponsiveWatchers.has(watcher));
     if (isAskedOut && isolation.isCutOff(now - this.#startedAtMs, now)) {
       setOutOfReach(this.#record.address, now);
-    } else isolation.askOthers(now);
+    } else isolation.probeOthers(now);
   }
 
   /** Returns the suspicion timeout, adjusted for confirmations, local health and congestion. */
@@ -356,7 +358,7 @@ export class Suspicion {
     // During congestion, wait at least the extended probe timeout. All watchers then find a slow member silent, so
     // their agreement proves little.
     const patienceMs =
-      this.ownResult === "silent" ? congestion.patienceWith(this.#record.address) : 0;
+      this.ownResult === "silent" ? congestion.extraWaitMsFor(this.#record.address) : 0;
     return Math.max(waitMs * health.factor, patienceMs);
   }
 
@@ -372,6 +374,6 @@ export class Suspicion {
     const ackedByMs = this.#refusedAtMs + ACK_PATIENCE_MS;
     // Past deadlines need no timer: every later evaluation checks them.
     const stepsMs = [this.#askAtMs, this.#askAllAtMs, this.#decideAtMs, ackedByMs];
-    return Math.min(this.#lookAtMs, ...deadlinesMs, ...stepsMs.filter((atMs) => atMs > now));
+    return Math.min(this.#recheckAtMs, ...deadlinesMs, ...stepsMs.filter((atMs) => atMs > now));
   }
 }

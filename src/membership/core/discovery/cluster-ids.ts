@@ -18,11 +18,11 @@ export class ClusterIds {
    * One of this peer's original ids, which is never evicted, however many ids other members report. Peers that were
    * offline for a while recognise our cluster by it.
    */
-  #lasting: number | undefined;
+  #pinnedId: number | undefined;
 
   constructor(ids: readonly number[]) {
     this.all = ids.slice(0, MAX_FORMER_IDS + 1);
-    this.#lasting = this.all.at(-1);
+    this.#pinnedId = this.all.at(-1);
   }
 
   get isEmpty(): boolean {
@@ -38,13 +38,13 @@ export class ClusterIds {
 
   /**
    * Adds another peer's ids to ours, and returns whether our set changed. If there are too many, the smallest are kept,
-   * so that all peers keep the same ids, apart from `#lasting`. Otherwise peers would endlessly send each other the ids
+   * so that all peers keep the same ids, apart from `#pinnedId`. Otherwise peers would endlessly send each other the ids
    * that the receiver had just evicted.
    */
   merge(theirs: readonly number[]): boolean {
     const all = [...new Set([...this.all, ...theirs])].sort((a, b) => a - b);
-    this.#lasting ??= all.at(-1);
-    const lasting = this.#lasting ?? 0;
+    this.#pinnedId ??= all.at(-1);
+    const lasting = this.#pinnedId ?? 0;
     const smallest = all.slice(0, MAX_FORMER_IDS + 1);
     const kept = smallest.includes(lasting)
       ? smallest

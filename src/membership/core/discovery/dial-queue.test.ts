@@ -45,7 +45,7 @@ describe("an address in the dial queue", () => {
     const queue = dialQueue();
     queue.suggest("a", NOW);
     expect(queue.take(NOW)).toBe("a");
-    queue.endRest("a", NOW);
+    queue.cancelBackoff("a", NOW);
     expect(queue.take(NOW)).toBeUndefined();
     queue.end("a");
     queue.rest("a", BACKOFF, NOW);
@@ -59,7 +59,7 @@ describe("an address in the dial queue", () => {
     queue.rest("a", BACKOFF, NOW);
     queue.suggest("a", NOW);
     expect(queue.waiting).toBe(0);
-    queue.endRest("a", NOW);
+    queue.cancelBackoff("a", NOW);
     queue.suggest("a", NOW);
     expect(queue.take(NOW)).toBe("a");
     queue.end("a");

@@ -10,7 +10,7 @@ import { RateLimit } from "../../../base/core/rate-limit.js";
 import type { BackoffRange } from "../../../base/core/shared-timing.js";
 
 /** The backoff state of an address: its number of consecutive attempts, and when its backoff ends. */
-interface Rest {
+interface AddressBackoff {
   readonly attempts: number;
   readonly untilMs: number;
 }
@@ -31,7 +31,7 @@ export class DialQueue {
    */
   readonly #again = new Set<string>();
   /** The backoff of each address, in the order of their last dials. The oldest is evicted first. */
-  readonly #resting = new Map<string, Rest>();
+  readonly #backoffs = new Map<string, AddressBackoff>();
 
   constructor(limits: Limits, random: Random, now: number) {
     this.#limits = limits;
@@ -59,7 +59,7 @@ export class DialQueue {
    */
   suggest(address: string, now: number): string | undefined {
     if (this.has(address)) return undefined;
-    const rest = this.#resting.get(address);
+    const rest = this.#backoffs.get(address);
     if (rest !== undefined && now < rest.untilMs) return undefined;
     let evicted: string | undefined;
     if (this.#waiting.size >= this.#limits.maxCandidates) {
@@ -98,23 +98,23 @@ export class DialQueue {
 
   /** Starts an address's backoff, which grows with each consecutive attempt. */
   rest(address: string, range: BackoffRange, now: number): void {
-    const last = this.#resting.get(address);
+    const last = this.#backoffs.get(address);
     // Reset the attempt count if the last backoff ended more than `maxMs` ago.
     const isInARow = last !== undefined && now <= last.untilMs + range.maxMs;
     const attempts = isInARow ? last.attempts + 1 : 1;
     const untilMs = now + backoffMs(attempts, range, this.#random);
     // Remember twice as many backoffs as the queue holds addresses. Otherwise a flood of addresses would evict the
     // backoffs of failed dials.
-    setLatest(this.#resting, address, { attempts, untilMs }, 2 * this.#limits.maxCandidates);
+    setLatest(this.#backoffs, address, { attempts, untilMs }, 2 * this.#limits.maxCandidates);
   }
 
   /**
    * Cancels an address's backoff, because a peer may just have started there. The attempt count is kept, and a dial in
    * flight is repeated.
    */
-  endRest(address: string, now: number): void {
-    const rest = this.#resting.get(address);
-    if (rest !== undefined) this.#resting.set(address, { ...rest, untilMs: now });
+  cancelBackoff(address: string, now: number): void {
+    const rest = this.#backoffs.get(address);
+    if (rest !== undefined) this.#backoffs.set(address, { ...rest, untilMs: now });
     if (this.#underWay.has(address)) this.#again.add(address);
   }
 
@@ -128,6 +128,6 @@ export class DialQueue {
   forget(address: string): void {
     this.#again.delete(address);
     this.#waiting.delete(address);
-    this.#resting.delete(address);
+    this.#backoffs.delete(address);
   }
 }

@@ -75,7 +75,8 @@ export class SeedDials {
   /** Adds a seed and dials it at once. Returns false if there are too many seeds. */
   add(seed: string, now: number): boolean {
     if (!this.#context.schedule.add(seed, now)) return false;
-    if (this.#context.hasYielded()) this.#tell({ type: "seed-failed", seed, reason: YIELDED });
+    if (this.#context.hasYielded())
+      this.#emitOutcome({ type: "seed-failed", seed, reason: YIELDED });
     else this.onTimeout(now);
     return true;
   }
@@ -105,7 +106,7 @@ export class SeedDials {
     if (addresses.length > 0) return this.#onAddresses(input.seed, addresses, now);
     // Forget the seed's old addresses. A peer that later takes over one of them must not be treated as a seed.
     schedule.setAddresses(input.seed, []);
-    this.#tell(this.#failed(input.seed, input, now));
+    this.#emitOutcome(this.#failed(input.seed, input, now));
   }
 
   /**
@@ -149,7 +150,7 @@ export class SeedDials {
 
   #endDial(outcome: SeedOutcome | undefined, now: number): void {
     this.#context.schedule.endDial();
-    this.#tell(outcome);
+    this.#emitOutcome(outcome);
     this.#dial(now);
   }
 
@@ -161,7 +162,7 @@ export class SeedDials {
     schedule.setAddresses(seed, addresses);
     const others = addresses.filter((address) => address !== this.#context.address);
     if (others.length < addresses.length) schedule.onFound(seed, this.#context.address, "self");
-    if (others.length === 0) return this.#tell(this.#answered(seed, now));
+    if (others.length === 0) return this.#emitOutcome(this.#answered(seed, now));
     schedule.onResolved(seed, others);
     this.#dial(now);
   }
@@ -179,7 +180,7 @@ export class SeedDials {
       }
       schedule.endDial();
       schedule.onFound(next.seed, next.address, "other");
-      this.#tell(this.#answered(next.seed, now));
+      this.#emitOutcome(this.#answered(next.seed, now));
     }
   }
 
@@ -199,7 +200,7 @@ export class SeedDials {
     return { ...outcome, reason: withLikelyCause(outcome.reason), cause: ownCause };
   }
 
-  #tell(outcome: SeedOutcome | undefined): void {
+  #emitOutcome(outcome: SeedOutcome | undefined): void {
     const { schedule, emit } = this.#context;
     if (outcome !== undefined) emit({ ...outcome, findings: schedule.findingsOf(outcome.seed) });
   }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { LEGACY_VERSION_END } from "../../../base/core/legacy-versions.js";
 import { GENERATION_EPOCH_MS, MAX_GENERATION_LEAD_MS } from "../../../base/core/own-record.js";
-import { beginningOf, keptMembers, type Snapshot } from "./snapshot.js";
+import { initialStateOf, keptMembers, type Snapshot } from "./snapshot.js";
 
 const CLOCK_MS = GENERATION_EPOCH_MS + 1_000_000;
 /** The initial version that a peer derives from a clock as early as `CLOCK_MS`. */
@@ -21,30 +21,30 @@ describe("beginningOf", () => {
       version: VERSION,
       formerMembers: [],
     };
-    expect(beginningOf(undefined, CLOCK_MS)).toEqual(beginning);
+    expect(initialStateOf(undefined, CLOCK_MS)).toEqual(beginning);
   });
 
   test("uses the clock if it is ahead of the snapshot, and restores the members", () => {
     const formerMembers = KEPT.members;
     const beginning = { generation: 1_000_000, wallMs: 1_000_000, version: VERSION, formerMembers };
-    expect(beginningOf(KEPT, CLOCK_MS)).toEqual(beginning);
+    expect(initialStateOf(KEPT, CLOCK_MS)).toEqual(beginning);
   });
 
   test("uses the snapshot's save time if the clock is behind it", () => {
     const kept = { ...KEPT, savedAt: 1_000_001 };
-    expect(beginningOf(kept, CLOCK_MS).generation).toBe(1_000_001);
+    expect(initialStateOf(kept, CLOCK_MS).generation).toBe(1_000_001);
   });
 
   test("picks a generation above the saved generation, even if the clock is not above it", () => {
     const kept = { ...KEPT, generation: 1_000_000, savedAt: 999_999 };
-    expect(beginningOf(kept, CLOCK_MS).generation).toBe(1_000_001);
+    expect(initialStateOf(kept, CLOCK_MS).generation).toBe(1_000_001);
   });
 
   test("does not advance the wall clock to a saved generation that is ahead of it, even over repeated restarts", () => {
     let kept: Snapshot = { ...KEPT, savedAt: 1_000_000 };
     for (let boot = 1; boot <= 5; boot += 1) {
       const generation = kept.savedAt + MAX_GENERATION_LEAD_MS - 1;
-      const { wallMs, ...beginning } = beginningOf({ ...kept, generation }, CLOCK_MS);
+      const { wallMs, ...beginning } = initialStateOf({ ...kept, generation }, CLOCK_MS);
       expect(wallMs).toBe(1_000_000);
       expect(beginning.generation).toBe(1_000_000 + MAX_GENERATION_LEAD_MS);
       kept = { ...kept, savedAt: wallMs };
@@ -53,15 +53,15 @@ describe("beginningOf", () => {
 
   test("ignores a saved generation that is too far ahead to be accepted", () => {
     const kept = { ...KEPT, generation: 1_000_000 + MAX_GENERATION_LEAD_MS };
-    expect(beginningOf(kept, CLOCK_MS).generation).toBe(1_000_000);
+    expect(initialStateOf(kept, CLOCK_MS).generation).toBe(1_000_000);
   });
 
   test("starts above the saved version, capped at the highest version that other peers accept", () => {
-    expect(beginningOf({ ...KEPT, version: VERSION }, CLOCK_MS).version).toBe(VERSION + 1);
+    expect(initialStateOf({ ...KEPT, version: VERSION }, CLOCK_MS).version).toBe(VERSION + 1);
     const most = 2 ** 30 - 1;
-    expect(beginningOf({ ...KEPT, version: most - 1 }, CLOCK_MS).version).toBe(most);
-    expect(beginningOf({ ...KEPT, version: most }, CLOCK_MS).version).toBe(most);
-    expect(beginningOf({ ...KEPT, version: most + 1 }, CLOCK_MS).version).toBe(most);
+    expect(initialStateOf({ ...KEPT, version: most - 1 }, CLOCK_MS).version).toBe(most);
+    expect(initialStateOf({ ...KEPT, version: most }, CLOCK_MS).version).toBe(most);
+    expect(initialStateOf({ ...KEPT, version: most + 1 }, CLOCK_MS).version).toBe(most);
   });
 });
 

@@ -28,7 +28,7 @@ export interface Snapshot {
 }
 
 /** The initial state of a process instance. */
-export interface Beginning {
+export interface InitialState {
   readonly generation: number;
   /**
    * The wall-clock time at which this process instance starts, in milliseconds since 2024. The generation may be ahead
@@ -53,7 +53,7 @@ const HIGHEST_VERSION = 2 ** 30 - 1;
  * wall-clock time. Otherwise a peer that forced an earlier instance's generation up would set the clock of all later
  * instances.
  */
-export function beginningOf(snapshot: Snapshot | undefined, wallClockMs: number): Beginning {
+export function initialStateOf(snapshot: Snapshot | undefined, wallClockMs: number): InitialState {
   const generation = startGeneration(wallClockMs);
   const version = startVersion(wallClockMs);
   if (snapshot === undefined) return { generation, wallMs: generation, version, formerMembers: [] };

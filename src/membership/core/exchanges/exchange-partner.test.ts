@@ -57,15 +57,17 @@ test("a neighbour that does not ack its scheduled probe becomes eligible for the
   const made = contacts();
   for (const address of OTHERS)
     made.onExchanged(address, address === FIRST ? 1_000 : 5_000, PERIOD_MS, START_MS);
-  expect(made.untouchedNeighbour("without-turn", START_MS)).toBeUndefined();
+  expect(made.leastRecentNeighbour("without-turn", START_MS)).toBeUndefined();
   made.takeTurns(START_MS + 1_000);
-  expect(made.untouchedNeighbour("without-turn", START_MS + 2_000)).toBe(FIRST);
+  expect(made.leastRecentNeighbour("without-turn", START_MS + 2_000)).toBe(FIRST);
 });
 
 test("picks at random among the non-neighbours that have never been contacted", () => {
   const { table, prober, massJoin } = loneParts();
   const exchangePartner = new ExchangePartner(table, prober.pending, massJoin);
   for (let index = 2; index < 60; index += 1) table.merge(nativeRecord(addressOf(index)));
-  const chosen = [0, 0.25, 0.5].map((chance) => exchangePartner.untouchedFar(() => chance));
+  const chosen = [0, 0.25, 0.5].map((chance) =>
+    exchangePartner.leastRecentNonNeighbour(() => chance),
+  );
   expect(new Set(chosen).size).toBe(3);
 });

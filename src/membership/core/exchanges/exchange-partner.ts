@@ -3,7 +3,7 @@
 // non-neighbours, are picked by the legacy rule: least recently contacted first.
 
 import { hashText } from "../../../base/core/fingerprint.js";
-import { TURN_PERIODS } from "../../../base/core/native-timing.js";
+import { PROBE_INTERVAL_PERIODS } from "../../../base/core/native-timing.js";
 import { type Random, randomIndex } from "../../../base/core/random.js";
 import type { PendingProbes } from "../detection/pending-probes.js";
 import type { MassJoin } from "../overlay/mass-join.js";
@@ -44,7 +44,7 @@ export class ExchangePartner {
     const watchers = [...this.#table.neighbours()];
     const rank = watchers.indexOf(watcher);
     if (rank < 0) return undefined;
-    const turnMs = TURN_PERIODS * pingPeriodMs;
+    const turnMs = PROBE_INTERVAL_PERIODS * pingPeriodMs;
     const roundMs = watchers.length * turnMs;
     // The hash keeps peers that share a clock from being probed at the same instant.
     const sinceMs = now + (hashText(this.#table.own.address, 0) >>> 0) + rank * turnMs;
@@ -64,7 +64,7 @@ export class ExchangePartner {
     const neighbours = this.#table.neighbours();
     if (!neighbours.has(address)) return;
     const periods = turnInMs === undefined ? neighbours.size : turnInMs / pingPeriodMs;
-    const bounded = Math.min(Math.max(1, periods), 2 * RING_COUNT * TURN_PERIODS);
+    const bounded = Math.min(Math.max(1, periods), 2 * RING_COUNT * PROBE_INTERVAL_PERIODS);
     this.#turns.set(address, now + bounded * pingPeriodMs);
   }
 
@@ -97,8 +97,8 @@ export class ExchangePartner {
   }
 
   /** The least recently contacted neighbour, among all neighbours or only those that have assigned us no probe slot. */
-  untouchedNeighbour(among: "all" | "without-turn", now: number): string | undefined {
-    return this.#longestUntouched(this.#table.neighbours(), (address) => {
+  leastRecentNeighbour(among: "all" | "without-turn", now: number): string | undefined {
+    return this.#leastRecentlyContacted(this.#table.neighbours(), (address) => {
       const hasTurn = among === "without-turn" && this.#turns.has(address);
       const isSkipped = hasTurn || this.#massJoin.awaitsDial(address, now);
       return isSkipped ? Number.POSITIVE_INFINITY : this.#contactMs(address);
@@ -110,10 +110,10 @@ export class ExchangePartner {
   }
 
   /** The least recently contacted non-neighbour. Picking it ensures that every pair of members eventually exchanges. */
-  untouchedFar(random: Random): string | undefined {
+  leastRecentNonNeighbour(random: Random): string | undefined {
     // Start at a random member, so that peers do not all dial the uncontacted ones in the same order.
     const others = this.#farFrom(randomIndex(this.#table.liveCount, random));
-    return this.#longestUntouched(others, (address) => this.#contactMs(address));
+    return this.#leastRecentlyContacted(others, (address) => this.#contactMs(address));
   }
 
   /** Yields the live non-neighbours from index `start`, wrapping around. It is lazy, because there may be thousands. */
@@ -140,7 +140,7 @@ export class ExchangePartner {
     }
   }
 
-  #longestUntouched(
+  #leastRecentlyContacted(
     addresses: Iterable<string>,
     latest: (address: string) => number,
   ): string | undefined {

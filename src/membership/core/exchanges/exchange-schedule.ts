@@ -61,8 +61,8 @@ export class ExchangeSchedule implements Module {
     if (massJoin.postponedUntilMs(now) !== undefined) return;
     this.#periods += 1;
     const isFar = this.#periods % FAR_EXCHANGE_PERIODS === 0;
-    const far = isFar ? exchangePartner.untouchedFar(random) : undefined;
-    const address = far ?? exchangePartner.untouchedNeighbour("without-turn", now);
+    const far = isFar ? exchangePartner.leastRecentNonNeighbour(random) : undefined;
+    const address = far ?? exchangePartner.leastRecentNeighbour("without-turn", now);
     if (address === undefined) return;
     if (far !== undefined) exchangePartner.touch(far, now);
     exchanges.begin(address, now);
@@ -89,7 +89,7 @@ export class ExchangeSchedule implements Module {
     const isLast = 2 * waitMs >= timing.pingPeriodMs;
     const atMs = isLast ? Number.POSITIVE_INFINITY : now + 2 * waitMs;
     this.#catchUp = { atMs, waitMs: 2 * waitMs };
-    const address = exchangePartner.untouchedNeighbour("all", now);
+    const address = exchangePartner.leastRecentNeighbour("all", now);
     if (address !== undefined) exchanges.begin(address, now);
   }
 }

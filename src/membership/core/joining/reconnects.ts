@@ -39,7 +39,7 @@ export class Reconnects implements Module {
   constructor(context: ReconnectsContext, now: number) {
     this.#context = context;
     this.#atMs = now + context.random() * context.timing.reconnectPeriodMs;
-    this.#seekFormer(now);
+    this.#dialFormerMembers(now);
   }
 
   nextAtMs(now: number): number {
@@ -76,7 +76,7 @@ export class Reconnects implements Module {
     if (failed.length > RECENTLY_LOST) {
       for (const recent of this.#watchedOf(this.#recentlyLost(failed))) dials.suggest(recent, now);
     }
-    this.#seekFormer(now);
+    this.#dialFormerMembers(now);
   }
 
   /** The failed members that we would watch if they came back. */
@@ -117,7 +117,7 @@ export class Reconnects implements Module {
     }
   }
 
-  #seekFormer(now: number): void {
+  #dialFormerMembers(now: number): void {
     const { table, former, dials, random } = this.#context;
     for (const address of former.take(table.liveCount <= 1, random, now)) {
       if (address !== table.own.address && !table.live(address)) dials.suggest(address, now);

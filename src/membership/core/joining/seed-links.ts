@@ -20,16 +20,16 @@ export class SeedLinks implements Module {
   readonly #context: SeedLinksContext;
 
   readonly frames: FrameHandlers = {
-    symbols: (link, _, now) => this.#onHeard(link, now),
-    records: (link, _, now) => this.#onHeard(link, now),
+    symbols: (link, _, now) => this.#markAnsweredIfDone(link, now),
+    records: (link, _, now) => this.#markAnsweredIfDone(link, now),
   };
 
   readonly facts: FactHandlers = {
-    linked: ({ link }, now) => this.#onHeard(link, now),
-    "probe-answered": ({ link }, now) => this.#onHeard(link, now),
+    linked: ({ link }, now) => this.#markAnsweredIfDone(link, now),
+    "probe-answered": ({ link }, now) => this.#markAnsweredIfDone(link, now),
     // A seed that sent a hello and then nothing still counts as answered.
     period: (_, now) => {
-      for (const link of this.#context.links.values()) this.#onHeard(link, now);
+      for (const link of this.#context.links.values()) this.#markAnsweredIfDone(link, now);
     },
     "dial-ended": (ended, now) => this.#onDialEnded(ended, now),
     "member-changed": ({ change: { address, wasListed, isListed } }, now) => {
@@ -65,7 +65,7 @@ export class SeedLinks implements Module {
   /**
    * Marks a seed as answered once the exchange with it has completed, because by then the seed is in our member list.
    */
-  #onHeard(link: LinkState, now: number): void {
+  #markAnsweredIfDone(link: LinkState, now: number): void {
     if (link.purpose?.type !== "seed" || !link.isReady) return;
     const { prober, exchanges, control } = this.#context;
     if (!prober.pending.isProbingOn(link.id) && !exchanges.isBusy(link, now)) control.serve(link);

@@ -54,7 +54,7 @@ export class Congestion {
    * After a stall, our own machine may be the overloaded one, so we dial sparingly until this time or until an ack
    * arrives promptly.
    */
-  #waryUntilMs = Number.NEGATIVE_INFINITY;
+  #throttleDialsUntilMs = Number.NEGATIVE_INFINITY;
   #catchesUpUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: ModuleContext<"table" | "links" | "peerStatistics">) {
@@ -79,14 +79,14 @@ export class Congestion {
     if (this.#slow.size < SLOW_MEMBERS) return false;
     // If we were declared failed without having stalled, our own network connection is bad. Treating that as congestion
     // would hide it.
-    return !this.#context.table.isDeclaredFailed || Number.isFinite(this.#waryUntilMs);
+    return !this.#context.table.isDeclaredFailed || Number.isFinite(this.#throttleDialsUntilMs);
   }
 
   /**
    * How long to keep waiting for a silent member because it may only be slow, in milliseconds. Returns 0 for a member
    * that has shown no sign of overload.
    */
-  patienceWith(address: string): number {
+  extraWaitMsFor(address: string): number {
     // A member that is slowly recovering from a failure gets extra time even without general congestion. Otherwise its
     // backlog would get it declared failed again.
     const isOverloaded = this.isSeen
@@ -135,7 +135,7 @@ export class Congestion {
     // A dial that has been pending for longer than we wait for slow members probably leads to a paused member, and must
     // not block other dials.
     const sinceMs = now - (this.isSeen ? this.#patienceMs : LATE_ACK_MS);
-    const isSparing = this.isSeen || now < this.#waryUntilMs;
+    const isSparing = this.isSeen || now < this.#throttleDialsUntilMs;
     if (isSparing && this.#dialsSince(sinceMs) > 0) return againAtMs;
     const isStrained = now - this.#shortDelayAtMs < STRAINED_MS;
     if (isStrained && this.#dialsSince(sinceMs) >= STRAINED_DIALS) return againAtMs;
@@ -175,7 +175,7 @@ export class Congestion {
   onAnswer(address: string, tookMs: number, now: number): void {
     const { table, timing, limits } = this.#context;
     if (tookMs <= timing.probeTimeoutMs) {
-      this.#waryUntilMs = Number.NEGATIVE_INFINITY;
+      this.#throttleDialsUntilMs = Number.NEGATIVE_INFINITY;
       // Clear only this member. If all peers resumed all their dials at once, the overload would return.
       this.#slow.delete(address);
       return;
@@ -198,7 +198,7 @@ export class Congestion {
     const { probeTimeoutMs, linkTimeoutMs } = this.#context.timing;
     this.#longDelayAtMs += durationMs;
     for (const answer of this.#slow.values()) answer.atMs += durationMs;
-    if (durationMs > probeTimeoutMs) this.#waryUntilMs = now + LATE_ACK_MS;
+    if (durationMs > probeTimeoutMs) this.#throttleDialsUntilMs = now + LATE_ACK_MS;
     if (durationMs >= linkTimeoutMs) this.#catchesUpUntilMs = now + probeTimeoutMs;
   }
 

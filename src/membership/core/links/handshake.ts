@@ -2,7 +2,7 @@
 
 import { ECHO } from "../../../base/core/errors.js";
 import type { Hello } from "./frames.js";
-import { helloFault } from "./hello-validation.js";
+import { helloRejectionReason } from "./hello-validation.js";
 import type { LinkControl } from "./link-control.js";
 import type { LinkState } from "./link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./module.js";
@@ -34,7 +34,7 @@ export class Handshake implements Module {
 
   #onHello(link: LinkState, hello: Hello, now: number): void {
     const { identity, links, control, outbox } = this.#context;
-    const fault = helloFault(hello, identity.cluster);
+    const fault = helloRejectionReason(hello, identity.cluster);
     if (fault !== undefined) return control.refuse(link, fault);
     const { address, generation } = hello;
     const isOurs = hello.process === identity.process;
@@ -49,7 +49,7 @@ export class Handshake implements Module {
       return outbox.report({ type: "own-address-claimed", link, hello, isOurs });
     }
     const isFirst = !link.isReady;
-    if (!this.#isOfOneCluster(link, hello, now)) return;
+    if (!this.#acceptCluster(link, hello, now)) return;
     link.isForJoining = link.isMerging || hello.isMerging;
     links.setReady(link, address, generation);
     control.closeBefore(address, generation);
@@ -91,7 +91,7 @@ export class Handshake implements Module {
    * Returns whether the other side belongs to our cluster, or is merging with it now. If not, refuses the link with a
    * reason.
    */
-  #isOfOneCluster(link: LinkState, hello: Hello, now: number): boolean {
+  #acceptCluster(link: LinkState, hello: Hello, now: number): boolean {
     const { clusterIds, isMerging, process } = hello;
     // The sender runs a release without cluster ids.
     if (process === 0) return true;
@@ -154,7 +154,7 @@ export class Handshake implements Module {
    */
   #dialUnclassed(now: number): void {
     const { capabilities, control, links } = this.#context;
-    for (const address of capabilities.takeUnclassed()) {
+    for (const address of capabilities.takeUnknown()) {
       const link = links.to(address) ?? control.openOther(address, now);
       if (link?.capabilities !== undefined) capabilities.onHello(address, link.capabilities);
       else if (link?.openedAtMs === now) link.usedAtMs = Number.NEGATIVE_INFINITY;

@@ -7,7 +7,7 @@ import type { Hello } from "./frames.js";
 export const PROTOCOL_VERSION = 1;
 
 /** Returns the reason for refusing a peer that sent this hello, or undefined if the hello is acceptable. */
-export function helloFault(hello: Hello, ownCluster: string): string | undefined {
+export function helloRejectionReason(hello: Hello, ownCluster: string): string | undefined {
   const { cluster, minVersion, maxVersion, address } = hello;
   if (cluster !== ownCluster) {
     return `this is cluster "${ownCluster}" and not "${cluster}": check the option cluster of both peers`;

@@ -14,9 +14,9 @@ import {
 test("a second link is opened only after the first missed an answer", () => {
   const parts = loneParts();
   const link = linkedMember(parts, ALICE);
-  expect(parts.control.openBeside(ALICE, 0)).toBeUndefined();
+  expect(parts.control.openSecondLink(ALICE, 0)).toBeUndefined();
   link.missed = 1;
-  expect(parts.control.openBeside(ALICE, 0)).toBeDefined();
+  expect(parts.control.openSecondLink(ALICE, 0)).toBeDefined();
 });
 
 test("holds back probes on a silent link, and sends only the unexpired ones when a frame arrives on it", () => {
@@ -69,9 +69,9 @@ test("during congestion, waits longer for a member that has recently refuted a f
   const { congestion } = parts.control;
   linkedMember(parts, BOB);
   for (const address of [ALICE, "10.0.0.99:7946"]) congestion.onAnswer(address, 3_000, 0);
-  expect(congestion.patienceWith(BOB)).toBe(0);
+  expect(congestion.extraWaitMsFor(BOB)).toBe(0);
   parts.table.merge(forged(BOB, { incarnation: 1 }));
-  expect(congestion.patienceWith(BOB)).toBe(18_000);
+  expect(congestion.extraWaitMsFor(BOB)).toBe(18_000);
 });
 
 test("every stalled link to a failed member is closed, so that its backlog never arrives", () => {

@@ -25,7 +25,7 @@ export type LinkControlContext = ModuleContext<
 >;
 
 /** A request frame that is held back until its silent link receives a frame again. */
-interface HeldQuestion {
+interface DeferredRequest {
   readonly frame: Frame;
   readonly untilMs: number;
 }
@@ -36,7 +36,7 @@ export class LinkControl implements Module {
   readonly congestion: Congestion;
   readonly #context: LinkControlContext;
   readonly #requestRates: RequestRates;
-  readonly #heldQuestions = new Map<LinkState, HeldQuestion[]>();
+  readonly #deferredRequests = new Map<LinkState, DeferredRequest[]>();
 
   readonly frames: FrameHandlers = {
     goodbye: (link, { reason }) => {
@@ -57,8 +57,8 @@ export class LinkControl implements Module {
       this.#closeIdle(now);
     },
     heard: ({ link }, now) => {
-      if (this.#heldQuestions.size === 0) return;
-      for (const { frame } of this.#takeQuestions(link, now)) this.send(link, frame);
+      if (this.#deferredRequests.size === 0) return;
+      for (const { frame } of this.#takeDeferredRequests(link, now)) this.send(link, frame);
     },
     stalled: ({ durationMs }, now) => this.congestion.onStall(durationMs, now),
     "member-changed": ({ change }) => this.#onMemberChanged(change),
@@ -101,8 +101,8 @@ export class LinkControl implements Module {
     if (purpose.type === "dialect" && !purpose.isRemembered) return true;
     // Groups that restart separately from snapshots without cluster ids each generate their own id, and must still be
     // able to merge.
-    if (identity.isMemoryWithoutIds && former.has(address)) return true;
-    return identity.clusterIds.isEmpty && (table.liveCount > 1 || identity.isMemoryWithoutIds);
+    if (identity.isSnapshotWithoutIds && former.has(address)) return true;
+    return identity.clusterIds.isEmpty && (table.liveCount > 1 || identity.isSnapshotWithoutIds);
   }
 
   hello({ isMerging }: LinkState, now: number): Hello {
@@ -155,7 +155,7 @@ export class LinkControl implements Module {
   }
 
   /** Opens a second link to a member whose current link has missed an answer. */
-  openBeside(address: string, now: number): LinkState | undefined {
+  openSecondLink(address: string, now: number): LinkState | undefined {
     const { links } = this.#context;
     const held = links.to(address);
     const isInDoubt = held?.isReady === true && held.missed > 0 && !links.isOpening(address);
@@ -198,12 +198,12 @@ export class LinkControl implements Module {
     const isSilent = link.missed > 0 || (!link.isReady && now > link.openedAtMs);
     if (!isSilent) return this.send(link, frame);
     const question = { frame, untilMs: now + timeoutMs };
-    this.#heldQuestions.set(link, [...this.#takeQuestions(link, now), question]);
+    this.#deferredRequests.set(link, [...this.#takeDeferredRequests(link, now), question]);
   }
 
-  #takeQuestions(link: LinkState, now: number): HeldQuestion[] {
-    const held = this.#heldQuestions.get(link) ?? [];
-    this.#heldQuestions.delete(link);
+  #takeDeferredRequests(link: LinkState, now: number): DeferredRequest[] {
+    const held = this.#deferredRequests.get(link) ?? [];
+    this.#deferredRequests.delete(link);
     return held.filter(({ untilMs }) => now < untilMs);
   }
 
@@ -318,7 +318,7 @@ export class LinkControl implements Module {
     const { links, outbox } = this.#context;
     links.delete(link.id);
     this.#requestRates.delete(link.id);
-    this.#heldQuestions.delete(link);
+    this.#deferredRequests.delete(link);
     this.congestion.onDialEnded(link);
     if (link.isReady) outbox.emit({ type: "link-over", linkId: link.id });
     const isLast = links.to(link.address ?? "") === undefined;

@@ -3,8 +3,8 @@
 import { describe, expect, test } from "vitest";
 import { type ForgedPeer, forged, LoneNode } from "../../../../test/support/lone-node.js";
 import { addressOf } from "../../../../test/support/native-records.js";
-import { LINKS_TOLD_PERIOD_MS } from "../../../base/core/native-timing.js";
-import { MAX_LINK_INQUIRIES, MAX_LINKS_TOLD } from "./link-inquiries.js";
+import { LINKS_ANSWER_INTERVAL_MS } from "../../../base/core/native-timing.js";
+import { MAX_LINK_INQUIRIES, MAX_LINKS_REPORTED } from "./link-inquiries.js";
 
 const TIMEOUT_MS = 5_000;
 const LINK = {
@@ -52,7 +52,7 @@ describe("a peer that receives an inquiry", () => {
     const addresses = answersTo(one)[0]?.links.map(({ address }) => address);
     expect(addresses).toEqual(peers.map(({ address }) => address));
 
-    lone.advance(LINKS_TOLD_PERIOD_MS - 1);
+    lone.advance(LINKS_ANSWER_INTERVAL_MS - 1);
     one?.sends({ type: "links-request", seq: 10 });
     expect(lone.rejected("frame-too-often")).toBe(2);
     lone.advance(1);
@@ -61,10 +61,10 @@ describe("a peer that receives an inquiry", () => {
   });
 
   test("reports its neighbours first if it has too many links", () => {
-    const { lone, peers } = linkedTo(MAX_LINKS_TOLD + 50);
+    const { lone, peers } = linkedTo(MAX_LINKS_REPORTED + 50);
     peers[0]?.sends({ type: "links-request", seq: 7 });
     const told = answersTo(peers[0])[0]?.links ?? [];
-    expect(told).toHaveLength(MAX_LINKS_TOLD);
+    expect(told).toHaveLength(MAX_LINKS_REPORTED);
     const neighbours = new Set(lone.core.neighbours.keys());
     const first = told.slice(0, neighbours.size);
     expect(new Set(first.map(({ address }) => address))).toEqual(neighbours);
@@ -97,7 +97,7 @@ describe("a peer that sends inquiries", () => {
     ask(lone, 1, one?.address ?? "");
     one?.sends({ type: "links", seq: questionsTo(one)[0] ?? 0, links: [] });
     ask(lone, 2, one?.address ?? "");
-    lone.advance(LINKS_TOLD_PERIOD_MS);
+    lone.advance(LINKS_ANSWER_INTERVAL_MS);
     expect(questionsTo(one)).toHaveLength(1);
     lone.advance(1_000);
     expect(questionsTo(one)).toHaveLength(2);

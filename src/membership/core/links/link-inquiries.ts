@@ -1,7 +1,10 @@
 // Asks other peers for their links, and reports ours. Inquiries run only on demand, a few at a time; a link
 // that was opened only for an inquiry is closed afterwards.
 
-import { LINKS_ASKED_PERIOD_MS, LINKS_TOLD_PERIOD_MS } from "../../../base/core/native-timing.js";
+import {
+  LINKS_ANSWER_INTERVAL_MS,
+  LINKS_REQUEST_INTERVAL_MS,
+} from "../../../base/core/native-timing.js";
 import { RateLimit } from "../../../base/core/rate-limit.js";
 import type { Links, LinksRequest } from "./frames.js";
 import type { LinkControl } from "./link-control.js";
@@ -14,7 +17,7 @@ export const MAX_LINK_INQUIRIES = 16;
 /** The rate and burst of links opened for inquiries. */
 const INQUIRY_LINKS_PER_SECOND = 20;
 /** Maximum number of links in one answer. Links to neighbours come first. */
-export const MAX_LINKS_TOLD = 256;
+export const MAX_LINKS_REPORTED = 256;
 
 export interface LinkInquiriesContext extends ModuleContext<"table" | "links" | "peerStatistics"> {
   readonly control: LinkControl;
@@ -43,7 +46,7 @@ export class LinkInquiries implements Module {
   readonly #rate: RateLimit;
   /** The pending inquiries, by address. Each member has at most one. */
   readonly #inquiries = new Map<string, Inquiry>();
-  #turnAtMs = Number.POSITIVE_INFINITY;
+  #nextSendAtMs = Number.POSITIVE_INFINITY;
   #lastSeq = 0;
 
   readonly frames: FrameHandlers = {
@@ -69,20 +72,20 @@ export class LinkInquiries implements Module {
     };
     inquiry.deadlines.set(id, now + timeoutMs);
     this.#inquiries.set(address, inquiry);
-    this.#takeTurns(now);
+    this.#sendQueued(now);
   }
 
   /** Answers another peer's inquiry. */
   #onRequest(link: LinkState, { seq }: LinksRequest, now: number): void {
     const { table, links, peerStatistics, rejections, control } = this.#context;
-    if (now - link.linksToldAtMs < LINKS_TOLD_PERIOD_MS) {
+    if (now - link.linksReportedAtMs < LINKS_ANSWER_INTERVAL_MS) {
       rejections.add("frame-too-often", link.address ?? "");
       return;
     }
-    link.linksToldAtMs = now;
+    link.linksReportedAtMs = now;
     const details = linkDetails(links, table, peerStatistics, now);
     const told = details.toSorted((a, b) => Number(b.isNeighbour) - Number(a.isNeighbour));
-    control.send(link, { type: "links", seq, links: told.slice(0, MAX_LINKS_TOLD) });
+    control.send(link, { type: "links", seq, links: told.slice(0, MAX_LINKS_REPORTED) });
   }
 
   /** Handles the answer to our inquiry. */
@@ -92,7 +95,7 @@ export class LinkInquiries implements Module {
     for (const id of inquiry.deadlines.keys())
       this.#context.outbox.emit({ type: "links-told", id, links });
     this.#end(inquiry);
-    this.#takeTurns(now);
+    this.#sendQueued(now);
   }
 
   /** Fails the inquiries on a link that has ended. */
@@ -102,7 +105,7 @@ export class LinkInquiries implements Module {
       this.#inquiries.delete(inquiry.address);
       this.#fail(inquiry, reason);
     }
-    this.#turnAtMs = Math.min(this.#turnAtMs, now);
+    this.#nextSendAtMs = Math.min(this.#nextSendAtMs, now);
   }
 
   onTimeout(now: number): void {
@@ -114,12 +117,12 @@ export class LinkInquiries implements Module {
       }
       if (inquiry.deadlines.size === 0) this.#end(inquiry);
     }
-    if (this.#inquiries.size > 0) this.#takeTurns(now);
+    if (this.#inquiries.size > 0) this.#sendQueued(now);
   }
 
   nextAtMs(): number {
     if (this.#inquiries.size === 0) return Number.POSITIVE_INFINITY;
-    let nextAtMs = this.#turnAtMs;
+    let nextAtMs = this.#nextSendAtMs;
     for (const { deadlines } of this.#inquiries.values()) {
       for (const deadlineMs of deadlines.values()) nextAtMs = Math.min(nextAtMs, deadlineMs);
     }
@@ -127,8 +130,8 @@ export class LinkInquiries implements Module {
   }
 
   /** Sends as many queued inquiries as the concurrency and rate limits allow. */
-  #takeTurns(now: number): void {
-    this.#turnAtMs = Number.POSITIVE_INFINITY;
+  #sendQueued(now: number): void {
+    this.#nextSendAtMs = Number.POSITIVE_INFINITY;
     let asked = 0;
     for (const { sent } of this.#inquiries.values()) if (sent !== undefined) asked += 1;
     for (const inquiry of this.#inquiries.values()) {
@@ -144,12 +147,12 @@ export class LinkInquiries implements Module {
     const link = this.#context.links.to(address);
     if (link === undefined) {
       if (this.#rate.take(now)) return true;
-      this.#turnAtMs = Math.min(this.#turnAtMs, this.#rate.nextAtMs(now));
+      this.#nextSendAtMs = Math.min(this.#nextSendAtMs, this.#rate.nextAtMs(now));
       return false;
     }
-    const askAtMs = link.linksAskedAtMs + LINKS_ASKED_PERIOD_MS;
+    const askAtMs = link.linksAskedAtMs + LINKS_REQUEST_INTERVAL_MS;
     if (now >= askAtMs) return true;
-    this.#turnAtMs = Math.min(this.#turnAtMs, askAtMs);
+    this.#nextSendAtMs = Math.min(this.#nextSendAtMs, askAtMs);
     return false;
   }
 

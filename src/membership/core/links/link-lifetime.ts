@@ -35,7 +35,7 @@ export function lifetimeOf(
   // The transport enforces the timeout of a dial.
   if (link.isOutbound && !link.isReady) return KEEP;
   const isNeighbour = neighbours.has(link.address ?? "");
-  const isKept = link.isForMessages && !isNeighbour && links.hasSpareRoom;
+  const isKept = link.isForMessages && !isNeighbour && links.hasSpareCapacity;
   const staleMs = Math.max(
     isKept ? MESSAGE_LINK_MS : STALE_LINK_MS,
     STALE_LINK_PERIODS * pingPeriodMs,

@@ -49,7 +49,7 @@ export interface LinkState {
   /** When a new link to the same process became ready while this link was missing answers. */
   bypassedAtMs: number;
   /** When we last answered a link inquiry on this link. */
-  linksToldAtMs: number;
+  linksReportedAtMs: number;
   /** When we last sent a link inquiry on this link. */
   linksAskedAtMs: number;
   /** The time of day in the other side's hello, minus the core's time; undefined if it sent none. */
@@ -83,7 +83,7 @@ export class LinkTable {
   }
 
   /** True while at most half of the link limit is used, so that idle links may stay open for reuse. */
-  get hasSpareRoom(): boolean {
+  get hasSpareCapacity(): boolean {
     return this.#links.size <= this.#limit / 2;
   }
 
@@ -250,7 +250,7 @@ export class LinkTable {
       bulkAtMs: Number.NEGATIVE_INFINITY,
       missed: 0,
       bypassedAtMs: Number.NEGATIVE_INFINITY,
-      linksToldAtMs: Number.NEGATIVE_INFINITY,
+      linksReportedAtMs: Number.NEGATIVE_INFINITY,
       linksAskedAtMs: Number.NEGATIVE_INFINITY,
       clockOffsetMs: undefined,
     };

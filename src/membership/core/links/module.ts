@@ -52,7 +52,7 @@ export interface Identity {
   readonly process: number;
   readonly clusterIds: ClusterIds;
   /** True if the snapshot has former members but no cluster ids, because an earlier release saved it. */
-  readonly isMemoryWithoutIds: boolean;
+  readonly isSnapshotWithoutIds: boolean;
   /** A sample of the members that speak only the legacy protocol. */
   readonly legacyPeers: () => readonly string[];
 }

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { forged, GENERATION } from "../../../../test/support/lone-node.js";
 import { ALICE, BOB, loneParts, readyLink } from "../../../../test/support/lone-parts.js";
 import { MASS_JOIN_MS, NEWCOMER_MS, RUMOR_FLUSH_MS } from "../../../base/core/native-timing.js";
-import { mostBytesOf } from "../replication/frame-batches.js";
+import { maxBytesOf } from "../replication/frame-batches.js";
 import { MASS_JOIN_BURST_BYTES } from "./mass-join.js";
 
 /** A peer whose seed reports `young` members that have just started, and `old` long-running ones. */
@@ -52,7 +52,7 @@ test("during a mass join, a peer waits for about half of the other members to di
 test("during a mass join, rumors also go to linked non-neighbours, within a byte budget", () => {
   const { massJoin } = told(99);
   const record = forged(ALICE, { name: "x".repeat(1_000) });
-  const half = Array(Math.ceil(MASS_JOIN_BURST_BYTES / mostBytesOf(record) / 2)).fill(record);
+  const half = Array(Math.ceil(MASS_JOIN_BURST_BYTES / maxBytesOf(record) / 2)).fill(record);
   const receivers = [0, 0, 0, 4_000].map((now) => massJoin.extraReceivers(half, now));
   expect(receivers).toEqual([[ALICE], [ALICE], [], [ALICE]]);
 });

@@ -13,7 +13,7 @@ import {
 } from "../../../base/core/native-timing.js";
 import { RateLimit } from "../../../base/core/rate-limit.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
-import { mostBytesOf } from "../replication/frame-batches.js";
+import { maxBytesOf } from "../replication/frame-batches.js";
 import { MAX_DIRECT_MEMBERS } from "../table/member-capabilities.js";
 import type { MemberRecord } from "../table/member-record.js";
 import { FULL_MESH_MEMBERS } from "../table/rings.js";
@@ -54,7 +54,7 @@ export class MassJoin implements Module {
   /** The peer that reported the first member of the series, and is therefore expected to report the rest. */
   #source = "";
   /** When `#source` last reported a new member. Reports from other peers cannot postpone our links to neighbours. */
-  #toldAtMs = 0;
+  #sourceReportedAtMs = 0;
   /**
    * Whether this process stalled during the join. If so, we wait longer, because members on overloaded machines start
    * with long gaps.
@@ -81,7 +81,7 @@ export class MassJoin implements Module {
     this.#count += 1;
     this.#grownAtMs = now;
     if (from !== this.#source) return;
-    this.#toldAtMs = now;
+    this.#sourceReportedAtMs = now;
     this.#keepSourceLink(now);
   }
 
@@ -99,7 +99,7 @@ export class MassJoin implements Module {
     this.#startedAtMs += durationMs;
     this.#seriesAtMs += durationMs;
     this.#grownAtMs += durationMs;
-    this.#toldAtMs += durationMs;
+    this.#sourceReportedAtMs += durationMs;
     this.#hasStalled = true;
     this.#keepSourceLink(now);
   }
@@ -130,7 +130,8 @@ export class MassJoin implements Module {
     if (!this.#isLarge(now) || this.#context.links.readyTo(this.#source) === undefined)
       return undefined;
     const quietMs = QUIET_PAUSES * this.pauseMs(now);
-    const quietAtMs = this.#toldAtMs + (this.#hasStalled ? this.#stretched(quietMs) : quietMs);
+    const quietAtMs =
+      this.#sourceReportedAtMs + (this.#hasStalled ? this.#stretched(quietMs) : quietMs);
     const untilMs = Math.min(quietAtMs, this.#startedAtMs + this.#stretched(MASS_JOIN_MS));
     return now < untilMs ? untilMs : undefined;
   }
@@ -155,7 +156,7 @@ export class MassJoin implements Module {
     if (!this.#isOn(now)) return [];
     const { table, links } = this.#context;
     let bytes = FRAME_COST_BYTES;
-    for (const record of records) bytes += mostBytesOf(record);
+    for (const record of records) bytes += maxBytesOf(record);
     return links
       .readyAddresses()
       .filter((address) => !table.neighbours().has(address) && !this.#isOnlyForMessages(address))

@@ -65,7 +65,7 @@ export class NeighbourLinks implements Module {
     const postponedUntilMs = massJoin.postponedUntilMs(now);
     this.#dueAtMs = postponedUntilMs ?? Number.POSITIVE_INFINITY;
     if (postponedUntilMs !== undefined) return;
-    this.#giveBack();
+    this.#refundFailedDials();
     for (const address of table.neighbours()) {
       const link = links.to(address);
       if (link === undefined || isHung(link)) this.#link(address, now);
@@ -80,7 +80,7 @@ export class NeighbourLinks implements Module {
    * Refunds the rate limit for dials to members that turned out not to answer, because such dials cost almost nothing.
    * After most of a cluster is lost, many members must be tried before one answers.
    */
-  #giveBack(): void {
+  #refundFailedDials(): void {
     const { table } = this.#context;
     for (const address of this.#opened) {
       if (table.neighbours().has(address)) continue;

@@ -7,7 +7,7 @@ import { forged, LoneNode } from "../../../../test/support/lone-node.js";
 import { ALICE, loneParts, readyLink } from "../../../../test/support/lone-parts.js";
 import { DEFAULT_LIMITS } from "../../../base/core/limits.js";
 import type { Frame } from "../links/frames.js";
-import { FEW_NEWCOMERS, type Introduction, placeOf } from "./newcomers.js";
+import { admissionOf, FEW_NEWCOMERS, type Introduction } from "./newcomers.js";
 
 const CLUSTER = 100;
 /** After this time an invented member is neither listed nor dialled. */
@@ -102,14 +102,14 @@ describe("whether a new member is listed immediately or must first answer as a c
       "listed",
     ],
   ] as const)("%s", (_, what, place) => {
-    expect(placeOf(introduction(what))).toBe(place);
+    expect(admissionOf(introduction(what))).toBe(place);
   });
 
   test("a member that is listed would also be listed with fewer earlier reports or fewer silent newcomers", () => {
     fc.assert(
       fc.property(ANY_INTRODUCTION, fc.nat(100), fc.nat(100), (known, told, silent) => {
         const more = { ...known, told: known.told + told, silent: known.silent + silent };
-        if (placeOf(more) === "listed") expect(placeOf(known)).toBe("listed");
+        if (admissionOf(more) === "listed") expect(admissionOf(known)).toBe("listed");
       }),
     );
   });
@@ -119,7 +119,7 @@ describe("whether a new member is listed immediately or must first answer as a c
       fc.property(fc.nat(2_000), fc.nat(2_000), (honest, tries) => {
         let told = 0;
         for (let count = 0; count < tries; count += 1) {
-          const place = placeOf(introduction({ told, listed: honest + told }));
+          const place = admissionOf(introduction({ told, listed: honest + told }));
           if (place === "listed") told += 1;
         }
         expect(told).toBeLessThanOrEqual(Math.max(FEW_NEWCOMERS, honest + 1));

@@ -10,7 +10,7 @@ import type { LinkControl } from "../links/link-control.js";
 import type { LinkState } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MemberRecord } from "../table/member-record.js";
-import { type Boot, isSaidAfter } from "../table/merge.js";
+import { type InstanceCounters, isLaterIncarnation } from "../table/merge.js";
 import { RecentlyDead } from "../table/recently-dead.js";
 import { NewcomerClaims } from "./newcomer-claims.js";
 
@@ -58,7 +58,7 @@ export interface Introduction {
 }
 
 /** Whether a member that is new to us is listed, or has to answer us first. */
-export function placeOf(introduction: Introduction): "listed" | "candidate" {
+export function admissionOf(introduction: Introduction): "listed" | "candidate" {
   const { isFirstHand, isGivenUp, isJoining, told, listed, newcomers, silent } = introduction;
   if (isFirstHand) return "listed";
   if (isGivenUp) return "candidate";
@@ -73,7 +73,7 @@ export interface NewcomersContext extends ModuleContext<"table" | "links" | "dia
   readonly control: LinkControl;
 }
 
-interface Dialled extends Boot {
+interface Dialled extends InstanceCounters {
   readonly atMs: number;
 }
 
@@ -81,7 +81,7 @@ interface Dialled extends Boot {
 export class Newcomers implements Module {
   readonly #context: NewcomersContext;
   /** The recently introduced members with their reporters, including members that have been removed since. */
-  readonly #told: NewcomerClaims;
+  readonly #introduced: NewcomerClaims;
   /** The introduced members that are still listed. */
   readonly #listed = new Set<string>();
   readonly #candidates: NewcomerClaims;
@@ -117,7 +117,7 @@ export class Newcomers implements Module {
     this.#context = context;
     const { limits } = context;
     const { provingMs } = context.timing;
-    this.#told = new NewcomerClaims(provingMs);
+    this.#introduced = new NewcomerClaims(provingMs);
     this.#candidates = new NewcomerClaims(provingMs);
     this.#silent = new NewcomerClaims(provingMs);
     this.#dead = new RecentlyDead(provingMs, limits.maxMembers);
@@ -149,22 +149,22 @@ export class Newcomers implements Module {
     const { address } = record;
     // A record from before a member's death does not revive it, so no dial is needed.
     const held = table.get(address)?.record;
-    if (held !== undefined && !isSaidAfter(record, held)) return true;
-    this.#tellOfLeave(record, from);
+    if (held !== undefined && !isLaterIncarnation(record, held)) return true;
+    this.#sendLeaveRecord(record, from);
     // A member that has a ready link to us is evidently not silent, and needs no dial.
     const isSilent = this.#silent.has(address) && links.readyTo(address) === undefined;
     const isDead = isSilent || this.#dead.isBeforeEnd(record);
     const isGivenUp = isDead && table.live(address) === undefined;
     // The member was reported dead after its introduction, and already counts against a reporter's share.
-    if (this.#told.has(address) && !isGivenUp) return true;
-    const joinedWithUs = this.#told.of(JOINED_WITH_US);
+    if (this.#introduced.has(address) && !isGivenUp) return true;
+    const joinedWithUs = this.#introduced.of(JOINED_WITH_US);
     const isJoining = this.#isJoiningBy(this.#joinedBy, now);
-    const forgiven = !isJoining && this.#areFew ? joinedWithUs : 0;
-    const place = placeOf({
+    const forgiven = !isJoining && this.#hasFewUnproven ? joinedWithUs : 0;
+    const place = admissionOf({
       isFirstHand: address === from,
       isGivenUp,
       isJoining: this.#isJoiningBy(from, now) || this.#isWelcome(now),
-      told: this.#told.of(this.#reporter(from)) + joinedWithUs - forgiven,
+      told: this.#introduced.of(this.#reporter(from)) + joinedWithUs - forgiven,
       listed: table.liveCount,
       newcomers: this.#listed.size - forgiven,
       silent: this.#silent.size,
@@ -177,9 +177,9 @@ export class Newcomers implements Module {
    * Sends the `left` record to a reporter that still considers the member live. After the tombstone is evicted, no
    * exchange would inform a peer that missed the leave.
    */
-  #tellOfLeave(record: MemberRecord, reporter: string): void {
+  #sendLeaveRecord(record: MemberRecord, reporter: string): void {
     const left = this.leftLately(record.address);
-    if (left === undefined || isSaidAfter(record, left)) return;
+    if (left === undefined || isLaterIncarnation(record, left)) return;
     const link = this.#context.links.readyTo(reporter);
     if (link !== undefined) this.#context.control.sendRecord(link, left);
   }
@@ -196,7 +196,7 @@ export class Newcomers implements Module {
     if (this.#context.links.isReached(address)) return this.#onReached(address, false, now);
     const isFirstHand = address === from;
     const reporter = this.#isWelcome(now) ? JOINED_WITH_US : this.#reporter(from);
-    this.#told.add(address, isFirstHand ? address : reporter, now);
+    this.#introduced.add(address, isFirstHand ? address : reporter, now);
     this.#listed.add(address);
     if (!isFirstHand) this.#context.table.setUnproven(address, true);
   }
@@ -217,7 +217,7 @@ export class Newcomers implements Module {
       this.#joinedBy = address;
       this.#hasAgreed = false;
     }
-    this.#told.delete(address);
+    this.#introduced.delete(address);
     this.#listed.delete(address);
     this.#silent.delete(address);
   }
@@ -236,13 +236,13 @@ export class Newcomers implements Module {
     const { address, status } = record;
     this.#dead.add(record, now);
     this.#listed.delete(address);
-    if (status !== "left" && this.#told.has(address)) this.#silent.add(address, "", now);
+    if (status !== "left" && this.#introduced.has(address)) this.#silent.add(address, "", now);
   }
 
   #onPeriod(now: number): void {
     const { table, dials } = this.#context;
     this.#askForListAgain(now);
-    for (const address of this.#told.takeDue(now)) {
+    for (const address of this.#introduced.takeDue(now)) {
       this.#listed.delete(address);
       if (table.live(address) !== undefined) table.setUnproven(address, false);
     }
@@ -278,7 +278,8 @@ export class Newcomers implements Module {
     const most = Math.ceil(limits.maxCandidates * CANDIDATES_OF_ALL);
     const dialled = this.#dialled.get(address);
     if (dialled !== undefined) {
-      const isNews = isSaidAfter(record, dialled) && now - dialled.atMs >= CANDIDATE_REDIAL_MS;
+      const isNews =
+        isLaterIncarnation(record, dialled) && now - dialled.atMs >= CANDIDATE_REDIAL_MS;
       // The earlier dial may have been dropped because of congestion, so queue it again. If it failed, the queue's
       // back-off applies.
       if (!isNews) return void dials.suggest(address, now);
@@ -288,21 +289,21 @@ export class Newcomers implements Module {
     this.#dialled.set(address, { generation, incarnation, atMs: now });
     // A link to the previous process says nothing about this one.
     control.closeBefore(address, generation);
-    dials.endRest(address, now);
+    dials.cancelBackoff(address, now);
     dials.suggest(address, now);
   }
 
   /**
    * Whether members from any reporter are admitted because we are still joining. In a mass join, newcomers receive each
-   * other's records before older members report them, and cannot all dial each other. The limit in `#areFew` still
+   * other's records before older members report them, and cannot all dial each other. The limit in `#hasFewUnproven` still
    * keeps a peer that invents members from filling the list.
    */
   #isWelcome(now: number): boolean {
-    return this.#isJoiningBy(this.#joinedBy, now) && this.#areFew;
+    return this.#isJoiningBy(this.#joinedBy, now) && this.#hasFewUnproven;
   }
 
   /** True while members known only from third parties fill less than half the table. Beyond that, some may be invented. */
-  get #areFew(): boolean {
+  get #hasFewUnproven(): boolean {
     return this.#listed.size < this.#context.limits.maxMembers / 2;
   }
 
@@ -318,7 +319,7 @@ export class Newcomers implements Module {
    * may pose as many.
    */
   #reporter(from: string): string {
-    const isKnown = this.#context.table.live(from) !== undefined && !this.#told.has(from);
+    const isKnown = this.#context.table.live(from) !== undefined && !this.#introduced.has(from);
     return isKnown ? from : "";
   }
 }

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { nativeRecord } from "../../../../test/support/native-records.js";
 import type { MemberRecord } from "../table/member-record.js";
-import { FRAME_BYTES, frameBatches, mostBytesOf } from "./frame-batches.js";
+import { FRAME_BYTES, frameBatches, maxBytesOf } from "./frame-batches.js";
 
 function recordOf(index: number, bytes: number): MemberRecord {
   const metadata = new Map([["blob", { value: "x".repeat(bytes), version: 1 }]]);
@@ -26,7 +26,7 @@ test("batches cover the whole list in order, and only a batch of one record may 
         reached = end;
         const batch = records.slice(begin, end);
         expect(batch.length).toBeLessThanOrEqual(most);
-        const total = batch.reduce((sum, record) => sum + mostBytesOf(record), 0);
+        const total = batch.reduce((sum, record) => sum + maxBytesOf(record), 0);
         if (batch.length > 1) {
           expect(total).toBeLessThanOrEqual(FRAME_BYTES);
         }
@@ -39,6 +39,6 @@ test("batches cover the whole list in order, and only a batch of one record may 
 
 test("the size estimate of metadata text is at least its UTF-8 length", () => {
   expect(
-    mostBytesOf(nativeRecord("a:1", { metadata: { text: "€".repeat(1_000) } })),
+    maxBytesOf(nativeRecord("a:1", { metadata: { text: "€".repeat(1_000) } })),
   ).toBeGreaterThan(3_000);
 });

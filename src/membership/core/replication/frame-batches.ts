@@ -26,7 +26,7 @@ export function* frameBatches(
   let begin = 0;
   let bytes = 0;
   for (const [index, record] of records.entries()) {
-    const recordBytes = mostBytesOf(record);
+    const recordBytes = maxBytesOf(record);
     const isFull = index - begin >= mostRecords || bytes + recordBytes > FRAME_BYTES;
     if (isFull && index > begin) {
       yield { begin, end: index };
@@ -47,7 +47,7 @@ const LONGEST_HEAD_BYTES = 512 + OWN_KEYS.size * MAX_OWN_VALUE_BYTES;
 const MOST_UNIT_BYTES = 3;
 
 /** An upper bound on a record's size on the wire. */
-export function mostBytesOf(
+export function maxBytesOf(
   record: MemberRecord & { readonly deletedKeys?: readonly string[] },
 ): number {
   const { address, name, metadata, deletedKeys = [] } = record;

@@ -47,20 +47,20 @@ function runUntil(endMs: number): number[] {
 }
 
 test("a peer whose record is superseded refutes it immediately, and dials its own address", () => {
-  own.onOutdone(claim(5), 0);
+  own.onSuperseded(claim(5), 0);
   expect(happened).toEqual(["dial", "rise 5"]);
   own.onAnswer(SELF, true, 1);
   expect(own.hasYielded).toBe(false);
 });
 
 test("a peer yields its address if another process answers there, and reports both start times", () => {
-  own.onOutdone(claim(5), 0);
+  own.onSuperseded(claim(5), 0);
   own.onAnswer(OTHER, true, 1);
   expect(own.hasYielded).toBe(true);
   expect(happened.at(-1)).toBe("yield");
   expect(happened.at(-2)).toContain(`another process also uses the address ${ADDRESS}`);
   expect(happened.at(-2)).toContain("2024-01-01T00:01:00.000Z by its clock, this one at");
-  own.onOutdone(claim(9), 2);
+  own.onSuperseded(claim(9), 2);
   expect(happened.filter((what) => what.startsWith("rise"))).toEqual(["rise 5"]);
 });
 
@@ -73,7 +73,7 @@ test("a peer dialled by another process with its address reports the conflict an
 
 describe("a peer that has yielded its address", () => {
   beforeEach(() => {
-    own.onOutdone(claim(5), 0);
+    own.onSuperseded(claim(5), 0);
     own.onAnswer(OTHER, true, 0);
     happened = [];
   });
@@ -107,7 +107,7 @@ test("two processes that both reach themselves refute at most twice a second, an
   let now = 0;
   for (let generation = 2; risesMs.length < 8; generation += 2) {
     happened = [];
-    own.onOutdone(claim(generation), now);
+    own.onSuperseded(claim(generation), now);
     own.onAnswer(SELF, true, now);
     if (!happened.includes(`rise ${generation}`)) [now = now] = runUntil(now + 60_000);
     expect(happened).toContain(`rise ${generation}`);

@@ -10,7 +10,7 @@ import {
   CONFLICT_SERIES_MS,
   FIRST_ADDRESS_CHECK_MS,
   LONGEST_ADDRESS_CHECK_MS,
-  RISE_PERIOD_MS,
+  REFUTATION_INTERVAL_MS,
 } from "../../../base/core/native-timing.js";
 import { GENERATION_EPOCH_MS } from "../../../base/core/own-record.js";
 import type { MemberRecord } from "../table/member-record.js";
@@ -54,7 +54,7 @@ export class AddressConflict {
   /** A claim that we have not refuted yet, and when we will. */
   #held: { readonly claim: MemberRecord; readonly dueAtMs: number } | undefined;
   /** Set while we have yielded: when to check the address next, and the current interval between checks. */
-  #still: { readonly lookAtMs: number; readonly waitMs: number } | undefined;
+  #yielded: { readonly checkAtMs: number; readonly waitMs: number } | undefined;
 
   /** `startedAt` is this process's start time, in milliseconds since 2024. */
   constructor(address: string, startedAt: number, context: ConflictActions) {
@@ -65,26 +65,26 @@ export class AddressConflict {
 
   /** True while we stay quiet because another process uses our address. */
   get hasYielded(): boolean {
-    return this.#still !== undefined;
+    return this.#yielded !== undefined;
   }
 
   /** When {@link onTimeout} must next be called. */
   nextAtMs(): number {
-    return this.#still?.lookAtMs ?? this.#held?.dueAtMs ?? Number.POSITIVE_INFINITY;
+    return this.#yielded?.checkAtMs ?? this.#held?.dueAtMs ?? Number.POSITIVE_INFINITY;
   }
 
   /** Handles a live record for our address that supersedes ours and that we did not write. */
-  onOutdone(claim: MemberRecord, now: number): void {
+  onSuperseded(claim: MemberRecord, now: number): void {
     if (this.hasYielded) return;
-    this.#look(now);
+    this.#dialOwnAddress(now);
     if (this.#held !== undefined) {
       this.#held = { ...this.#held, claim };
       return;
     }
     const isOfRow = now - this.#roseAtMs < CONFLICT_SERIES_MS;
     this.#timesInARow = isOfRow ? this.#timesInARow + 1 : 0;
-    if (this.#timesInARow >= OFTEN) this.#tell(claim.generation, now);
-    const dueAtMs = this.#roseAtMs + RISE_PERIOD_MS;
+    if (this.#timesInARow >= OFTEN) this.#reportConflict(claim.generation, now);
+    const dueAtMs = this.#roseAtMs + REFUTATION_INTERVAL_MS;
     if (now >= dueAtMs) this.#rise(claim, now);
     else this.#held = { claim, dueAtMs };
   }
@@ -96,14 +96,14 @@ export class AddressConflict {
       if (isDialledByUs && this.hasYielded) this.#resume(now);
       return;
     }
-    this.#tell(generation, now, ip);
+    this.#reportConflict(generation, now, ip);
     if (!isDialledByUs) return;
     const waitMs = Math.min(
-      2 * (this.#still?.waitMs ?? FIRST_ADDRESS_CHECK_MS / 2),
+      2 * (this.#yielded?.waitMs ?? FIRST_ADDRESS_CHECK_MS / 2),
       LONGEST_ADDRESS_CHECK_MS,
     );
     const isNew = !this.hasYielded;
-    this.#still = { lookAtMs: now + waitMs, waitMs };
+    this.#yielded = { checkAtMs: now + waitMs, waitMs };
     this.#held = undefined;
     if (isNew) this.#context.onYield(now);
   }
@@ -115,10 +115,13 @@ export class AddressConflict {
   }
 
   onTimeout(now: number): void {
-    const { lookAtMs, waitMs } = this.#still ?? { lookAtMs: Number.POSITIVE_INFINITY, waitMs: 0 };
+    const { checkAtMs: lookAtMs, waitMs } = this.#yielded ?? {
+      checkAtMs: Number.POSITIVE_INFINITY,
+      waitMs: 0,
+    };
     if (now >= lookAtMs) {
-      this.#still = { lookAtMs: now + waitMs, waitMs };
-      this.#look(now);
+      this.#yielded = { checkAtMs: now + waitMs, waitMs };
+      this.#dialOwnAddress(now);
     }
     const held = this.#held;
     if (held === undefined || now < held.dueAtMs) return;
@@ -126,7 +129,7 @@ export class AddressConflict {
     this.#rise(held.claim, now);
   }
 
-  #look(now: number): void {
+  #dialOwnAddress(now: number): void {
     if (this.#isDialling) return;
     this.#isDialling = true;
     this.#context.dialOwnAddress(now);
@@ -138,11 +141,11 @@ export class AddressConflict {
   }
 
   #resume(now: number): void {
-    this.#still = undefined;
+    this.#yielded = undefined;
     this.#context.onResume(now);
   }
 
-  #tell(generation: number, now: number, ip?: string): void {
+  #reportConflict(generation: number, now: number, ip?: string): void {
     const where = ip === undefined ? "" : `calls from ${ip}, `;
     const message = `another process also uses the address ${this.#address}: it ${where}was started at ${timeOf(generation)} by its clock, this one at ${timeOf(this.#startedAt)}; give one of them another address`;
     this.#context.onConflict(message, now);

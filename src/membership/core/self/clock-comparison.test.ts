@@ -57,7 +57,7 @@ function tells(
 function tellsFrom(address: string, leadMs: number, isOutbound = true, now = 0, linkId = -1): void {
   const link = isOutbound ? links.addOutbound(address, now) : links.addInbound(linkId, now);
   links.setReady(link, address, 1);
-  care.onTold(link, START + leadMs + now, now);
+  care.onClockReported(link, START + leadMs + now, now);
 }
 
 test("inbound links get no vote on the time, however many addresses they claim", () => {
@@ -101,7 +101,7 @@ test("host names that resolve to the same IP address share one vote on the time"
     const link = links.addOutbound(`m${index}.example:7946`, 0);
     links.setRemoteIp(link.id, "::ffff:10.0.0.66");
     links.setReady(link, `m${index}.example:7946`, 1);
-    care.onTold(link, START + 3 * DAY_MS, 0);
+    care.onClockReported(link, START + 3 * DAY_MS, 0);
   }
   expect(wallClock.wallMs(0)).toBe(START);
 });
@@ -123,7 +123,7 @@ test("a member that reports no time is ignored", () => {
   isAlone = true;
   const link = links.addOutbound("10.0.0.2:7946", 0);
   links.setReady(link, "10.0.0.2:7946", 1);
-  care.onTold(link, 0, 0);
+  care.onClockReported(link, 0, 0);
   expect(wallClock.wallMs(0)).toBe(START);
 });
 

@@ -47,7 +47,7 @@ export class ClockComparison {
   readonly #context: ClockComparisonContext;
   /** When this machine's clock last jumped. */
   #steppedAtMs = Number.NEGATIVE_INFINITY;
-  #lookedAtMs = Number.NEGATIVE_INFINITY;
+  #comparedAtMs = Number.NEGATIVE_INFINITY;
   /** Whether a clock was reported since the last comparison. */
   #isUnseen = false;
   /** The hash of the set of links at the last comparison, if all of them agreed with our time. Otherwise undefined. */
@@ -61,18 +61,18 @@ export class ClockComparison {
    * Records the wall-clock time that the other side of a link reported, in milliseconds since 2024. A `clock` of 0
    * means that it reported none.
    */
-  onTold(link: LinkState, clock: number, now: number): void {
+  onClockReported(link: LinkState, clock: number, now: number): void {
     if (clock === 0) return;
     link.clockOffsetMs = clock - now;
     this.#isUnseen = true;
     const isMany = this.#context.links.size > MANY_LINKS;
-    if (!isMany || now - this.#lookedAtMs >= CLOCK_COMPARISON_MS) this.#look(now);
+    if (!isMany || now - this.#comparedAtMs >= CLOCK_COMPARISON_MS) this.#compareNow(now);
   }
 
-  #look(now: number): void {
-    this.#lookedAtMs = now;
+  #compareNow(now: number): void {
+    this.#comparedAtMs = now;
     this.#isUnseen = false;
-    const { clocks } = this.#told(false);
+    const { clocks } = this.#reportedClocks(false);
     this.#compare(clocks, now);
     this.#context.wallClock.hear(clocks);
   }
@@ -87,12 +87,12 @@ export class ClockComparison {
   /** Compares the clocks if anything has changed. Called once per ping period. */
   onPeriod(now: number): void {
     const { timing, wallClock, actions } = this.#context;
-    const linksTold = this.#linksTold;
+    const linksTold = this.#reportingLinksHash;
     const isStepped = now - this.#steppedAtMs < COMPARED_PERIODS * timing.pingPeriodMs;
     // Fast path for most periods: nothing has changed since all clocks last agreed.
     if (!this.#isUnseen && !isStepped && this.#agreeing === linksTold)
       return actions.onClocksCompared(undefined, now);
-    const { clocks } = this.#told(false);
+    const { clocks } = this.#reportedClocks(false);
     if (this.#isUnseen || isStepped) this.#compare(clocks, now);
     this.#isUnseen = false;
     wallClock.hear(clocks);
@@ -104,12 +104,12 @@ export class ClockComparison {
       now,
     );
     if (!isInDoubt) return;
-    const missing = FEWEST_CLOCKS - this.#told(true).members;
+    const missing = FEWEST_CLOCKS - this.#reportedClocks(true).members;
     if (missing > 0) actions.dialForClocks(missing, now);
   }
 
   /** A hash of the set of links that reported a time. */
-  get #linksTold(): number {
+  get #reportingLinksHash(): number {
     let links = 0;
     for (const { id, clockOffsetMs } of this.#context.links.values()) {
       if (clockOffsetMs !== undefined) links = (Math.imul(links, 31) + id) | 0;
@@ -123,7 +123,7 @@ export class ClockComparison {
    */
   #compare(all: readonly number[], now: number): void {
     const { wallClock, isAlone, actions } = this.#context;
-    const { clocks, members } = this.#told(true);
+    const { clocks, members } = this.#reportedClocks(true);
     const isChanged = wallClock.compare(clocks, isAlone(), members) || wallClock.confirm(all);
     if (!isChanged) return;
     this.#agreeing = undefined;
@@ -135,7 +135,10 @@ export class ClockComparison {
    * one vote, because a malicious host may run many members. Peers on our own host share this machine's clock, which
    * counts anyway, so they vote (once per address) only if no other host is linked.
    */
-  #told(areDialled: boolean): { readonly clocks: readonly number[]; readonly members: number } {
+  #reportedClocks(areDialled: boolean): {
+    readonly clocks: readonly number[];
+    readonly members: number;
+  } {
     const ours = new Map<string, number>();
     const others = new Map<string, Map<string, number>>();
     for (const link of this.#context.links.values()) {

@@ -21,7 +21,7 @@ export class ClockCorrection implements Module, ClockActions {
 
   readonly facts: FactHandlers = {
     period: (_, now) => this.#comparison.onPeriod(now),
-    linked: ({ link, hello }, now) => this.#comparison.onTold(link, hello.clock, now),
+    linked: ({ link, hello }, now) => this.#comparison.onClockReported(link, hello.clock, now),
     "clock-stepped": ({ byMs }, now) => {
       this.#comparison.onStep(byMs, now);
       this.#warnOfClock(now);

@@ -23,7 +23,7 @@ export class LeaveAnnouncement implements Module {
   readonly #leaving: Leaving;
 
   readonly facts: FactHandlers = {
-    settled: (_, now) => this.#leaving.endIfTold(now),
+    settled: (_, now) => this.#leaving.endIfAcknowledged(now),
     "probe-answered": ({ address, answer }) => this.#leaving.onAnswered(address, answer.seq),
     "link-ended": ({ link: { address }, isLast }) => {
       if (address !== undefined && isLast) this.#leaving.onLost(address);

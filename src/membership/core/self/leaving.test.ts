@@ -9,7 +9,7 @@ import {
   Leaving,
   type LeavingEnd,
   leftLately,
-  MAX_TOLD_LATE,
+  MAX_EXTRA_NOTIFIED,
   MOST_LEFT_LATELY,
 } from "./leaving.js";
 
@@ -33,11 +33,11 @@ describe("a leave", () => {
     const { leaving, ends } = newLeave();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onAnswered(ONE, 8);
-    leaving.endIfTold(NOW_MS);
+    leaving.endIfAcknowledged(NOW_MS);
     expect(leaving.hasEnded).toBe(false);
     leaving.onAnswered(TWO, 9);
     expect(leaving.hasEnded).toBe(false);
-    leaving.endIfTold(NOW_MS);
+    leaving.endIfAcknowledged(NOW_MS);
     expect(ends).toEqual([{ told: 2, untold: 0 }]);
   });
 
@@ -45,7 +45,7 @@ describe("a leave", () => {
     const { leaving, ends } = newLeave();
     leaving.begin([ONE], 7, 5_000);
     leaving.onAnswered(ONE, 7);
-    leaving.endIfTold(NOW_MS);
+    leaving.endIfAcknowledged(NOW_MS);
     expect(ends).toEqual([]);
     leaving.onTimeout(5_000);
     expect(ends).toEqual([{ told: 0, untold: 1 }]);
@@ -56,10 +56,10 @@ describe("a leave", () => {
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onDead(ONE);
     leaving.onAnswered(TWO, 9);
-    leaving.endIfTold(NOW_MS);
+    leaving.endIfAcknowledged(NOW_MS);
     expect(ends).toEqual([{ told: 1, untold: 0 }]);
     leaving.onDead(TWO);
-    leaving.endIfTold(NOW_MS);
+    leaving.endIfAcknowledged(NOW_MS);
     expect(ends).toHaveLength(1);
   });
 
@@ -68,20 +68,20 @@ describe("a leave", () => {
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onLost(ONE);
     leaving.onAnswered(TWO, 9);
-    leaving.endIfTold(NOW_MS);
+    leaving.endIfAcknowledged(NOW_MS);
     expect(toldLate).toEqual([[ONE]]);
     expect(ends).toEqual([]);
     leaving.onLost(ONE);
-    leaving.endIfTold(NOW_MS);
+    leaving.endIfAcknowledged(NOW_MS);
     expect(ends).toEqual([{ told: 1, untold: 1 }]);
   });
 
   test("completes immediately if there is no member to notify, and reports completion only once", () => {
     const { leaving, ends } = newLeave();
-    leaving.endIfTold(NOW_MS);
+    leaving.endIfAcknowledged(NOW_MS);
     expect(ends).toEqual([]);
     leaving.begin([], 7, 5_000);
-    leaving.endIfTold(NOW_MS);
+    leaving.endIfAcknowledged(NOW_MS);
     leaving.onTimeout(5_000);
     expect(ends).toEqual([{ told: 0, untold: 0 }]);
   });
@@ -93,24 +93,27 @@ describe("if all notified members leave too", () => {
     leaving.begin([ONE], 7, 5_000);
     leaving.onAnswered(ONE, 8);
     leaving.onDead(ONE);
-    leaving.endIfTold(NOW_MS);
+    leaving.endIfAcknowledged(NOW_MS);
     expect(toldLate).toEqual([[TWO, THREE]]);
     leaving.onLost(TWO);
     leaving.onAnswered(THREE, 9);
-    leaving.endIfTold(NOW_MS);
+    leaving.endIfAcknowledged(NOW_MS);
     expect(ends).toEqual([{ told: 2, untold: 1 }]);
   });
 
   test("at most MAX_TOLD_LATE further members are notified, and the leave completes when none of them answers", () => {
-    const many = Array.from({ length: MAX_TOLD_LATE + 5 }, (_, index) => `10.0.1.${index}:7946`);
+    const many = Array.from(
+      { length: MAX_EXTRA_NOTIFIED + 5 },
+      (_, index) => `10.0.1.${index}:7946`,
+    );
     const { leaving, ends, toldLate } = newLeave(many);
     leaving.begin([], 7, 5_000);
-    leaving.endIfTold(NOW_MS);
-    expect(toldLate.flat()).toEqual(many.slice(0, MAX_TOLD_LATE));
+    leaving.endIfAcknowledged(NOW_MS);
+    expect(toldLate.flat()).toEqual(many.slice(0, MAX_EXTRA_NOTIFIED));
     for (const address of many) leaving.onLost(address);
-    leaving.endIfTold(NOW_MS);
+    leaving.endIfAcknowledged(NOW_MS);
     expect(toldLate).toHaveLength(1);
-    expect(ends).toEqual([{ told: 0, untold: MAX_TOLD_LATE }]);
+    expect(ends).toEqual([{ told: 0, untold: MAX_EXTRA_NOTIFIED }]);
   });
 });
 

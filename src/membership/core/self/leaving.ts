@@ -18,14 +18,14 @@ export interface LeavingContext {
 }
 
 /** The maximum number of additional members to notify over new links, if all linked peers are leaving too. */
-export const MAX_TOLD_LATE = 32;
+export const MAX_EXTRA_NOTIFIED = 32;
 /** The maximum number of other members' recent leaves that are announced along with ours over a new link. */
 export const MOST_LEFT_LATELY = 64;
 
 /** A peer's leave, which begins at most once. */
 export class Leaving {
   readonly #context: LeavingContext;
-  readonly #untold = new Set<string>();
+  readonly #unacknowledged = new Set<string>();
   /** The peers that have acknowledged the leave and, as far as we know, are staying in the cluster. */
   readonly #heard = new Set<string>();
   /** All peers that we notified or tried to notify. */
@@ -34,8 +34,8 @@ export class Leaving {
    * The peers that were notified over a new link, for example because their link ended before they answered. Each peer
    * gets only one such retry.
    */
-  readonly #toldAnew = new Set<string>();
-  #toTellAnew: string[] = [];
+  readonly #retried = new Set<string>();
+  #toRetry: string[] = [];
   #lost = 0;
   #toldLate = 0;
   #endsAtMs: number | undefined;
@@ -68,14 +68,14 @@ export class Leaving {
 
   onAnswered(address: string, seq: number): void {
     // An ack of an earlier probe does not prove that the announcement arrived.
-    if (seq <= this.#lastSeq || !this.#untold.delete(address)) return;
+    if (seq <= this.#lastSeq || !this.#unacknowledged.delete(address)) return;
     this.#told += 1;
     this.#heard.add(address);
   }
 
   /** Stops waiting for a member that has left or failed. It also cannot forward our leave to other members. */
   onDead(address: string): void {
-    this.#untold.delete(address);
+    this.#unacknowledged.delete(address);
     this.#heard.delete(address);
   }
 
@@ -83,14 +83,14 @@ export class Leaving {
    * Handles the loss of the last link to a member: retries once over a new link, and then stops waiting for the member.
    */
   onLost(address: string): void {
-    if (!this.#untold.has(address)) return;
-    if (this.#toldAnew.has(address)) {
-      this.#untold.delete(address);
+    if (!this.#unacknowledged.has(address)) return;
+    if (this.#retried.has(address)) {
+      this.#unacknowledged.delete(address);
       this.#lost += 1;
       return;
     }
-    this.#toldAnew.add(address);
-    this.#toTellAnew.push(address);
+    this.#retried.add(address);
+    this.#toRetry.push(address);
   }
 
   /**
@@ -98,16 +98,16 @@ export class Leaving {
    * during it, so that the rumors in that input, such as other leaves, are forwarded first. If all notified peers are
    * leaving too, the rest of the cluster would consider us failed, so further members are notified.
    */
-  endIfTold(now: number): void {
+  endIfAcknowledged(now: number): void {
     if (!this.isBegun || this.hasEnded) return;
-    const again = this.#toTellAnew.filter((address) => this.#untold.has(address));
-    this.#toTellAnew = [];
+    const again = this.#toRetry.filter((address) => this.#unacknowledged.has(address));
+    this.#toRetry = [];
     if (again.length > 0) this.#context.tell(again, now);
-    if (this.#untold.size > 0) return;
+    if (this.#unacknowledged.size > 0) return;
     const others = this.#heard.size === 0 ? this.#others() : [];
     if (others.length === 0) return this.#end(now);
     this.#toldLate += others.length;
-    for (const address of others) this.#toldAnew.add(address);
+    for (const address of others) this.#retried.add(address);
     this.#expect(others);
     this.#context.tell(others, now);
   }
@@ -120,12 +120,12 @@ export class Leaving {
     const others = Array.from(this.#context.listed()).filter(
       (address) => !this.#tried.has(address),
     );
-    return others.slice(0, MAX_TOLD_LATE - this.#toldLate);
+    return others.slice(0, MAX_EXTRA_NOTIFIED - this.#toldLate);
   }
 
   #expect(addresses: readonly string[]): void {
     for (const address of addresses) {
-      this.#untold.add(address);
+      this.#unacknowledged.add(address);
       this.#tried.add(address);
     }
   }
@@ -133,7 +133,10 @@ export class Leaving {
   #end(now: number): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
-    this.#context.onEnded({ told: this.#told, untold: this.#untold.size + this.#lost }, now);
+    this.#context.onEnded(
+      { told: this.#told, untold: this.#unacknowledged.size + this.#lost },
+      now,
+    );
   }
 }
 

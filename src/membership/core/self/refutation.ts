@@ -8,8 +8,8 @@ import type { Prober } from "../detection/prober.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { RumorSender } from "../overlay/rumor-sender.js";
 import type { MemberRecord } from "../table/member-record.js";
-import { compareLife } from "../table/merge.js";
-import { MAX_COUNTER, risenAbove } from "../table/own-member.js";
+import { compareLiveness } from "../table/merge.js";
+import { MAX_COUNTER, superseding } from "../table/own-member.js";
 import { RejoinBackoff } from "./rejoin-backoff.js";
 
 /** A declaration that this many of our watchers hold cannot have been invented by a single malicious peer. */
@@ -102,9 +102,11 @@ export class Refutation implements Module {
     const { table, rumorSender } = this.#context;
     const { own } = table;
     const isDeclaration =
-      claim.generation === own.generation && claim.status !== "live" && compareLife(claim, own) > 0;
-    if (!isDeclaration || this.#isMereWord(claim, claimKind, now)) {
-      const risen = risenAbove(own, claim);
+      claim.generation === own.generation &&
+      claim.status !== "live" &&
+      compareLiveness(claim, own) > 0;
+    if (!isDeclaration || this.#canRefuteAtOnce(claim, claimKind, now)) {
+      const risen = superseding(own, claim);
       if (isDeclaration && claim.status === "failed") this.#noteDeclaration(claim, now);
       if (claimKind !== "reported") this.#noteHeld(claim, from, now);
       if (risen === undefined) return;
@@ -123,7 +125,7 @@ export class Refutation implements Module {
    * Whether we refute this claim immediately. That applies to unconfirmed failure claims, unless we failed recently,
    * and to claims that we have left or are forgotten, which no watcher can have observed.
    */
-  #isMereWord({ status }: MemberRecord, claimKind: ClaimKind, now: number): boolean {
+  #canRefuteAtOnce({ status }: MemberRecord, claimKind: ClaimKind, now: number): boolean {
     if (this.#rejoinBackoff.isOn) return false;
     if (status !== "failed") return true;
     // If we keep stalling, overload explains the declaration, and a round of probes would be delayed by the same load.
@@ -145,7 +147,7 @@ export class Refutation implements Module {
   #noteDeclaration({ generation, incarnation }: MemberRecord, now: number): void {
     const mayCount = this.#isOwnNetworkAtFault(now);
     this.#declaration = { generation, incarnation, heldBy: new Set(), mayCount };
-    if (this.#isInTrouble(now)) this.#count(now);
+    if (this.#areMostMembersSilent(now)) this.#count(now);
   }
 
   /**
@@ -195,7 +197,7 @@ export class Refutation implements Module {
   }
 
   /** True if most of the members that we probed recently missed most of our probes. */
-  #isInTrouble(now: number): boolean {
+  #areMostMembersSilent(now: number): boolean {
     const balances = new Map<string, number>();
     for (const { address, isTimely } of this.#recentOutcomes(now)) {
       balances.set(address, (balances.get(address) ?? 0) + (isTimely ? 1 : -1));
@@ -209,13 +211,13 @@ export class Refutation implements Module {
    * that was cut off or stalled first misses all acks and then none. In a split, acks from our side also alternate with
    * misses from the other side, so `#isOwnNetworkAtFault` rules that out.
    */
-  #isOnBadLine(now: number): boolean {
+  #hasFlakyConnection(now: number): boolean {
     const recent = this.#recentOutcomes(now);
     const returns = recent.filter(
       ({ isTimely }, index) => isTimely && recent[index - 1]?.isTimely === false,
     );
     if (returns.length < FEW_RETURNS) return false;
-    return this.#isInTrouble(now) && this.#isOwnNetworkAtFault(now);
+    return this.#areMostMembersSilent(now) && this.#isOwnNetworkAtFault(now);
   }
 
   #recentOutcomes(now: number): readonly Outcome[] {
@@ -251,7 +253,7 @@ export class Refutation implements Module {
     if (!this.#rejoinBackoff.isOn) return;
     const { asked, timely } = this.#round;
     const isSound = asked.size === 0 || 2 * timely.size > asked.size;
-    if (this.#mayRise(isSound, now)) this.#rise(now);
+    if (this.#mayRejoin(isSound, now)) this.#rise(now);
     else this.#beginRound(now);
   }
 
@@ -272,15 +274,15 @@ export class Refutation implements Module {
     if (!this.#rejoinBackoff.isOn) return;
     const { asked, isOpen, timely } = this.#round;
     if (isOpen || asked.has(address)) timely.add(address);
-    if (2 * timely.size > asked.size && this.#mayRise(true, now)) this.#rise(now);
+    if (2 * timely.size > asked.size && this.#mayRejoin(true, now)) this.#rise(now);
   }
 
   /**
    * Whether we may rejoin now. The connection is assessed again here, because an idle peer sends few probes, so a bad
    * connection often shows only during these rounds.
    */
-  #mayRise(isSound: boolean, now: number): boolean {
-    if (this.#isOnBadLine(now)) {
+  #mayRejoin(isSound: boolean, now: number): boolean {
+    if (this.#hasFlakyConnection(now)) {
       this.#rejoinBackoff.onBadLine();
       this.#rejoinBackoff.confirm(now);
     }

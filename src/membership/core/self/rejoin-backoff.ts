@@ -6,7 +6,7 @@
 // out. Neither does a stall or a split, in which the peer's own network was healthy.
 
 import {
-  BAD_LINE_REJOIN_MS,
+  BAD_NETWORK_REJOIN_MS,
   MAX_REJOIN_BACKOFF_MS,
   REJOIN_BACKOFF_BASE_MS,
   REJOIN_BACKOFF_MEMORY_MS,
@@ -52,7 +52,7 @@ export class RejoinBackoff {
 
   /** Sets a minimum backoff. Our probes are answered only intermittently, so a single healthy round proves nothing. */
   onBadLine(): void {
-    this.#durationMs = Math.max(this.#durationMs, BAD_LINE_REJOIN_MS);
+    this.#durationMs = Math.max(this.#durationMs, BAD_NETWORK_REJOIN_MS);
   }
 
   /**

@@ -6,7 +6,7 @@ import { type LinkControl, YIELDED_REASON } from "../links/link-control.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { RumorSender } from "../overlay/rumor-sender.js";
 import type { MemberRecord } from "../table/member-record.js";
-import { MAX_COUNTER, risenAbove, versionAboveFormer } from "../table/own-member.js";
+import { MAX_COUNTER, superseding, versionAboveFormer } from "../table/own-member.js";
 import { AddressConflict, type ConflictActions } from "./address-conflict.js";
 import type { ClaimKind, Refutation } from "./refutation.js";
 
@@ -28,7 +28,7 @@ export class SelfCorrection implements Module, ConflictActions {
   readonly #context: SelfCorrectionContext;
   readonly #conflict: AddressConflict;
   /** How many times we have raised our version above that of an earlier process instance. */
-  #formerBoots = 0;
+  #versionRaises = 0;
 
   readonly facts: FactHandlers = {
     "own-address-claimed": ({ link, hello: { generation }, isOurs }, now) => {
@@ -75,8 +75,8 @@ export class SelfCorrection implements Module, ConflictActions {
     // A live record that we did not write, or a later boot, means another process at our address, or a wrong clock.
     const isLater = record.generation > table.own.generation;
     const isOther = (record.status === "live" || isLater) && !table.isDeclaredFailed;
-    const isOutdone = isOther && risenAbove(table.own, record) !== undefined;
-    if (isOutdone) this.#conflict.onOutdone(record, now);
+    const isOutdone = isOther && superseding(table.own, record) !== undefined;
+    if (isOutdone) this.#conflict.onSuperseded(record, now);
     else if (record.status === "live" && claimKind === "reported") {
       // A linked peer that received our update from a third party is waiting for us to confirm it.
       const link = links.readyTo(from);
@@ -90,8 +90,8 @@ export class SelfCorrection implements Module, ConflictActions {
    */
   #riseAboveFormer(former: MemberRecord, now: number): void {
     const version = versionAboveFormer(this.#context.table.own, former);
-    if (version === undefined || this.#formerBoots >= MAX_FORMER_BOOTS) return;
-    this.#formerBoots += 1;
+    if (version === undefined || this.#versionRaises >= MAX_FORMER_BOOTS) return;
+    this.#versionRaises += 1;
     this.raiseVersion(version, now);
   }
 
@@ -112,7 +112,7 @@ export class SelfCorrection implements Module, ConflictActions {
   }
 
   riseAbove(claim: MemberRecord, now: number): void {
-    const risen = risenAbove(this.#context.table.own, claim);
+    const risen = superseding(this.#context.table.own, claim);
     if (risen !== undefined) this.#context.rumorSender.announce(risen, now);
   }
 

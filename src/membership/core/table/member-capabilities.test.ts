@@ -25,11 +25,11 @@ test("reads a member's capabilities from its metadata key, or else from its hell
   const metadata = new Map([[CAPABILITIES_KEY, { value: "7", version: 1 }]]);
   table.merge({ ...nativeRecord(addressOf(2)), metadata });
   expect([1, 2, 3].map((index) => capabilities.of(addressOf(index)))).toEqual([3, 7, 0]);
-  expect(capabilities.takeUnclassed()).toEqual([addressOf(1)]);
+  expect(capabilities.takeUnknown()).toEqual([addressOf(1)]);
   expect(capabilities.live().size).toBe(2);
   capabilities.onHello(addressOf(1), 0);
   expect(capabilities.live().get(addressOf(1))?.capabilities).toBe(0);
-  expect(capabilities.takeUnclassed()).toEqual([]);
+  expect(capabilities.takeUnknown()).toEqual([]);
 });
 
 test("a member without the requests capability owns keys only while a member of release 070bc21, which counts it as an owner, is live", () => {

@@ -136,7 +136,7 @@ export class MemberCapabilities {
    * Returns the next members, in rotation, that must be dialled to obtain their hello. Without these dials, peers would
    * disagree about those members' capabilities.
    */
-  takeUnclassed(): string[] {
+  takeUnknown(): string[] {
     const taken: string[] = [];
     for (const [address, heard] of this.#unannounced) {
       if (heard === undefined && taken.push(address) === DIALS_PER_PERIOD) break;

@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { addressOf, nativeRecord, recordsOfOne } from "../../../../test/support/native-records.js";
 import type { MemberRecord, RecordStatus } from "./member-record.js";
-import { compareLife, mergeRecords, sameMemberRecord } from "./merge.js";
+import { compareLiveness, mergeRecords, sameMemberRecord } from "./merge.js";
 
 type Life = readonly [incarnation: number, status: RecordStatus, expiresAt: number];
 type Info = readonly [version: number, name: string, metadata: Record<string, string | Uint8Array>];
@@ -81,7 +81,7 @@ describe("precedence, for every pair of cases", () => {
     for (const [index, life] of LIVES.entries()) {
       const record = recordOf(0, life, [0, "", {}]);
       const signs = LIVES.map((other) =>
-        Math.sign(compareLife(record, recordOf(0, other, [9, "z", {}]))),
+        Math.sign(compareLiveness(record, recordOf(0, other, [9, "z", {}]))),
       );
       expect(signs).toEqual(LIVES.map((_, place) => Math.sign(index - place)));
     }

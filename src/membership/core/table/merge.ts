@@ -19,7 +19,7 @@ export function mergeRecords(a: MemberRecord, b: MemberRecord): MemberRecord {
   if (a === b) return a;
   if (a.generation !== b.generation) return a.generation > b.generation ? a : b;
   if (a.incarnation !== b.incarnation) return a.incarnation > b.incarnation ? a : b;
-  const life = compareLife(a, b);
+  const life = compareLiveness(a, b);
   const info = compareInfo(a, b);
   if (life >= 0 && info >= 0) return a;
   if (life <= 0 && info <= 0) return b;
@@ -30,16 +30,16 @@ export function mergeRecords(a: MemberRecord, b: MemberRecord): MemberRecord {
 }
 
 /** The counters that order all of a member's statements about itself. */
-export type Boot = Pick<MemberRecord, "generation" | "incarnation">;
+export type InstanceCounters = Pick<MemberRecord, "generation" | "incarnation">;
 
 /** True if `a` has a later generation than `b`, or the same generation and a later incarnation. */
-export function isSaidAfter(a: Boot, b: Boot): boolean {
+export function isLaterIncarnation(a: InstanceCounters, b: InstanceCounters): boolean {
   if (a.generation !== b.generation) return a.generation > b.generation;
   return a.incarnation > b.incarnation;
 }
 
 /** Orders two records of the same generation by liveness: by incarnation, then status, then expiry. */
-export function compareLife(a: MemberRecord, b: MemberRecord): number {
+export function compareLiveness(a: MemberRecord, b: MemberRecord): number {
   if (a.incarnation !== b.incarnation) return a.incarnation - b.incarnation;
   if (a.status !== b.status) return FINALITY[a.status] - FINALITY[b.status];
   return a.expiresAt - b.expiresAt;
@@ -62,7 +62,7 @@ export function sameMemberRecord(a: MemberRecord, b: MemberRecord): boolean {
   return (
     a.address === b.address &&
     a.generation === b.generation &&
-    compareLife(a, b) === 0 &&
+    compareLiveness(a, b) === 0 &&
     compareInfo(a, b) === 0
   );
 }

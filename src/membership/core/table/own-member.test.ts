@@ -6,13 +6,13 @@ import { describe, expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
 import type { PeerInfo } from "../../../base/core/record.js";
 import { deadRecord, type MemberRecord } from "./member-record.js";
-import { compareLife, mergeRecords } from "./merge.js";
+import { compareLiveness, mergeRecords } from "./merge.js";
 import {
   completedRecord,
   firstRecord,
   MAX_COUNTER,
   type OwnWrite,
-  risenAbove,
+  superseding,
   wholeRecord,
   writeInfo,
 } from "./own-member.js";
@@ -174,7 +174,7 @@ describe("refuting a claim about ourselves", () => {
     ["an older declaration", { incarnation: 1, status: "failed", expiresAt: 100 }],
     ["any claim about an earlier boot", { generation: 999, incarnation: 9, version: 9 }],
   ])("%s needs no refutation", (_, claim) => {
-    expect(risenAbove(own, { ...own, ...claim })).toBeUndefined();
+    expect(superseding(own, { ...own, ...claim })).toBeUndefined();
   });
 
   test.each<[string, Partial<MemberRecord>, Partial<MemberRecord>]>([
@@ -198,7 +198,7 @@ describe("refuting a claim about ourselves", () => {
     ["the version just below the maximum", { version: MAX_COUNTER - 1 }, { version: MAX_COUNTER }],
   ])("writes a record that supersedes a claim with %s", (_, claim, expected) => {
     const said = { ...own, ...claim };
-    const risen = risenAbove(own, said);
+    const risen = superseding(own, said);
     expect(risen).toEqual({ ...own, ...expected });
     // A peer that receives both keeps our record.
     expect(mergeRecords(said, risen ?? own)).toEqual(risen);
@@ -215,12 +215,12 @@ describe("refuting a claim about ourselves", () => {
     fc.assert(
       fc.property(claims, (claim) => {
         const said = { ...own, ...claim };
-        const answer = risenAbove(own, said) ?? own;
+        const answer = superseding(own, said) ?? own;
         const held = mergeRecords(mergeRecords(own, said), answer);
         expect(held).toEqual(answer);
         expect(held).toMatchObject({ status: "live", name: "me" });
         if (answer.generation === own.generation) {
-          expect(compareLife(answer, own)).toBeGreaterThanOrEqual(0);
+          expect(compareLiveness(answer, own)).toBeGreaterThanOrEqual(0);
           expect(Math.max(answer.version, answer.incarnation)).toBeLessThanOrEqual(MAX_COUNTER);
         }
       }),

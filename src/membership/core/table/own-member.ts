@@ -3,7 +3,7 @@
 
 import type { MetadataValue, PeerInfo } from "../../../base/core/record.js";
 import type { MemberRecord, MetadataEntry, SentRecord } from "./member-record.js";
-import { compareInfo, compareLife } from "./merge.js";
+import { compareInfo, compareLiveness } from "./merge.js";
 
 /** The maximum version and incarnation. A new generation starts when either counter would exceed it. */
 export const MAX_COUNTER = 2 ** 30;
@@ -92,7 +92,7 @@ export function writeInfo(own: MemberRecord, info: PeerInfo): OwnWrite {
  * Returns our record with its counters raised so that it supersedes another peer's `claim` about us in every respect.
  * Returns undefined if the claim has nothing newer than our record.
  */
-export function risenAbove(own: MemberRecord, claim: MemberRecord): MemberRecord | undefined {
+export function superseding(own: MemberRecord, claim: MemberRecord): MemberRecord | undefined {
   if (claim.generation < own.generation) return undefined;
   if (claim.generation > own.generation) {
     // The claim comes from an earlier process instance whose clock was ahead, or from another peer at our address.
@@ -101,7 +101,7 @@ export function risenAbove(own: MemberRecord, claim: MemberRecord): MemberRecord
   // Different content at the same version counts as newer if it wins the tie-break, because every peer except us would
   // then hold it.
   const isNewerInfo = compareInfo(claim, own) > 0;
-  const isNewerLife = compareLife(claim, own) > 0;
+  const isNewerLife = compareLiveness(claim, own) > 0;
   if (!isNewerInfo && !isNewerLife) return undefined;
   const version = isNewerInfo ? claim.version + 1 : own.version;
   const incarnation = isNewerLife ? claim.incarnation + 1 : own.incarnation;

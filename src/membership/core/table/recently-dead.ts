@@ -3,9 +3,9 @@
 // "left" rumors would chase each other through the cluster indefinitely.
 
 import type { MemberRecord } from "./member-record.js";
-import { type Boot, isSaidAfter } from "./merge.js";
+import { type InstanceCounters, isLaterIncarnation } from "./merge.js";
 
-interface DeadBoot {
+interface DeadInstance {
   readonly record: MemberRecord;
   readonly untilMs: number;
 }
@@ -15,7 +15,7 @@ export class RecentlyDead {
   readonly #lastingMs: number;
   readonly #limit: number;
   /** Ordered by time of death. */
-  readonly #boots = new Map<string, DeadBoot>();
+  readonly #boots = new Map<string, DeadInstance>();
 
   constructor(lastingMs: number, limit: number) {
     this.#lastingMs = lastingMs;
@@ -35,9 +35,9 @@ export class RecentlyDead {
   }
 
   /** True if a record is no newer than the member's tombstone. */
-  isBeforeEnd(boot: Boot & { readonly address: string }): boolean {
+  isBeforeEnd(boot: InstanceCounters & { readonly address: string }): boolean {
     const dead = this.get(boot.address);
-    return dead !== undefined && !isSaidAfter(boot, dead);
+    return dead !== undefined && !isLaterIncarnation(boot, dead);
   }
 
   /** Forgets expired entries. */

@@ -121,7 +121,7 @@ export class WallClock {
       (each) => this.isFar(each) && Math.sign(each - this.#offsetMs) === way,
     );
     // Require a strict majority. With only half, the peer could alternate between two times indefinitely.
-    return 2 * away.length > clocks.length && this.#take(median);
+    return 2 * away.length > clocks.length && this.#adopt(median);
   }
 
   /**
@@ -136,7 +136,7 @@ export class WallClock {
     const median = medianOf(clocks);
     const isMedian = (each: number): boolean => isWithin(SAME_CLOCK_MS, each, median);
     const isOfMost = 2 * clocks.filter(isMedian).length > clocks.length;
-    return isOfMost && ours.some(isMedian) && this.#take(median);
+    return isOfMost && ours.some(isMedian) && this.#adopt(median);
   }
 
   /** True if this offset is far from ours. */
@@ -144,7 +144,7 @@ export class WallClock {
     return !isNear(offsetMs, this.#offsetMs);
   }
 
-  #take(offsetMs: number): boolean {
+  #adopt(offsetMs: number): boolean {
     if (Number.isNaN(offsetMs) || !this.isFar(offsetMs)) return false;
     this.#offsetMs = offsetMs;
     this.#commonOffsetMs = undefined;

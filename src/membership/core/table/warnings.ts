@@ -19,7 +19,7 @@ interface Warning {
  * How a warning behaves. `stays` lasts until it is cleared, `passes` expires unless it recurs, and `may-settle` is
  * reported only if it persists.
  */
-type Course = "stays" | "passes" | "may-settle";
+type WarningLifetime = "stays" | "passes" | "may-settle";
 
 /** The warnings of one peer. */
 export class Warnings {
@@ -36,7 +36,7 @@ export class Warnings {
     subject: string,
     message: string,
     now: number,
-    course: Course = "passes",
+    course: WarningLifetime = "passes",
   ): void {
     const key = `${warning} ${subject}`;
     const last = this.#warnings.get(key);

@@ -3,7 +3,7 @@
 
 import { setLatest } from "../../../base/core/latest-entries.js";
 import { RateLimit } from "../../../base/core/rate-limit.js";
-import { mostBytesOf } from "../replication/frame-batches.js";
+import { maxBytesOf } from "../replication/frame-batches.js";
 import type { MemberRecord } from "../table/member-record.js";
 
 /** Records up to this size may change at any rate. */
@@ -19,7 +19,7 @@ export class ChangeRates {
 
   /** Returns whether the member may make this change now, and if so deducts it from the member's budget. */
   allows(record: MemberRecord, now: number): boolean {
-    const bytes = mostBytesOf(record);
+    const bytes = maxBytesOf(record);
     if (bytes <= SHORT_BYTES) return true;
     const { address } = record;
     const rate = this.#rates.get(address) ?? new RateLimit(CHANGED_BYTES_PER_SECOND, now);

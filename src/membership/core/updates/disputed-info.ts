@@ -2,7 +2,7 @@
 // keeps refuting them. Records are unsigned, so this pattern is how a lie shows.
 
 import { setLatest } from "../../../base/core/latest-entries.js";
-import { DISPUTE_MS, TAKEN_BACK_MS } from "../../../base/core/native-timing.js";
+import { DISPUTE_MS, REVERT_WINDOW_MS } from "../../../base/core/native-timing.js";
 import { RecentCounts } from "../../../base/core/recent-counts.js";
 import { compareContent } from "../table/info-order.js";
 import type { MemberRecord } from "../table/member-record.js";
@@ -36,12 +36,12 @@ export class DisputedInfo {
     if (compareContent(before, after) === 0) return;
     const last = this.#changes.get(address);
     setLatest(this.#changes, address, { before, atMs: now }, MAX_REMEMBERED);
-    if (last === undefined || now - last.atMs >= TAKEN_BACK_MS) return;
-    if (compareContent(last.before, after) === 0) this.onTakenBack(address, now);
+    if (last === undefined || now - last.atMs >= REVERT_WINDOW_MS) return;
+    if (compareContent(last.before, after) === 0) this.onReverted(address, now);
   }
 
   /** Counts a revert: the member contradicted another peer's claim about its info. */
-  onTakenBack(address: string, now: number): void {
+  onReverted(address: string, now: number): void {
     this.#takenBack.add(address, now);
   }
 

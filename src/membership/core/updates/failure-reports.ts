@@ -4,7 +4,7 @@
 // and the two halves of a split keep their members when they reconnect.
 
 import type { MemberRecord } from "../table/member-record.js";
-import { compareInfo, compareLife } from "../table/merge.js";
+import { compareInfo, compareLiveness } from "../table/merge.js";
 
 /** A record in its grace period. */
 export interface FailureReport {
@@ -119,6 +119,6 @@ export class FailureReports {
  */
 function isNewer(record: MemberRecord, held: MemberRecord): boolean {
   if (record.generation !== held.generation) return record.generation > held.generation;
-  const life = compareLife(record, { ...held, expiresAt: record.expiresAt });
+  const life = compareLiveness(record, { ...held, expiresAt: record.expiresAt });
   return life > 0 || (life === 0 && record.status === "live" && compareInfo(record, held) > 0);
 }

@@ -15,7 +15,7 @@ import type { ClaimKind } from "../self/refutation.js";
 import type { SelfCorrection } from "../self/self-correction.js";
 import { compareContent } from "../table/info-order.js";
 import type { MemberRecord, SentRecord } from "../table/member-record.js";
-import { compareLife, mergeRecords, sameMemberRecord } from "../table/merge.js";
+import { compareLiveness, mergeRecords, sameMemberRecord } from "../table/merge.js";
 import { completedRecord, wholeRecord } from "../table/own-member.js";
 import { removalReason } from "../table/removal-reason.js";
 import { FULL_MESH_MEMBERS } from "../table/rings.js";
@@ -128,7 +128,7 @@ export class Updates implements Module {
     const isOld = record.status === "failed" && control.congestion.isCatchingUp(now);
     const passOn = !isToldToAll && !isOld;
     const claimKind = unconfirmed ? "reported" : "passed";
-    const isUpdate = this.#learn(record, sent, { from, passOn, claimKind }, now);
+    const isUpdate = this.#applyRecord(record, sent, { from, passOn, claimKind }, now);
     if (!isUpdate) return;
     // We trust only our own clock, so the last hop counts as half of our measured round trip.
     const { roundTripMs } = this.#context.peerStatistics.of(from);
@@ -143,7 +143,12 @@ export class Updates implements Module {
     const { address: from } = link;
     if (from === undefined) return;
     this.#noteOwnWord(record, link);
-    this.#learn(record, wholeRecord(record), { from, passOn: true, claimKind: "exchanged" }, now);
+    this.#applyRecord(
+      record,
+      wholeRecord(record),
+      { from, passOn: true, claimKind: "exchanged" },
+      now,
+    );
   }
 
   #noteOwnWord({ address, status, generation }: MemberRecord, link: LinkState): void {
@@ -204,7 +209,7 @@ export class Updates implements Module {
     const isOneOfMany =
       table.liveCount > FULL_MESH_MEMBERS && now - this.#failedAtMs < timing.graceMs;
     const graceMs = isOneOfMany ? Math.min(timing.graceMs, this.#refutationMs()) : timing.graceMs;
-    return Math.max(graceMs, control.congestion.patienceWith(address));
+    return Math.max(graceMs, control.congestion.extraWaitMsFor(address));
   }
 
   /** An estimate of the time for a report to reach a running member, and for its refutation to come back. */
@@ -221,9 +226,9 @@ export class Updates implements Module {
   /**
    * Validates and merges another peer's record of a member, and forwards it if it is new. Returns whether it was new.
    */
-  #learn(told: MemberRecord, sent: SentRecord, source: Source, now: number): boolean {
+  #applyRecord(told: MemberRecord, sent: SentRecord, source: Source, now: number): boolean {
     const { from, claimKind } = source;
-    const record = this.#lasting(told, now);
+    const record = this.#withRenewedExpiry(told, now);
     if (record.address === this.#context.address) {
       this.#context.selfCorrection.onClaim(record, claimKind, from, now);
       return false;
@@ -269,7 +274,7 @@ export class Updates implements Module {
     }
     const settled = this.#failureReports.settle(merged);
     if (settled?.status === "live" && compareContent(settled, merged) !== 0)
-      this.#disputedInfo.onTakenBack(merged.address, now);
+      this.#disputedInfo.onReverted(merged.address, now);
     if (before !== undefined && !isNew) this.#disputedInfo.onChanged(before, merged, now);
     if (isNew) this.#context.newcomers.onMerged(merged, from, now);
     this.#note(merged, from, now);
@@ -294,7 +299,7 @@ export class Updates implements Module {
    * Renews the expiry of a listed member's tombstone that arrives already expired, which happens if the reporter's
    * clock is far off. The retention time then starts now, by our clock.
    */
-  #lasting(told: MemberRecord, now: number): MemberRecord {
+  #withRenewedExpiry(told: MemberRecord, now: number): MemberRecord {
     const { wallClock } = this.#context;
     const isExpired = told.status !== "live" && told.expiresAt <= wallClock.minutes(now);
     if (!isExpired || this.#listedUnder(told) === undefined) return told;
@@ -310,7 +315,7 @@ export class Updates implements Module {
     if (listed === undefined || record.status === "live") return undefined;
     const isNewer =
       record.generation === listed.generation
-        ? compareLife(record, listed) > 0
+        ? compareLiveness(record, listed) > 0
         : record.generation > listed.generation;
     return isNewer ? listed : undefined;
   }
@@ -346,7 +351,7 @@ export class Updates implements Module {
     const { rumors, links } = this.#context;
     const change = { record, from, isDoubted: false, reason: `${from} says so` };
     if (this.#failureReports.hold(change, now) !== "held" || from === record.address) return false;
-    if (links.readyTo(record.address) !== undefined) this.#tellSubject(record);
+    if (links.readyTo(record.address) !== undefined) this.#notifySubject(record);
     else if (passOn) rumors.add(sent, from, false, now);
     return false;
   }
@@ -414,7 +419,7 @@ export class Updates implements Module {
     const held = this.#failureReports.hold({ record, from, isDoubted, reason }, now, graceMs);
     if (held === "too-many") rejections.add("too-many-failure-reports", from ?? record.address);
     if (held !== "held") return false;
-    if (from !== undefined) this.#tellSubject(record);
+    if (from !== undefined) this.#notifySubject(record);
     // Probe the member now, because its latest ack may be several probe intervals old.
     if (isWeak) this.#context.prober.probe(record.address, now);
     const known = table.get(record.address)?.record ?? record;
@@ -427,7 +432,7 @@ export class Updates implements Module {
    * Sends a claim to the member that it concerns, so that the member can refute it. The origin may have notified every
    * peer except that member.
    */
-  #tellSubject(record: MemberRecord): void {
+  #notifySubject(record: MemberRecord): void {
     const subject = this.#context.links.readyTo(record.address);
     if (subject !== undefined) this.#context.control.sendRecord(subject, record, true);
   }

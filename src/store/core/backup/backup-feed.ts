@@ -84,13 +84,13 @@ export class BackupFeed {
     if (page.isFirst) this.#state = this.#begin(page);
     const resync = this.#state;
     if (typeof resync === "string") return false;
-    if (!this.#takeNames(resync, page)) {
+    if (!this.#collectNames(resync, page)) {
       this.#state = "lacking";
       return false;
     }
     if (page.packed !== undefined)
-      this.#takeRecords(resync, copy.addPacked(page.packed, page.summary.highestStamp));
-    this.#takeRecords(resync, page.records);
+      this.#applyRecords(resync, copy.addPacked(page.packed, page.summary.highestStamp));
+    this.#applyRecords(resync, page.records);
     for (const receipt of page.receipts) copy.receipts.add(receipt, now);
     if (!page.isLast) return false;
     if (page.kind === "resync") copy.onExpiriesChecked();
@@ -112,7 +112,7 @@ export class BackupFeed {
    * Collects the record names from the pages, and compares them with the copy when all have arrived. Returns false if
    * the copy lacks a named record.
    */
-  #takeNames(resync: Resync, page: PageFrame): boolean {
+  #collectNames(resync: Resync, page: PageFrame): boolean {
     const { names, unnamedKeys } = resync;
     const { records } = this.#copy;
     if (names === undefined) return true;
@@ -146,7 +146,7 @@ export class BackupFeed {
       copy.put({ ...(copy.records.get(key) as StoreRecord), expiresAtMs });
   }
 
-  #takeRecords(resync: Resync, records: readonly StoreRecord[]): void {
+  #applyRecords(resync: Resync, records: readonly StoreRecord[]): void {
     const copy = this.#copy;
     for (const record of records) {
       const own = copy.records.get(record.key);

@@ -226,7 +226,7 @@ export class LocalCopies {
   onAdopt(channel: Channel, { shard, round, holderEpoch }: AdoptFrame, now: number): void {
     const { directory, mesh, missing } = this.#context;
     const isOpenHere = directory.claimOf(shard, mesh.membership.address)?.state === "open";
-    if (isOpenHere || !this.#isRightful(channel, shard))
+    if (isOpenHere || !this.#isCurrentHolder(channel, shard))
       return channel.send({ kind: "refusal", shard, round });
     const local = this.of(shard);
     // Ignore a stale adoption that was delayed on an earlier link.
@@ -326,11 +326,11 @@ export class LocalCopies {
   #refuses(channel: Channel, { listed, copy }: LocalCopy, needsRoom: boolean): boolean {
     // A new holder cannot find an unlisted copy to fence it, so the copy itself must check whether the sender is still
     // the holder.
-    const isReplaced = listed === undefined && !this.#isRightful(channel, copy.shard);
+    const isReplaced = listed === undefined && !this.#isCurrentHolder(channel, copy.shard);
     return isReplaced || (needsRoom && this.#isOverrun);
   }
 
-  #isRightful({ address }: Channel, shard: number): boolean {
+  #isCurrentHolder({ address }: Channel, shard: number): boolean {
     return (this.#context.directory.holderOf(shard) ?? address) === address;
   }
 

@@ -61,7 +61,7 @@ export class Leases {
     if (offsetMs > this.#clockOffsetMs + CLOCK_JUMP_MS) this.#wokeAtMs = now;
     this.#clockOffsetMs = offsetMs;
     const leftMs = lease.sinceMs > this.#wokeAtMs ? lease.sinceMs + LEASE_MS - now : 0;
-    if (leftMs < RENEWAL_MS) this.#ask(lease, now);
+    if (leftMs < RENEWAL_MS) this.#requestLease(lease, now);
     return leftMs > 0;
   }
 
@@ -80,7 +80,7 @@ export class Leases {
   mayRenew(channel: Channel, now: number): boolean {
     const { directory } = this.#context;
     const needsOwn = directory.isReplaceable && !directory.isAdmitted(channel.address);
-    if (needsOwn) this.#askForOwn(now);
+    if (needsOwn) this.#requestOwnLease(now);
     return this.mayAnswer(channel, now, now);
   }
 
@@ -91,7 +91,7 @@ export class Leases {
   useOwn(madeAtMs: number, now: number): boolean {
     if (!this.#context.directory.isReplaceable) return true;
     const leftMs = this.#ownSinceMs + LEASE_MS - madeAtMs;
-    if (leftMs < RENEWAL_MS) this.#askForOwn(now);
+    if (leftMs < RENEWAL_MS) this.#requestOwnLease(now);
     return leftMs > 0;
   }
 
@@ -103,7 +103,7 @@ export class Leases {
     if (allowsOwn) this.#ownSinceMs = Math.max(this.#ownSinceMs, askedAtMs);
   }
 
-  #askForOwn(now: number): void {
+  #requestOwnLease(now: number): void {
     if (now < this.#mayAskForOwnAtMs) return;
     const { directory, mesh, channelTo } = this.#context;
     let left = ASKED_HOLDERS;
@@ -112,11 +112,11 @@ export class Leases {
       if (left === 0) return;
       if (address === mesh.membership.address || mesh.blocked.has(address)) continue;
       const channel = channelTo(address);
-      if (channel !== undefined && this.#ask(this.of(channel), now)) left -= 1;
+      if (channel !== undefined && this.#requestLease(this.of(channel), now)) left -= 1;
     }
   }
 
-  #ask(lease: Lease, now: number): boolean {
+  #requestLease(lease: Lease, now: number): boolean {
     if (now < lease.mayAskAtMs || !lease.channel.dialect.hasLeases) return false;
     lease.mayAskAtMs = now + ASK_AGAIN_MS.unanswered;
     lease.channel.send({ kind: "renew", id: clockAt(now) });

@@ -134,7 +134,7 @@ export class NearCache {
 
   /** Called after the memory guard's check. If the heap is low, drops the older generation of entries. */
   onMemoryChecked(): void {
-    if (this.#context.guard.isHeapShort) this.#age();
+    if (this.#context.guard.isHeapShort) this.#rotateGenerations();
   }
 
   /**
@@ -155,12 +155,13 @@ export class NearCache {
   }
 
   #add(hash: number, entry: Entry): void {
-    if (this.#recentBytes + bytesOf(entry) > this.#context.rules.nearCacheBytes / 2) this.#age();
+    if (this.#recentBytes + bytesOf(entry) > this.#context.rules.nearCacheBytes / 2)
+      this.#rotateGenerations();
     this.#recent.set(hash, entry);
     this.#recentBytes += bytesOf(entry);
   }
 
-  #age(): void {
+  #rotateGenerations(): void {
     this.#reportHits();
     this.#older = this.#recent;
     this.#recent = new Map();

@@ -1,12 +1,12 @@
 // Remembers which keys this member has recently read from their holders, so that only repeatedly read keys are cached.
 
 /** The number of slots. A key is forgotten after reads of about this many other keys. */
-const PLACES = 8_192;
+const SLOTS = 8_192;
 
 /** The latest reads of one store, by the hashes of their keys. */
 export class RecentReads {
-  readonly #hashes = new Int32Array(PLACES);
-  readonly #timesMs = new Float64Array(PLACES);
+  readonly #hashes = new Int32Array(SLOTS);
+  readonly #timesMs = new Float64Array(SLOTS);
 
   /** Records a read. Returns the time since the key's previous read, or Infinity if none is remembered. */
   note(hash: number, now: number): number {
@@ -15,7 +15,7 @@ export class RecentReads {
   }
 
   #replace(bits: number, hash: number, now: number): number {
-    const place = bits & (PLACES - 1);
+    const place = bits & (SLOTS - 1);
     const sinceMs = this.#hashes[place] === hash ? now - (this.#timesMs[place] ?? 0) : Infinity;
     this.#hashes[place] = hash;
     this.#timesMs[place] = now;

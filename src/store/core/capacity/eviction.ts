@@ -18,7 +18,7 @@ const REPORTS_IN_A_LIFE = 4;
  * The minimum for the span between two reports of a key, in stamp units. Without it, every read of a small, hot cache
  * would be reported.
  */
-const LEAST_REPORT_SPAN = 2 ** 20;
+const MIN_REPORT_SPAN = 2 ** 20;
 /** How long a near cache's hits may remain unreported, in stamp units (microseconds). */
 const UNREPORTED_HITS = 2_000_000;
 /** Stamps within the same millisecond differ by at most this much. */
@@ -56,7 +56,7 @@ export class Eviction {
     if (!this.#isOn) return;
     const { records } = shard.copy;
     const stamp = this.#nextUse(now);
-    const span = Math.max(LEAST_REPORT_SPAN, (stamp - records.oldestUse) / REPORTS_IN_A_LIFE);
+    const span = Math.max(MIN_REPORT_SPAN, (stamp - records.oldestUse) / REPORTS_IN_A_LIFE);
     const before = records.use(key, stamp) ?? stamp;
     // Report only the first read in each period. Rounding to a power of two keeps the period boundaries stable while
     // the span changes.

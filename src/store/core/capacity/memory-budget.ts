@@ -19,7 +19,7 @@ const EVICTED = { share: 0.01, mostBytes: 64 * 1_024 };
 /** The work limit of one step: the maximum number of evictions, and roughly how many values are checked for expiry. */
 const STEP = { evictions: 2_048, expiries: 20_000 };
 /** For this long after a holder has gone, the store keeps the capacity that it had with that holder. */
-const KEPT_ROOM_MS = 3_600_000;
+const KEPT_CAPACITY_MS = 3_600_000;
 
 type Context = Pick<
   StoreContext,
@@ -48,7 +48,7 @@ export class MemoryBudget {
   #reservedBytes = 0;
   #holderCount = 0;
   /** The number of holders assumed for the budget, and the time until which it may exceed the actual number. */
-  #reckoned = { count: 0, untilMs: 0 };
+  #assumedHolders = { count: 0, untilMs: 0 };
   /** The estimated maximum number of copies that one member may have to keep. */
   #mostCopies: number;
   #evictionsLeft = 0;
@@ -87,9 +87,13 @@ export class MemoryBudget {
   countHolders(now: number): void {
     const { directory, shardCount } = this.#context;
     const { size } = directory.holders;
-    if (size < this.#holderCount) this.#reckoned = { count: size + 1, untilMs: now + KEPT_ROOM_MS };
+    if (size < this.#holderCount)
+      this.#assumedHolders = { count: size + 1, untilMs: now + KEPT_CAPACITY_MS };
     this.#holderCount = size;
-    const count = Math.max(size, now < this.#reckoned.untilMs ? this.#reckoned.count : 0);
+    const count = Math.max(
+      size,
+      now < this.#assumedHolders.untilMs ? this.#assumedHolders.count : 0,
+    );
     const usual = (2 * shardCount) / Math.max(1, count - 1);
     // The margin covers uneven shares: two standard deviations of a random placement.
     this.#mostCopies = Math.min(shardCount, usual + 2 * Math.sqrt(usual) + 1);

@@ -168,18 +168,18 @@ export class BlockedMembers implements Patience {
     return (this.factorAt(now) * this.#context.silenceMs) / TICKS_UNTIL_SILENT;
   }
 
-  #judge(address: string, watch: Watch, maySpeak: boolean, now: number): void {
+  #judge(address: string, watch: Watch, mayAnnounce: boolean, now: number): void {
     const { registry, holdsWith } = this.#context;
     const isDoubted = registry.ownersOf(SILENT_TABLE, address).size > 0;
     // Only holders become witnesses. A caller has less load than a holder, and cannot judge how slow the other holders
     // are.
     if (isDoubted && holdsWith(address)) watch.doubtedTicks += 1;
-    if (!maySpeak || this.#isWitnessed(address)) return;
-    if (watch.doubtedTicks >= TICKS_UNTIL_SILENT) this.#say("witness", address, now);
-    else if (!isDoubted && watch.ticks >= TICKS.untilDoubt) this.#say("doubt", address, now);
+    if (!mayAnnounce || this.#isWitnessed(address)) return;
+    if (watch.doubtedTicks >= TICKS_UNTIL_SILENT) this.#announce("witness", address, now);
+    else if (!isDoubted && watch.ticks >= TICKS.untilDoubt) this.#announce("doubt", address, now);
   }
 
-  #say(word: "doubt" | "witness", address: string, now: number): void {
+  #announce(word: "doubt" | "witness", address: string, now: number): void {
     try {
       this.#context.registry.set(SILENT_TABLE, address, bytesOfText(word), now);
     } catch (error) {

@@ -8,7 +8,7 @@ import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Dialect } from "../compat/dialect.js";
 import { commonDialect, OWN_DIALECT } from "../compat/dialect.js";
 
-const LEAST_HOLDERS = 3;
+const MIN_HOLDERS = 3;
 
 /** The excluded holders of a store, as seen by one member. */
 export interface Exclusion {
@@ -32,7 +32,7 @@ export function exclusionOf(
   hasMinMembersWithout: (addresses: ReadonlySet<string>) => boolean,
 ): Exclusion {
   const excluded = new Set(holders.filter((address) => blocked.has(address)));
-  const hasWitnesses = holders.length - excluded.size >= LEAST_HOLDERS;
+  const hasWitnesses = holders.length - excluded.size >= MIN_HOLDERS;
   if (hasWitnesses && silent !== undefined && holders.includes(silent)) excluded.add(silent);
   const dialect = commonDialect(holders, membership);
   const isTooMany =

@@ -14,7 +14,7 @@ const SAMPLE_BYTES = 48_000;
 /**
  * The minimum window. It fits two samples, because only back-to-back samples can show that the link has become faster.
  */
-const LEAST_BYTES = 2 * SAMPLE_BYTES;
+const MIN_WINDOW_BYTES = 2 * SAMPLE_BYTES;
 /** The rate estimate is the maximum of this many recent samples. */
 const SAMPLES = 8;
 
@@ -28,13 +28,16 @@ export class LinkPace {
   #acknowledgedAtMs = 0;
 
   get windowBytes(): number {
-    if (this.#rates.length === 0) return LEAST_BYTES;
-    return Math.max(LEAST_BYTES, Math.max(...this.#rates) * (this.#leastRoundTripMs + QUEUE_MS));
+    if (this.#rates.length === 0) return MIN_WINDOW_BYTES;
+    return Math.max(
+      MIN_WINDOW_BYTES,
+      Math.max(...this.#rates) * (this.#leastRoundTripMs + QUEUE_MS),
+    );
   }
 
   /** Whether the measured rate allows more than the minimum window. */
   get isFast(): boolean {
-    return this.windowBytes > LEAST_BYTES;
+    return this.windowBytes > MIN_WINDOW_BYTES;
   }
 
   onAck(bytes: number, sentAtMs: number, now: number): void {

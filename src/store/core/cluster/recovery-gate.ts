@@ -30,7 +30,7 @@ interface Announcement {
 }
 
 /** This member's pending wait for absent journals. */
-interface Wait {
+interface JournalWait {
   endsAtMs: number;
   /** Whether a member, possibly this one, has started during the wait. The timeout runs from the first such start. */
   hasSeenStart: boolean;
@@ -62,7 +62,7 @@ export class RecoveryGate implements Gate {
   #isStarting = false;
   #hasLostTwo = false;
   #isQuick = false;
-  #wait: Wait | undefined;
+  #wait: JournalWait | undefined;
   #announced = "";
   #isDue = false;
 

@@ -29,14 +29,14 @@ export class SenderClock {
   offsetOf(sentAtMs: number, atMs: number): number {
     const offsetMs = atMs - sentAtMs;
     const isLate = offsetMs > this.#offsetMs + PUNCTUAL_MS + DRIFT * (atMs - this.#readAtMs);
-    if (isLate && !this.#lasts({ offsetMs, atMs })) return this.#offsetMs;
+    if (isLate && !this.#isPersistentDelay({ offsetMs, atMs })) return this.#offsetMs;
     this.#offsetMs = offsetMs;
     this.#readAtMs = atMs;
     this.#firstLate = undefined;
     return offsetMs;
   }
 
-  #lasts(late: Reading): boolean {
+  #isPersistentDelay(late: Reading): boolean {
     const first = this.#firstLate;
     if (first !== undefined && Math.abs(late.offsetMs - first.offsetMs) <= PUNCTUAL_MS)
       return late.atMs - first.atMs >= LASTING_MS;

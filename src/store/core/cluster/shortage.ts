@@ -56,7 +56,7 @@ export class OwnShortage implements GuardedStore {
   }
 
   /** True if the guard has set a new allowance since the last update, possibly because another store has grown. */
-  get hasNews(): boolean {
+  get hasNewAllowance(): boolean {
     return this.allowance !== this.#seen;
   }
 
@@ -65,7 +65,7 @@ export class OwnShortage implements GuardedStore {
   }
 
   update(copyCount: number, now: number): void {
-    if (!this.hasNews) return;
+    if (!this.hasNewAllowance) return;
     const { maxBytes, refusesWrites, refusesCopies } = this.allowance;
     this.#seen = this.allowance;
     if (refusesCopies) this.#refusedCopiesAtMs = now;

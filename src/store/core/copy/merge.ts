@@ -75,7 +75,7 @@ export class Merge {
     }
     usage.guard.onGrown(held.bytes - bytesBefore);
     const isTooLarge = held.bytes > HARMLESS_BYTES && usage.guard.isHeapShort;
-    if (isLast || !versions.isComplete || isTooLarge) this.#takeHeldBack(now);
+    if (isLast || !versions.isComplete || isTooLarge) this.#applyBuffered(now);
     if (isLast) this.#finish(clockAt(now));
   }
 
@@ -95,7 +95,7 @@ export class Merge {
     return true;
   }
 
-  #takeHeldBack(now: number): void {
+  #applyBuffered(now: number): void {
     const copy = this.#copy;
     const { records, receipts } = this.#heldBack;
     const sides = this.#sides();
@@ -122,13 +122,13 @@ export class Merge {
     if (own !== undefined) this.#sharedKeys.add(record.key);
     if (records.isCleared(stored)) return false;
     if (own === undefined || records.isCleared(own))
-      return this.#survivesLack(record, sourceSide, ownSide);
+      return this.#survivesAbsence(record, sourceSide, ownSide);
     const winner = winnerOf({ record, side: sourceSide }, { record: own, side: ownSide });
     if (winner.undoesGuess) this.losses.undone += 1;
     return winner.record === record;
   }
 
-  #survivesLack(record: StoreRecord, having: Side, lacking: Side): boolean {
+  #survivesAbsence(record: StoreRecord, having: Side, lacking: Side): boolean {
     const fate = fateOf({ record, side: having }, lacking);
     if (fate !== "kept" && fate !== "dropped") this.losses[fate] += 1;
     return fate === "kept" || fate === "revived";
@@ -142,7 +142,7 @@ export class Merge {
       if (isShared && !this.#hasNewClear) continue;
       const own = copy.records.get(key, clockMs) as StoreRecord;
       const isCleared = copy.records.isCleared(own);
-      if (!isCleared && (isShared || this.#survivesLack(own, ...sides))) continue;
+      if (!isCleared && (isShared || this.#survivesAbsence(own, ...sides))) continue;
       copy.remove(own);
       this.hasChanged = true;
     }

@@ -36,7 +36,7 @@ export interface Effect {
 /**
  * Whether the operation invalidates cached answers. A conditional touch that only slightly extends a lifetime does not.
  */
-export function outdatesReads(operation: Operation, view: ShardView, now: number): boolean {
+export function invalidatesReads(operation: Operation, view: ShardView, now: number): boolean {
   if (operation.name !== "touch" || operation.ifVersion === undefined)
     return OPERATIONS[operation.name].isWrite;
   const old = view.read(operation.key, clockAt(now));

@@ -62,7 +62,7 @@ export function fateOf(version: Version, lacking: Side): Fate {
   if ((side.isRecovered || isBeforeFork) && lacking.versions.hasFolded(record))
     return record.kind === "value" && !side.isRecent ? "tooOld" : "dropped";
   if (record.kind !== "value") return "kept";
-  const knownAt = restsOnOldValue(version) ? side.fork : record.stamp;
+  const knownAt = dependsOnStaleValue(version) ? side.fork : record.stamp;
   if (knownAt <= side.missedDelete) return "doubted";
   const hasOpenedEmpty =
     lacking.versions.isComplete && lacking.versions.since > side.versions.since;
@@ -84,16 +84,16 @@ function refutes(version: Version, guess: Version): boolean {
   const { record, side } = version;
   const wasMissed = record.stamp >= guess.side.fork;
   if (record.kind !== "value")
-    return record.kind === "deleted" && wasMissed && restsOnOldValue(guess);
+    return record.kind === "deleted" && wasMissed && dependsOnStaleValue(guess);
   const beatsGuesses = wasMissed && guess.record.stamp < guess.side.guessesEnd;
-  if (restsOnOldValue(guess)) return beatsGuesses;
+  if (dependsOnStaleValue(guess)) return beatsGuesses;
   if (absentSince(guess) === 0) return false;
   if (beatsGuesses) return true;
   // An old copy's value does not count, because it may have been deleted long before the other copy opened empty.
   return !side.versions.isOld && (absentSince(version) || side.versions.since) < absentSince(guess);
 }
 
-function restsOnOldValue({ record, side }: Version): boolean {
+function dependsOnStaleValue({ record, side }: Version): boolean {
   return record.guessedSince >= side.fork && side.versions.isFork(record.guessedSince);
 }
 

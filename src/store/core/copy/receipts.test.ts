@@ -122,7 +122,7 @@ test("a forged receipt with a huge id blocks its caller for only one minute afte
   const receipts = holding(receipt(2 ** 40));
   receipts.dropIdle(60_000);
   for (const now of [100_000, 159_999]) {
-    receipts.onLateCall(1, now);
+    receipts.onDelayedDuplicate(1, now);
     receipts.dropIdle(now);
     expect(receipts.hasEnded(1, 5)).toBe(true);
   }

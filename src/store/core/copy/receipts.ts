@@ -62,7 +62,7 @@ export class Receipts {
    * timeout, so the caller's record is set to expire after that. If calls keep arriving for longer, the caller is alive
    * and its receipts were forged.
    */
-  onLateCall(caller: number, now: number): void {
+  onDelayedDuplicate(caller: number, now: number): void {
     const oldestId = this.#idle.get(caller);
     if (oldestId === undefined || this.#accounts.has(caller)) return;
     this.#accounts.set(caller, { oldestId, nextId: 0, usedAtMs: now, byId: new Map() });

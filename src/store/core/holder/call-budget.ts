@@ -50,7 +50,7 @@ export class CallBudget {
     return (this.#byLink.get(channel)?.bytes ?? 0) <= LINK_BYTES;
   }
 
-  /** Whether another write may run now. If not, {@link takeRelief} signals when to retry. */
+  /** Whether another write may run now. If not, {@link shouldRetryWrites} signals when to retry. */
   mayRunWrite(): boolean {
     const mayRun = this.#pendingBytes <= this.#maxPendingBytes;
     this.#hasWaitingWrite ||= !mayRun;
@@ -58,7 +58,7 @@ export class CallBudget {
   }
 
   /** Returns true, a single time, when enough capacity is free for the waiting writes to be retried. */
-  takeRelief(): boolean {
+  shouldRetryWrites(): boolean {
     if (!this.#hasWaitingWrite || this.#pendingBytes > this.#maxPendingBytes / 2) return false;
     this.#hasWaitingWrite = false;
     return true;

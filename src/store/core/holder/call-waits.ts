@@ -8,7 +8,7 @@ import type { Readers } from "../cache/readers.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import type { Copy } from "../copy/copy.js";
 import type { ShardView } from "../copy/operations.js";
-import { outdatesReads } from "../copy/operations.js";
+import { invalidatesReads } from "../copy/operations.js";
 import { MAX_RECEIPT_BYTES } from "../copy/receipts.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import { OPERATIONS } from "../model/operation.js";
@@ -99,7 +99,7 @@ export class CallWaits {
     const { readers } = this.#parts;
     const { name, shard, hash } = operation;
     if (!readers.hasAny(shard)) return false;
-    if (outdatesReads(operation, this.#view, now))
+    if (invalidatesReads(operation, this.#view, now))
       readers.revoke(hash, now, OPERATIONS[name].changesValue ? channel : undefined);
     return readers.isRevoking(hash);
   }

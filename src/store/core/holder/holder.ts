@@ -214,7 +214,7 @@ export class Holder implements Waiter {
     if (this.#dirty.size > 0) this.mover.onOwnShardChanged();
     this.mover.update(now);
     if (this.#dirty.size > 0) this.#updateDirty(now);
-    if (this.callBudget.takeRelief()) this.resumeAll();
+    if (this.callBudget.shouldRetryWrites()) this.resumeAll();
     if (this.#resumed.size > 0) this.#serveResumed(now);
     this.eviction.update(now);
   }

@@ -12,7 +12,7 @@ const BRIEF_OUTAGE_MS = 2_000;
 /** A token outlasts the load's timeout by this margin, so that a value that arrives just in time is still stored. */
 export const TOKEN_MARGIN_MS = 500;
 /** How long a token is reserved for a waiting member. A waiting member polls again within this time. */
-const TURN_KEPT_MS = 250;
+const RESERVATION_MS = 250;
 /** A key's failures are forgotten after this long without a load. */
 const FAILURES_KEPT_MS = 1_000;
 
@@ -62,7 +62,7 @@ export class KeyTokens {
     const free = parallelLoadsAfter(Math.max(0, this.#failures - 1)) - this.running.length;
     const mayLoad = free > (yields ? 1 : 0) || this.#isOnlyHealthy(address);
     if (mayLoad) this.running = [...this.running, token];
-    else if (!yields) this.#next = { address, untilMs: now + TURN_KEPT_MS };
+    else if (!yields) this.#next = { address, untilMs: now + RESERVATION_MS };
     return mayLoad;
   }
 

@@ -58,7 +58,7 @@ export class LoadTokens {
     const tokens = this.#keys.get(key);
     if (tokens === undefined) return;
     for (const token of tokens.running)
-      if (this.#isOver(token, now)) this.#onFailed(key, token.id, now);
+      if (this.#hasExpired(token, now)) this.#onFailed(key, token.id, now);
     if (tokens.isIdle(now)) this.#keys.delete(key);
   }
 
@@ -71,7 +71,7 @@ export class LoadTokens {
     if (tokens.running.length === 0 && this.#keys.size > MAX_KEYS / 2) this.#keys.delete(key);
   }
 
-  #isOver({ address, generation, endsAtMs }: Token, now: number): boolean {
+  #hasExpired({ address, generation, endsAtMs }: Token, now: number): boolean {
     if (now >= endsAtMs) return true;
     if (address === this.#membership.address) return false;
     const status = this.#membership.statusOf(address);

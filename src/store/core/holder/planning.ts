@@ -56,8 +56,8 @@ export class Planning {
   readonly #balanceClock = new BalanceClock();
   #plan: Plan | undefined;
   #madeAtMs = 0;
-  #hasNews = true;
-  #hasNewsOfMembers = false;
+  #hasChanges = true;
+  #haveMembersChanged = false;
 
   constructor(context: Context, parts: PlanningParts) {
     this.#context = context;
@@ -66,7 +66,7 @@ export class Planning {
   }
 
   onNews(): void {
-    this.#hasNews = true;
+    this.#hasChanges = true;
   }
 
   /** Called when this member holds no shards, and so has nothing to rebalance. */
@@ -75,8 +75,8 @@ export class Planning {
   }
 
   onMemberChanged(): void {
-    this.#hasNews = true;
-    this.#hasNewsOfMembers = true;
+    this.#hasChanges = true;
+    this.#haveMembersChanged = true;
   }
 
   /**
@@ -84,7 +84,7 @@ export class Planning {
    * timer for its end.
    */
   isDue(now: number): boolean {
-    if (!this.#hasNews) return false;
+    if (!this.#hasChanges) return false;
     const count = this.#plan?.survey.sites.size ?? 0;
     const dueAtMs = this.#madeAtMs + Math.min(PAUSE.mostMs, PAUSE.perPairMs * count * count);
     if (now < dueAtMs) this.#context.timers.setIfEarlier("plan", dueAtMs);
@@ -93,11 +93,11 @@ export class Planning {
 
   planAt(now: number): Plan {
     const plan = this.#plan;
-    const fresh = this.#hasNewsOfMembers ? surveyOf(this.#context, plan?.survey, now) : undefined;
-    this.#hasNewsOfMembers = false;
-    if (plan && !this.isDue(now) && this.#holdsForOwnShards(plan, fresh ?? plan.survey))
+    const fresh = this.#haveMembersChanged ? surveyOf(this.#context, plan?.survey, now) : undefined;
+    this.#haveMembersChanged = false;
+    if (plan && !this.isDue(now) && this.#isValidForOwnShards(plan, fresh ?? plan.survey))
       return plan;
-    this.#hasNews = false;
+    this.#hasChanges = false;
     this.#madeAtMs = now;
     this.#plan = this.#make(fresh ?? surveyOf(this.#context, plan?.survey, now), now);
     return this.#plan;
@@ -161,7 +161,7 @@ export class Planning {
     return [...directory.copiesOf(shard).keys()].filter((at) => directory.holders.has(at));
   }
 
-  #holdsForOwnShards(plan: Plan, survey: Survey): boolean {
+  #isValidForOwnShards(plan: Plan, survey: Survey): boolean {
     const changed = changedSites(plan.survey, survey);
     // With few holders, a change of any holder affects nearly every shard.
     if (changed.size > 0 && survey.sites.size <= FEW_HOLDERS) return false;

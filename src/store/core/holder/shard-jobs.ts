@@ -24,7 +24,7 @@ import type { WaitParts } from "./call-waits.js";
 import { CallWaits } from "./call-waits.js";
 import { type Job, JobQueue } from "./job-queue.js";
 import { LoadTokens } from "./load-tokens.js";
-import { UpdateTurn } from "./update-turn.js";
+import { UpdatePriority } from "./update-turn.js";
 
 type Context = Pick<StoreContext, "mesh" | "mayWriteAlone" | "silence" | "silenceMs" | "stamps">;
 
@@ -60,7 +60,7 @@ export class ShardJobs implements ShardView, AckListener {
   /** Whether the backups have every committed value, so that a touch can be replicated without its value. */
   #allowsBareTouches = false;
   readonly tokens: LoadTokens;
-  readonly #updateTurn = new UpdateTurn();
+  readonly #updateTurn = new UpdatePriority();
   readonly #parts: JobsParts;
   readonly #context: Context;
   readonly #copy: Copy;
@@ -267,7 +267,7 @@ export class ShardJobs implements ShardView, AckListener {
   #isAbandoned({ call, caller, channel, endsAtMs }: Job, now: number): boolean {
     const { receipts } = this.#copy;
     const hasEnded = receipts.hasEnded(caller, call.id);
-    if (hasEnded) receipts.onLateCall(caller, now);
+    if (hasEnded) receipts.onDelayedDuplicate(caller, now);
     return hasEnded || now >= endsAtMs || channel.isOver;
   }
 

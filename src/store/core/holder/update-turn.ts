@@ -13,7 +13,7 @@ import type { Job } from "./job-queue.js";
 const LONGEST_TURN_MS = 2_000;
 
 /** Tracks which update has priority at one shard. */
-export class UpdateTurn {
+export class UpdatePriority {
   #turn: { key: string; caller: number; madeAtMs: number; endsAtMs: number } | undefined;
 
   allows(job: Job, now: number): boolean {

@@ -6,7 +6,7 @@ import { BUCKET_HASH, hashKeyIn, hasKey, NEXT_IN_BUCKET } from "./record-cell.js
 import type { Address, Slabs } from "./slabs.js";
 import { NOWHERE } from "./slabs.js";
 
-const LEAST_BUCKETS = 16;
+const MIN_BUCKETS = 16;
 
 /** The index of one copy's keys. */
 export class KeyIndex {
@@ -17,7 +17,7 @@ export class KeyIndex {
    * limits.
    */
   readonly #seed: number;
-  #buckets = new Int32Array(LEAST_BUCKETS);
+  #buckets = new Int32Array(MIN_BUCKETS);
   /** Caches the hash of the last key, because a write looks its key up several times in a row. */
   #lastKey: string | undefined;
   #lastHash = 0;
@@ -59,7 +59,7 @@ export class KeyIndex {
     this.relink(cell, this.#slabs.integer(cell, NEXT_IN_BUCKET));
     this.size -= 1;
     const { length } = this.#buckets;
-    if (length > LEAST_BUCKETS && this.size < length / 8) this.#resize(length / 2);
+    if (length > MIN_BUCKETS && this.size < length / 8) this.#resize(length / 2);
   }
 
   /** Redirects the bucket or chain pointer that points to `from`, so that it points to `to`. */
@@ -76,7 +76,7 @@ export class KeyIndex {
   }
 
   clear(): void {
-    this.#buckets = new Int32Array(LEAST_BUCKETS);
+    this.#buckets = new Int32Array(MIN_BUCKETS);
     this.size = 0;
   }
 

@@ -24,7 +24,7 @@ const SHORT_HEAP_SHARE = 0.8;
 const CALL_RESERVE_SHARE = 0.25;
 /** Amounts below this size cannot endanger a process, so they are never refused. */
 export const HARMLESS_BYTES = 2 * MIB;
-const LOOK = { everyBytes: MIB, everyMs: 250 };
+const CHECK = { everyBytes: MIB, everyMs: 250 };
 /**
  * A memory check reads many files, so checks are less frequent when there is plenty of free memory. The interval is
  * multiplied by the number of `perBytes` that are free, up to a factor of `most`.
@@ -79,7 +79,7 @@ export class MemoryGuard {
   /** The limit on `#callBytes`. It applies only while the heap is nearly full. */
   #maxCallBytes = Infinity;
   #unseenBytes = 0;
-  #lookedAtMs = 0;
+  #checkedAtMs = 0;
   #slack = 1;
   #isWatching = false;
   #hasKeptCopies = false;
@@ -113,17 +113,17 @@ export class MemoryGuard {
    */
   onGrown(bytes: number): void {
     this.#unseenBytes += bytes;
-    if (this.#unseenBytes >= this.#slack * LOOK.everyBytes) this.#look();
+    if (this.#unseenBytes >= this.#slack * CHECK.everyBytes) this.#checkMemory();
   }
 
   nextAtMs(): number {
-    return this.#isWatching ? nextTickMs(this.#lookedAtMs, this.#slack * LOOK.everyMs) : Infinity;
+    return this.#isWatching ? nextTickMs(this.#checkedAtMs, this.#slack * CHECK.everyMs) : Infinity;
   }
 
   onTimeout(now: number): void {
     if (now < this.nextAtMs()) return;
-    this.#lookedAtMs = now;
-    this.#look();
+    this.#checkedAtMs = now;
+    this.#checkMemory();
   }
 
   #readLimits(hasCaches: boolean): Limits {
@@ -133,7 +133,7 @@ export class MemoryGuard {
     return { own, tightest };
   }
 
-  #look(): void {
+  #checkMemory(): void {
     const stores = [...this.stores];
     const heap = this.memory.heap();
     const caches = stores.filter(({ evicts }) => evicts).map(({ bytes }) => bytes);
@@ -144,7 +144,10 @@ export class MemoryGuard {
       freeOf(limit) + reusableBytes - steps * stepOf(limit, storeBytes);
     const cacheRoomAbove = (steps: number): number =>
       Math.min(roomAbove(steps), roomAbove(steps, tightest));
-    const cacheBytes = Math.max(HARMLESS_BYTES, levelOf(caches, cacheRoomAbove(HEADROOM.evict)));
+    const cacheBytes = Math.max(
+      HARMLESS_BYTES,
+      commonCapOf(caches, cacheRoomAbove(HEADROOM.evict)),
+    );
     const evictableBytes = sumOf(caches.map((bytes) => Math.max(0, bytes - HARMLESS_BYTES)));
     const writeRoom = roomAbove(HEADROOM.refuseWrites) + evictableBytes;
     const copyRoom = roomAbove(HEADROOM.refuseCopies) + evictableBytes;
@@ -205,7 +208,7 @@ function maxCallBytesOf(heap: HeapUse, freeResidentBytes: number): number {
  * Returns the common cap on the `sizes` that changes their sum by `room`. With a common cap, the largest cache shrinks
  * first.
  */
-function levelOf(sizes: readonly number[], room: number): number {
+function commonCapOf(sizes: readonly number[], room: number): number {
   const largestFirst = sizes.toSorted((a, b) => b - a);
   let total = room;
   for (const [index, size] of largestFirst.entries()) {

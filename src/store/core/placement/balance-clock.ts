@@ -27,7 +27,7 @@ export class BalanceClock {
   #holders = "";
   #changedAtMs = 0;
   #firstChangedAtMs = Infinity;
-  #calmAtMs = 0;
+  #pausedUntilMs = 0;
   #silent: ReadonlySet<string> = new Set();
   #hasOutgoing = false;
 
@@ -38,7 +38,7 @@ export class BalanceClock {
   /** Returns what may be rebalanced now. With `isEager`, copies may move without waiting for `QUIET_MS`. */
   scopeAt(now: number, isEager: boolean): Situation["balances"] {
     if (now >= this.#firstChangedAtMs + LONGEST_WAIT_MS) return "copies";
-    if (now < this.#calmAtMs) return "nothing";
+    if (now < this.#pausedUntilMs) return "nothing";
     if (isEager) return "copies";
     // While there are outgoing holders, only half of the copies could move, and the next rebalancing would move them
     // again.
@@ -46,7 +46,7 @@ export class BalanceClock {
   }
 
   nextChangeAfter(now: number): number {
-    return Math.min(...[this.#calmAtMs, this.#dueAtMs].filter((atMs) => atMs > now));
+    return Math.min(...[this.#pausedUntilMs, this.#dueAtMs].filter((atMs) => atMs > now));
   }
 
   /** Records the current holders. The end of a probation counts as a change, because it allows more copies to move. */
@@ -56,7 +56,7 @@ export class BalanceClock {
     );
     // A silent member that answers again was only slow, which indicates overload.
     if (sites.some(({ address }) => this.#silent.has(address) && !silent.has(address)))
-      this.#calmAtMs = Math.max(this.#calmAtMs, now + AFTER_SILENCE_MS);
+      this.#pausedUntilMs = Math.max(this.#pausedUntilMs, now + AFTER_SILENCE_MS);
     this.#silent = silent;
     this.#hasOutgoing = sites.some(({ isOutgoing }) => isOutgoing);
     const holders = sites
@@ -68,7 +68,7 @@ export class BalanceClock {
     this.#holders = holders;
     this.#changedAtMs = now;
     this.#firstChangedAtMs = Math.min(this.#firstChangedAtMs, now);
-    this.#calmAtMs = Math.max(this.#calmAtMs, now + settlingMs);
+    this.#pausedUntilMs = Math.max(this.#pausedUntilMs, now + settlingMs);
   }
 
   onBalanced(): void {

@@ -27,7 +27,7 @@ export class Loads {
   /** Negative if `a` should get that shard rather than `b`. */
   compare(a: Weighted, b: Weighted, shard: number): number {
     const order = (this.of(a) + 1) / a.weight - (this.of(b) + 1) / b.weight;
-    return order || lotOf(a, shard) - lotOf(b, shard);
+    return order || tieBreakerOf(a, shard) - tieBreakerOf(b, shard);
   }
 
   fullestOf<Member extends Weighted>(sites: Iterable<Member>): Member | undefined {
@@ -42,7 +42,7 @@ export class Loads {
  * A pseudo-random tie-breaker that orders members differently for each shard, so that a member shares its shards with
  * many other members.
  */
-export function lotOf({ hash }: Weighted, shard: number): number {
+export function tieBreakerOf({ hash }: Weighted, shard: number): number {
   const mixed = Math.imul(hash ^ Math.imul(shard + 1, 0x9e37_79b9), 0x85eb_ca6b);
   return Math.imul(mixed ^ (mixed >>> 15), 0xc2b2_ae35);
 }

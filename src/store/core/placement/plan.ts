@@ -5,9 +5,9 @@
 // Invariant: a copy moves only if that lowers a risk, or evens out the load at equal risk. Moves therefore terminate.
 
 import type { Site } from "../model/site.js";
-import { Loads, leastOf, lotOf } from "./loads.js";
+import { Loads, leastOf, tieBreakerOf } from "./loads.js";
 import type { Option, Pair, Risk } from "./risks.js";
-import { compareRisks, isFit, isGrave, risksOf, unavoidableRisks } from "./risks.js";
+import { compareRisks, isFit, isSevere, risksOf, unavoidableRisks } from "./risks.js";
 
 /** The current state of one shard. */
 export interface ShardState {
@@ -123,7 +123,9 @@ class Planner {
       .flatMap((kept) => this.#pairsWith(kept, draft))
       .filter((pair) => {
         const change = compareRisks(pair, present);
-        return change !== undefined && change.order < 0 && (isGrave(change.risk) || isFit(pair[1]));
+        return (
+          change !== undefined && change.order < 0 && (isSevere(change.risk) || isFit(pair[1]))
+        );
       });
     const best = bestOf(safer, draft.shard);
     if (best === undefined) return false;
@@ -137,7 +139,7 @@ class Planner {
     const loads = this.#loads;
     const givers = new Set(this.#drafts.flatMap(({ sites }) => sites));
     for (let from = loads.fullestOf(givers); from !== undefined; from = loads.fullestOf(givers)) {
-      if (!this.#relieve(from)) givers.delete(from);
+      if (!this.#moveOneCopyFrom(from)) givers.delete(from);
     }
   }
 
@@ -145,13 +147,13 @@ class Planner {
    * Moves one copy from `from` to the least loaded member that can take it. Copies that are only planned go first,
    * because moving them costs nothing.
    */
-  #relieve(from: Site): boolean {
+  #moveOneCopyFrom(from: Site): boolean {
     const takers = this.#staying.filter((to) => this.#loads.isUneven(from, to));
     if (takers.length === 0) return false;
     const own = this.#drafts.filter(({ sites }) => sites.includes(from));
     // Shuffle the shards. In shard order, a member would share all its shards with a single other member, which would
     // inherit them all after a crash.
-    own.sort((a, b) => lotOf(from, a.shard) - lotOf(from, b.shard));
+    own.sort((a, b) => tieBreakerOf(from, a.shard) - tieBreakerOf(from, b.shard));
     const planned = own.filter(({ copies }) => !copies.has(from));
     const movable = this.#situation.balances === "copies" ? [...planned, ...own] : planned;
     takers.sort((a, b) => this.#loads.compare(a, b, 0));
@@ -248,7 +250,8 @@ function canServe({ mayHold, isSilent }: Site): boolean {
 /** Returns the safest pair. Ties go to the least loaded pair. */
 function bestOf(pairs: readonly Pair[], shard: number): Pair | undefined {
   const loadOf = ([a, b]: Pair): number => a.load / a.site.weight + b.load / b.site.weight;
-  const lotsOf = ([a, b]: Pair): number => lotOf(a.site, shard) + lotOf(b.site, shard);
+  const lotsOf = ([a, b]: Pair): number =>
+    tieBreakerOf(a.site, shard) + tieBreakerOf(b.site, shard);
   return leastOf(
     pairs,
     (a, b) => compareRisks(a, b)?.order ?? (loadOf(a) - loadOf(b) || lotsOf(a) - lotsOf(b)),

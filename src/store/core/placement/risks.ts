@@ -47,10 +47,10 @@ export type Risk = (typeof RISKS)[number]["name"];
 export type Pair = readonly [Option, Option];
 
 /** These risks justify a move even to a member that is not fit. */
-const GRAVE_RISKS: readonly Risk[] = ["silent", "no-memory", "leaving", "no-holder"];
+const SEVERE_RISKS: readonly Risk[] = ["silent", "no-memory", "leaving", "no-holder"];
 
-export function isGrave(risk: Risk): boolean {
-  return GRAVE_RISKS.includes(risk);
+export function isSevere(risk: Risk): boolean {
+  return SEVERE_RISKS.includes(risk);
 }
 
 /**

@@ -9,7 +9,7 @@ import type { Listing } from "../cluster/store-directory.js";
 import { isServed, type StoreDirectory } from "../cluster/store-directory.js";
 import { declinesOnProbation } from "../compat/hashed-probation.js";
 import type { Site } from "../model/site.js";
-import { deal, leastOf, lotOf } from "./loads.js";
+import { deal, leastOf, tieBreakerOf } from "./loads.js";
 import { siteHashOf } from "./sites.js";
 
 /** Computes the target holder of each shard of one store. */
@@ -21,7 +21,7 @@ export class ShardTargets implements Placement {
   #dealt: { takers: ReadonlySet<string>; addresses: (string | undefined)[] } | undefined;
 
   /** Cached targets by shard. The cache is valid only for these takers and shortages. */
-  #known:
+  #cachedTargets:
     | { takers: unknown; shortages: unknown; targets: Map<number, string | undefined> }
     | undefined;
 
@@ -41,15 +41,15 @@ export class ShardTargets implements Placement {
 
   /** Invalidates a shard's cached target. Called when its claims, copies or successor change. */
   onShardChanged(shard: number): void {
-    this.#known?.targets.delete(shard);
+    this.#cachedTargets?.targets.delete(shard);
   }
 
   targetOf(shard: number): string | undefined {
     const { takers, shortages, dialect } = this.#directory;
     if (!dialect.movesByCopy || takers.size === 0) return undefined;
-    if (this.#known?.takers !== takers || this.#known.shortages !== shortages)
-      this.#known = { takers, shortages, targets: new Map() };
-    const { targets } = this.#known;
+    if (this.#cachedTargets?.takers !== takers || this.#cachedTargets.shortages !== shortages)
+      this.#cachedTargets = { takers, shortages, targets: new Map() };
+    const { targets } = this.#cachedTargets;
     // Bypass the cache if there are several claims, because which claim wins also depends on their members' stalls.
     if (!targets.has(shard) || this.#directory.claimsOf(shard).size > 1)
       targets.set(shard, this.#find(shard));
@@ -119,7 +119,7 @@ export class ShardTargets implements Placement {
     const recencyOf = ({ state, round = 0 }: Listing): number =>
       state === "current" ? 1 + round : 0;
     const order = recencyOf(second) - recencyOf(first);
-    return order || lotOf(this.#siteOf(a), shard) - lotOf(this.#siteOf(b), shard);
+    return order || tieBreakerOf(this.#siteOf(a), shard) - tieBreakerOf(this.#siteOf(b), shard);
   }
 
   #dealtTo(shard: number): string | undefined {
