@@ -9,11 +9,13 @@ import { readdirSync } from "node:fs";
 const ORDER = {
   src: `gen base transport membership legacy mesh registry requests topics maps presence routing shards store *
     pubsub peer adapters simulator verification metrics internal . agent`,
-  "src/base": "core protobuf . values",
+  "src/base": "core protobuf . input time system values",
+  "src/base/core": "timing . collections members throttling",
   "src/transport": ". tls dns connections grpc services host",
   "src/membership": "core codec driver .",
   "src/membership/core":
     "discovery table replication links overlay detection self exchanges updates joining .",
+  "src/topics/core": "model state broadcast publishing subscribing .",
   "src/store": "core codec disk .",
   "src/store/core":
     "model compat memory copy cluster placement cache client backup capacity holder .",
@@ -23,8 +25,12 @@ const ORDER = {
   "src/simulator": "world checkers .",
   "src/verification": "checkers faults workloads experiments .",
   "src/agent": "gen admin dashboard cli",
+  "src/agent/admin": "common http cluster messaging stores doctor protocols .",
   "src/agent/cli": "output common agent certs commands demo simulate .",
   "src/agent/dashboard": "public styles model parts views .",
+  "src/agent/dashboard/model": "common connection members member-table graph figures .",
+  "src/agent/dashboard/parts": "hooks . members actions layout",
+  "src/agent/dashboard/views": "members graph reach owners stores .",
 };
 
 /** The modules that adapters may import, besides `base/` and the other adapters. */

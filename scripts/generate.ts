@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { createFileRegistry, fromBinary } from "@bufbuild/protobuf";
 import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
-import { reflectedFile } from "../src/agent/admin/reflected-file.js";
+import { reflectedFile } from "../src/agent/admin/protocols/reflected-file.js";
 import { buf } from "./buf.js";
 import { entryPointFiles } from "./entry-point-files.js";
 import type { GeneratedFile } from "./generated-file.js";

@@ -1,7 +1,6 @@
 // The package `gossip`: everything that applications use.
 
 export type { AsyncItems } from "./base/async-items.js";
-export type { SharedResource } from "./base/core/caller-accounts.js";
 export {
   type FailureReason,
   GOSSIP_ERROR_CODES,
@@ -11,9 +10,11 @@ export {
 } from "./base/core/errors.js";
 export type { HistogramFigures } from "./base/core/histogram.js";
 export type { QueueFill } from "./base/core/limits.js";
-export type { MetadataValue, PeerInfo, PeerMetadata } from "./base/core/record.js";
+export type { MetadataValue, PeerInfo, PeerMetadata } from "./base/core/members/record.js";
 export { REJECTION_REASONS, type RejectionReason } from "./base/core/rejection.js";
+export type { SharedResource } from "./base/core/throttling/caller-accounts.js";
 export type { Logger } from "./base/logger.js";
+export type { WaitOptions } from "./base/time/waits.js";
 export type { TracedCall } from "./base/traces.js";
 export type { MessageHeaders } from "./base/values/headers.js";
 export { type Codec, json } from "./base/values/payload-encoding.js";
@@ -28,7 +29,6 @@ export type { StateStats } from "./base/values/state-stats.js";
 export type { KeyFilter } from "./base/values/state-values.js";
 export type { StateWatchOptions } from "./base/values/state-watcher.js";
 export type { PublishedValue, ReceivedValue, ValueOptions } from "./base/values/value-options.js";
-export type { WaitOptions } from "./base/waits.js";
 export type { MapEvent, MapOptions, MapWriteOptions, SharedMap } from "./maps/shared-map.js";
 export type {
   ExchangeOutcome,
@@ -164,8 +164,8 @@ export type {
   StoreOptions,
   StoreSetOptions,
 } from "./store/store-types.js";
-export type { GapReason } from "./topics/core/subscriber-queue.js";
-export type { Retention } from "./topics/core/topic-frames.js";
+export type { Retention } from "./topics/core/model/topic-frames.js";
+export type { GapReason } from "./topics/core/subscribing/subscriber-queue.js";
 export type { PatternOptions } from "./topics/peer-topics.js";
 export type {
   Confirmation,

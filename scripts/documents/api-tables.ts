@@ -16,7 +16,7 @@ export function apiSections(): Sections {
   const { timing, probeTimeoutMs } = resolveOptions({ address: "127.0.0.1:0" });
   const durations = { ...timing, probeTimeoutMs };
   for (const [name, comment] of OPTIONS) if (name in durations) defaultOf(name, comment, durations);
-  const adminOptions = propertyComments("src/agent/admin/options.ts", "AdminOptions");
+  const adminOptions = propertyComments("src/agent/admin/common/options.ts", "AdminOptions");
   const codes = elementComments("src/base/core/errors.ts", "GOSSIP_ERROR_CODES");
   const reasons = elementComments("src/base/core/rejection.ts", "REJECTION_REASONS");
   return {

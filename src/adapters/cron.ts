@@ -1,7 +1,7 @@
 // `gossip/cron`: runs each scheduled job on one member, with node-cron or a similar scheduler.
 
+import { setLatest } from "../base/core/collections/latest-entries.js";
 import { GossipError } from "../base/core/errors.js";
-import { setLatest } from "../base/core/latest-entries.js";
 import { type MemberFilter, withWhere } from "../membership/member-filter.js";
 import type { Peer } from "../peer/peer.js";
 import { refusePromise } from "../peer/pending-start.js";

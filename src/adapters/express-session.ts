@@ -2,8 +2,8 @@
 // package.
 
 import { EventEmitter } from "node:events";
-import type { WaitOptions } from "../base/waits.js";
-import { optionText } from "../base/wrong-input.js";
+import { optionText } from "../base/input/wrong-input.js";
+import type { WaitOptions } from "../base/time/waits.js";
 import type { Store } from "../store/store.js";
 import { DEFAULT_TIMEOUT_MS } from "../store/store-options.js";
 import type { StoreEntry } from "../store/store-types.js";

@@ -2,9 +2,9 @@
 
 import { type ChannelOptions, experimental, Metadata, status } from "@grpc/grpc-js";
 import type { AsyncItems } from "../base/async-items.js";
-import { knownOptions } from "../base/call-options.js";
 import { thrownText } from "../base/core/thrown.js";
 import { inEmptyContext } from "../base/empty-context.js";
+import { knownOptions } from "../base/input/call-options.js";
 import type { MemberMap } from "../membership/member-map.js";
 import type { MemberChange } from "../peer/members/list-watchers.js";
 import type { Peer } from "../peer/peer.js";

@@ -1,7 +1,7 @@
 // `gossip/http`: health endpoints for load balancers and Kubernetes, and graceful shutdown.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { knownOptions } from "../base/call-options.js";
+import { knownOptions } from "../base/input/call-options.js";
 import type { Peer } from "../peer/peer.js";
 import { isTakingWork } from "../routing/core/working-members.js";
 import { isPromise, type PeerOrPromise, started } from "./common/starting-peer.js";

@@ -1,8 +1,8 @@
 // `gossip/kubernetes`: keeps the lease of each singleton in a Lease object, and finds pods as seeds.
 
 import { createHash } from "node:crypto";
-import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
+import { knownOptions } from "../base/input/call-options.js";
 import { checkedLease, type Lease } from "../shards/lease.js";
 import {
   KUBERNETES_OPTIONS,

@@ -2,9 +2,9 @@
 // connection pooler.
 
 import { onAbort } from "../base/abort-listeners.js";
-import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
 import { thrownCode, thrownText } from "../base/core/thrown.js";
+import { knownOptions } from "../base/input/call-options.js";
 import { checkedLease, DEFAULT_DURATION_MS, type Lease } from "../shards/lease.js";
 import {
   anySession,

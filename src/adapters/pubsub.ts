@@ -2,12 +2,12 @@
 
 import { EventEmitter } from "node:events";
 import { kept } from "../base/callbacks.js";
-import { afterLoopIteration } from "../base/clock.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
+import { isRefusal, warnOfRefusal } from "../base/input/refusals.js";
 import { SILENT_LOGGER, warnOnce } from "../base/logger.js";
 import { setImmediate } from "../base/platform-timers.js";
-import { isRefusal, warnOfRefusal } from "../base/refusals.js";
+import { afterLoopIteration } from "../base/time/clock.js";
 import { AdapterHost } from "../peer/adapter-host.js";
 import type { Peer } from "../peer/peer.js";
 import type { PubSubGap } from "../pubsub/channel-gap.js";

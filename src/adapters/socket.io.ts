@@ -9,7 +9,7 @@ import {
   MessageType,
   SessionAwareAdapter,
 } from "socket.io-adapter";
-import { knownOptions } from "../base/call-options.js";
+import { knownOptions } from "../base/input/call-options.js";
 import { clearTimeout, setTimeout } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
 import { refusePromise } from "../peer/pending-start.js";

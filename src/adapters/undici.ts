@@ -2,9 +2,9 @@
 
 import { isIP, type LookupFunction } from "node:net";
 import { Agent, type Dispatcher } from "undici";
-import { knownOptions } from "../base/call-options.js";
-import { formatAddress } from "../base/core/address.js";
 import { GossipError } from "../base/core/errors.js";
+import { formatAddress } from "../base/core/members/address.js";
+import { knownOptions } from "../base/input/call-options.js";
 import type { Peer } from "../peer/peer.js";
 import { refusePromise } from "../peer/pending-start.js";
 import { type Backend, type BackendOptions, cachedBackends, hostOf } from "./balancing/backends.js";

@@ -2,6 +2,7 @@
 
 export { DEFAULT_STORES } from "../adapters/stores/default-stores.js";
 export { Callbacks, kept } from "../base/callbacks.js";
+export { GossipError, type GossipErrorCode } from "../base/core/errors.js";
 export {
   addressHint,
   bracketsHint,
@@ -9,10 +10,9 @@ export {
   isLoopback,
   parseAddress,
   parseListenAddress,
-} from "../base/core/address.js";
-export { GossipError, type GossipErrorCode } from "../base/core/errors.js";
-export { RateLimit } from "../base/core/rate-limit.js";
-export type { MetadataValue, PeerInfo } from "../base/core/record.js";
+} from "../base/core/members/address.js";
+export type { MetadataValue, PeerInfo } from "../base/core/members/record.js";
+export { RateLimit } from "../base/core/throttling/rate-limit.js";
 export {
   thrownCause,
   thrownCode,
@@ -20,6 +20,19 @@ export {
   thrownText,
   thrownTogether,
 } from "../base/core/thrown.js";
+export { checkedOptions } from "../base/input/read-once.js";
+export {
+  DEFAULT_PORT,
+  DURATION_RULE,
+  durationMsOf,
+  itemsOf,
+  metadataHints,
+  pairOf,
+  savedText,
+  strictPem,
+  typedAddress,
+} from "../base/input/typed-text.js";
+export { mostLike } from "../base/input/typo-suggestions.js";
 export { type KindLogger, type Logger, SILENT_LOGGER } from "../base/logger.js";
 export {
   clearInterval,
@@ -32,21 +45,8 @@ export {
   setTimeout,
 } from "../base/platform-timers.js";
 export { printable } from "../base/printable-text.js";
-export { checkedOptions } from "../base/read-once.js";
-export { readRegularFile, replaceRegularFile } from "../base/regular-file.js";
 export { collapsed, REPEATS_WRITTEN } from "../base/repeated-log-lines.js";
-export {
-  DEFAULT_PORT,
-  DURATION_RULE,
-  durationMsOf,
-  itemsOf,
-  metadataHints,
-  pairOf,
-  savedText,
-  strictPem,
-  typedAddress,
-} from "../base/typed-text.js";
-export { mostLike } from "../base/typo-suggestions.js";
+export { readRegularFile, replaceRegularFile } from "../base/system/regular-file.js";
 export type { StandardSchema } from "../base/values/standard-schema.js";
 export { checkKey } from "../base/values/state-values.js";
 export { VERSION } from "../gen/version.js";

@@ -1,7 +1,7 @@
 // Connects legacy peers to a native cluster: runs a legacy core for them, and passes information between the
 // two protocols.
 
-import type { PeerInfo, PeerRecord } from "../base/core/record.js";
+import type { PeerInfo, PeerRecord } from "../base/core/members/record.js";
 import type { InitialState } from "../membership/core/discovery/snapshot.js";
 import type { Dialect } from "../membership/core/links/node-io.js";
 import type { Node } from "../membership/core/node.js";

@@ -5,9 +5,9 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { GossipService, type PeerData, PeerDataSchema } from "../../test/gen/gossip_pb.js";
-import { parseAddress } from "../base/core/address.js";
 import { DEFAULT_LIMITS } from "../base/core/limits.js";
-import type { PeerRecord } from "../base/core/record.js";
+import { parseAddress } from "../base/core/members/address.js";
+import type { PeerRecord } from "../base/core/members/record.js";
 import { type Rejection, RejectionCounter, type RejectionReason } from "../base/core/rejection.js";
 import { utf8Length } from "../base/protobuf/utf8.js";
 import {

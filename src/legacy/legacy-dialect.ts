@@ -2,9 +2,9 @@
 // proto/gossip.proto and the core's records. Each incoming record is validated here, so the rest of the code can trust
 // its form.
 
-import type { RecordLimits } from "../base/core/address-limits.js";
-import { addressRejection } from "../base/core/address-limits.js";
-import type { PeerRecord } from "../base/core/record.js";
+import type { RecordLimits } from "../base/core/members/address-limits.js";
+import { addressRejection } from "../base/core/members/address-limits.js";
+import type { PeerRecord } from "../base/core/members/record.js";
 import type { RejectionCounter, RejectionReason } from "../base/core/rejection.js";
 import { thrownText } from "../base/core/thrown.js";
 import { ByteReader } from "../base/protobuf/byte-reader.js";

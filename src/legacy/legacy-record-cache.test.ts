@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../base/core/limits.js";
-import type { PeerRecord } from "../base/core/record.js";
+import type { PeerRecord } from "../base/core/members/record.js";
 import { RejectionCounter } from "../base/core/rejection.js";
 import { decodeRecord, encodeRecord } from "./legacy-dialect.js";
 import { LegacyRecordCache } from "./legacy-record-cache.js";

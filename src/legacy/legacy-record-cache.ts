@@ -1,8 +1,8 @@
 // Encodes and decodes legacy records, and caches the results of both. In a stable cluster, nearly every outgoing record
 // was sent before, and nearly every incoming record repeats bytes that were received before.
 
-import type { RecordLimits } from "../base/core/address-limits.js";
-import type { PeerRecord } from "../base/core/record.js";
+import type { RecordLimits } from "../base/core/members/address-limits.js";
+import type { PeerRecord } from "../base/core/members/record.js";
 import type { RejectionCounter } from "../base/core/rejection.js";
 import { type CacheEntry, DecodeCache } from "../base/protobuf/decode-cache.js";
 import { decodeRecord, encodeRecord } from "./legacy-dialect.js";

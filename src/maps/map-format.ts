@@ -13,8 +13,8 @@
 import { thrownText } from "../base/core/thrown.js";
 import { ByteReader } from "../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../base/protobuf/byte-writer.js";
-import type { FileFormat } from "../base/sealed-file.js";
-import { CHECKSUM_BYTES, sealed, unsealed } from "../base/sealed-file.js";
+import type { FileFormat } from "../base/system/sealed-file.js";
+import { CHECKSUM_BYTES, sealed, unsealed } from "../base/system/sealed-file.js";
 import { type MapDelta, type MapFrame, pagesOf } from "./core/map-frames.js";
 import { MAP_TAG, readMapFrame, writeMapFrame } from "./map-codec.js";
 

@@ -1,8 +1,8 @@
 // Loads the maps that were saved before a restart. An unusable file is reported and renamed (set aside), never deleted.
 
 import { rethrowUnlessMissing, thrownCode, thrownText } from "../base/core/thrown.js";
-import { type Disk, readWhole } from "../base/disk.js";
 import type { KindLogger } from "../base/logger.js";
+import { type Disk, readWhole } from "../base/system/disk.js";
 import type { Environment } from "../transport/host/environment.js";
 import type { MapDelta } from "./core/map-frames.js";
 import { adoptedChanges } from "./core/stray-changes.js";

@@ -4,7 +4,7 @@
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import { backoffMs } from "../base/core/random.js";
-import { noConfirmation, type WaitOptions, Waits } from "../base/waits.js";
+import { noConfirmation, type WaitOptions, Waits } from "../base/time/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { AskMembers, MembersQuestion } from "../requests/ask-members.js";

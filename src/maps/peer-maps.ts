@@ -1,9 +1,9 @@
 // Manages the maps of one peer, from its start until it leaves.
 
+import { setLatest } from "../base/core/collections/latest-entries.js";
+import { PrefixObservers } from "../base/core/collections/prefix-index.js";
 import { GossipError } from "../base/core/errors.js";
-import { setLatest } from "../base/core/latest-entries.js";
-import { GENERATION_EPOCH_MS, MAX_CLOCK_ERROR_MS } from "../base/core/own-record.js";
-import { PrefixObservers } from "../base/core/prefix-index.js";
+import { GENERATION_EPOCH_MS, MAX_CLOCK_ERROR_MS } from "../base/core/members/own-record.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { StateStats } from "../base/values/state-stats.js";
 import type { ValuesContext } from "../base/values/state-values.js";

@@ -1,11 +1,13 @@
 // The public class `SharedMap`: one map of the core, typed by a schema.
 
 import type { AsyncItems } from "../base/async-items.js";
-import { knownOptions, warnOfExtra } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
+import type { PrefixObservers } from "../base/core/collections/prefix-index.js";
 import { GossipError, stopped } from "../base/core/errors.js";
-import type { PrefixObservers } from "../base/core/prefix-index.js";
-import { warnOfRefusal } from "../base/refusals.js";
+import { knownOptions, warnOfExtra } from "../base/input/call-options.js";
+import { warnOfRefusal } from "../base/input/refusals.js";
+import { optionText, typeText } from "../base/input/wrong-input.js";
+import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/time/waits.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { ValuesContext } from "../base/values/state-values.js";
 import {
@@ -23,8 +25,6 @@ import {
   type ReceivedValue,
   type ValueOptions,
 } from "../base/values/value-options.js";
-import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
-import { optionText, typeText } from "../base/wrong-input.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import { type MapId, mapIdKey } from "./core/map-frames.js";
 import type { Maps } from "./core/maps.js";

@@ -1,8 +1,8 @@
 // Member filters: a function, or a line of text such as `role=api and zone in (a, b) and not cordoned`.
 
-import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
-import type { PeerInfo, PeerMetadata } from "../base/core/record.js";
+import type { PeerInfo, PeerMetadata } from "../base/core/members/record.js";
+import { knownOptions } from "../base/input/call-options.js";
 import type { Member, MemberDetail } from "./core/table/member.js";
 
 /** The member fields that are local to each peer, and are not replicated. */

@@ -1,10 +1,10 @@
 // The message streams of all links: encodes and paces what is sent, and decodes what arrives.
 
 import { CAPABILITIES } from "../base/core/capabilities.js";
+import { LinkedQueue } from "../base/core/collections/linked-queue.js";
 import type { Limits } from "../base/core/limits.js";
-import { LinkedQueue } from "../base/core/linked-queue.js";
-import { RateLimit } from "../base/core/rate-limit.js";
 import { RejectionCounter } from "../base/core/rejection.js";
+import { RateLimit } from "../base/core/throttling/rate-limit.js";
 import { thrownText } from "../base/core/thrown.js";
 import type { ReadyLink } from "../membership/core/links/link-details.js";
 import { FRAME_BYTES, LONG_FRAME_BYTES } from "../membership/core/replication/frame-batches.js";

@@ -5,7 +5,7 @@ import { GossipError } from "../base/core/errors.js";
 import type { Limits } from "../base/core/limits.js";
 import { inEmptyContext } from "../base/empty-context.js";
 import { queueMicrotask } from "../base/platform-timers.js";
-import { WakeUpTimer } from "../base/wake-up-timer.js";
+import { WakeUpTimer } from "../base/time/wake-up-timer.js";
 import type { ReadyLink } from "../membership/core/links/link-details.js";
 import type { MessageLinks, MessageSide } from "../membership/driver/message-links.js";
 import type { Environment } from "../transport/host/environment.js";

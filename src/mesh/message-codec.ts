@@ -1,7 +1,7 @@
 // Encodes and decodes `Message` of proto/gossip/v1/gossip.proto, with one codec for each feature.
 
-import type { RecordLimits } from "../base/core/address-limits.js";
 import type { Limits } from "../base/core/limits.js";
+import type { RecordLimits } from "../base/core/members/address-limits.js";
 import type { RejectionCounter } from "../base/core/rejection.js";
 import { thrownText } from "../base/core/thrown.js";
 import { ByteReader, MalformedBytes } from "../base/protobuf/byte-reader.js";

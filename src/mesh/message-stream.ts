@@ -1,7 +1,7 @@
 // Streams length-prefixed messages over one link. Small messages are batched. Large messages are split into chunks, so
 // that other frames can be interleaved.
 
-import { LinkedQueue } from "../base/core/linked-queue.js";
+import { LinkedQueue } from "../base/core/collections/linked-queue.js";
 import { ByteWriter } from "../base/protobuf/byte-writer.js";
 
 /** The size limit of one message. It covers an application payload of up to 1 MiB plus its envelope. */

@@ -1,8 +1,8 @@
 // Exposes a peer's statistics to Prometheus. Nothing is counted here: each value is read from the peer at scrape time.
 
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
-import { knownOptions } from "../base/call-options.js";
 import type { HistogramFigures } from "../base/core/histogram.js";
+import { knownOptions } from "../base/input/call-options.js";
 import { queueMicrotask } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
 import { HISTOGRAM_DEFINITIONS, METRIC_DEFINITIONS } from "./definitions.js";

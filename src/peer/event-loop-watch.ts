@@ -4,8 +4,8 @@
 // anyway. Those timers fire about once a second, so they miss the beginning of a block. A faster sampling timer also
 // runs for as long as somebody reads the delay.
 
-import type { Clock } from "../base/clock.js";
 import type { KindLogger } from "../base/logger.js";
+import type { Clock } from "../base/time/clock.js";
 
 /** The sampling interval. Each sample wakes the process, and a 10 ms interval would be most of an idle agent's cost. */
 const SAMPLE_MS = 50;

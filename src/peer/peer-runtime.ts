@@ -2,7 +2,7 @@
 // start, leave and stop.
 
 import { Callbacks, kept } from "../base/callbacks.js";
-import type { PeerInfo } from "../base/core/record.js";
+import type { PeerInfo } from "../base/core/members/record.js";
 import { ValuesContext } from "../base/values/state-values.js";
 import { initialStateOf } from "../membership/core/discovery/snapshot.js";
 import type { MemberEvent } from "../membership/core/table/member.js";

@@ -1,13 +1,13 @@
 // The read-only part of the peer API: members, key owners, events and statistics.
 
 import type { AsyncItems } from "../base/async-items.js";
-import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
-import type { PeerInfo } from "../base/core/record.js";
+import type { PeerInfo } from "../base/core/members/record.js";
+import { knownOptions } from "../base/input/call-options.js";
 import type { KindLogger } from "../base/logger.js";
+import { WAIT_OPTIONS, type WaitOptions } from "../base/time/waits.js";
 import type { StateStats } from "../base/values/state-stats.js";
-import { WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
 import type { LinkDetail } from "../membership/core/links/link-details.js";
 import type { Member, MemberDetail } from "../membership/core/table/member.js";
 import { type MemberFilter, withWhere } from "../membership/member-filter.js";

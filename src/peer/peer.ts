@@ -3,16 +3,16 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import type { AsyncItems } from "../base/async-items.js";
-import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import type { Limits } from "../base/core/limits.js";
-import type { PeerInfo } from "../base/core/record.js";
-import { warnOfRefusal } from "../base/refusals.js";
+import type { PeerInfo } from "../base/core/members/record.js";
+import { knownOptions } from "../base/input/call-options.js";
+import { warnOfRefusal } from "../base/input/refusals.js";
+import { typeText } from "../base/input/wrong-input.js";
+import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/time/waits.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { ReceivedValue, ValueOptions } from "../base/values/value-options.js";
-import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
-import { typeText } from "../base/wrong-input.js";
 import type { MapOptions, SharedMap } from "../maps/shared-map.js";
 import type { LinkDetail } from "../membership/core/links/link-details.js";
 import type { CallOutcome } from "../membership/core/table/availability.js";

@@ -4,8 +4,8 @@
 import { rmSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { formatAddress, parseAddress, parseListenAddress } from "../base/core/address.js";
-import { replaceRegularFile } from "../base/regular-file.js";
+import { formatAddress, parseAddress, parseListenAddress } from "../base/core/members/address.js";
+import { replaceRegularFile } from "../base/system/regular-file.js";
 import { namedSource, OBSERVED_PROJECT_SOURCE, type SeedSource } from "./discovery/seed-source.js";
 import { advertisedAddress } from "./options/advertised-address.js";
 import { PROJECT_SOURCE } from "./options/dev-logger.js";

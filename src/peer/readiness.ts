@@ -1,9 +1,9 @@
 // Whether this peer takes work: the phase and the health that it announces to all others.
 
 import { GossipError } from "../base/core/errors.js";
-import type { PeerInfo } from "../base/core/record.js";
-import { type WaitOptions, Waits } from "../base/waits.js";
-import { type WakeUpEnvironment, WakeUpTimer } from "../base/wake-up-timer.js";
+import type { PeerInfo } from "../base/core/members/record.js";
+import { type WaitOptions, Waits } from "../base/time/waits.js";
+import { type WakeUpEnvironment, WakeUpTimer } from "../base/time/wake-up-timer.js";
 import {
   availabilityEntries,
   type MemberPhase,

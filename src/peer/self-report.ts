@@ -3,7 +3,7 @@
 
 import { networkInterfaces } from "node:os";
 import { onAbort } from "../base/abort-listeners.js";
-import { parseAddress, parseListenAddress } from "../base/core/address.js";
+import { parseAddress, parseListenAddress } from "../base/core/members/address.js";
 import { monotonicMs, pause } from "../base/platform-timers.js";
 import { VERSION } from "../gen/version.js";
 import type { CrashLoop } from "../membership/core/table/crash-history.js";

@@ -2,13 +2,13 @@
 
 import { once } from "node:events";
 import { Callbacks, kept } from "../base/callbacks.js";
-import { parseAddress } from "../base/core/address.js";
 import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
-import { realDisk } from "../base/disk.js";
+import { parseAddress } from "../base/core/members/address.js";
 import { inEmptyContext, keepContext } from "../base/empty-context.js";
 import { monotonicMs } from "../base/platform-timers.js";
 import { collapsed } from "../base/repeated-log-lines.js";
-import type { WaitOptions } from "../base/waits.js";
+import { realDisk } from "../base/system/disk.js";
+import type { WaitOptions } from "../base/time/waits.js";
 import { MapFile } from "../maps/map-file.js";
 import { type SiblingFolder, StoreFolder } from "../store/disk/store-folder.js";
 import { namedSource } from "./discovery/seed-source.js";

@@ -1,9 +1,10 @@
 // The public class `Presence`: one table of the registry, typed by a schema.
 
 import type { AsyncItems } from "../base/async-items.js";
-import { knownOptions, warnOfExtra } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
+import { knownOptions, warnOfExtra } from "../base/input/call-options.js";
+import { WAIT_OPTIONS, type WaitOptions } from "../base/time/waits.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { ValuesContext } from "../base/values/state-values.js";
 import {
@@ -20,7 +21,6 @@ import {
   type ReceivedValue,
   type ValueOptions,
 } from "../base/values/value-options.js";
-import { WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { RegistryObserver } from "../registry/core/registry-index.js";

@@ -1,7 +1,7 @@
 // Waits until all responsive members have acknowledged this peer's registry entries. A silent member is awaited only
 // briefly.
 
-import { waitInSteps } from "../base/stepped-wait.js";
+import { waitInSteps } from "../base/time/stepped-wait.js";
 import { FULL_MESH_MEMBERS } from "../membership/core/table/rings.js";
 import type { PubSubContext } from "./pubsub-context.js";
 

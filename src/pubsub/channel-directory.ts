@@ -3,10 +3,10 @@
 // messages that it misses.
 
 import { textOfBytes } from "../base/core/byte-text.js";
-import { setLatest } from "../base/core/latest-entries.js";
+import { setLatest } from "../base/core/collections/latest-entries.js";
 import { SUBSCRIPTION_TABLES } from "../registry/core/recent-subscriptions.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
-import { HEAD_KEPT_MS } from "../topics/core/topic-timing.js";
+import { HEAD_KEPT_MS } from "../topics/core/model/topic-timing.js";
 import { INBOX_PREFIX } from "../topics/topic-stats.js";
 import { confirmedByAnswering } from "./answering-members.js";
 import { type Audience, ChannelIndex, KINDS, type Kind } from "./channel-index.js";

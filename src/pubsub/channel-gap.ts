@@ -1,6 +1,6 @@
 // The event that notifies a pub/sub client of missed messages.
 
-import type { GapReason } from "../topics/core/subscriber-queue.js";
+import type { GapReason } from "../topics/core/subscribing/subscriber-queue.js";
 
 /** Reports that this member has missed messages, on any of its channels. */
 export interface PubSubGap {

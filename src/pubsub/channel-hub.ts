@@ -1,7 +1,7 @@
 // The state shared by all pub/sub clients of one peer. It tracks their subscriptions, and delivers messages to them.
 
-import { afterLoopIteration } from "../base/clock.js";
 import { SILENT_LOGGER, warnOnce } from "../base/logger.js";
+import { afterLoopIteration } from "../base/time/clock.js";
 import { Assembly } from "../topics/pieces.js";
 import type { Subscription } from "../topics/subscription.js";
 import { ChannelDirectory, inboxOf } from "./channel-directory.js";

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { ScriptedPeer } from "../../test/support/pubsub-peer.js";
-import { HEAD_KEPT_MS } from "../topics/core/topic-timing.js";
+import { HEAD_KEPT_MS } from "../topics/core/model/topic-timing.js";
 import { ChannelDirectory } from "./channel-directory.js";
 import { encodeMessage } from "./channel-messages.js";
 import { ChannelSender } from "./channel-sender.js";

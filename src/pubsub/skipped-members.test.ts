@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { ManualClock } from "../../test/support/manual-clock.js";
-import { GENERATION_EPOCH_MS } from "../base/core/own-record.js";
+import { GENERATION_EPOCH_MS } from "../base/core/members/own-record.js";
 import { SkippedMembers } from "./skipped-members.js";
 
 const MEMBER = { address: "a" };

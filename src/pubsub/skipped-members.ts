@@ -5,8 +5,8 @@
 // request, so the reply is final. The reply's transit time only makes the message appear more recent, so no loss is
 // overlooked.
 
-import { setLatest } from "../base/core/latest-entries.js";
-import { GENERATION_EPOCH_MS } from "../base/core/own-record.js";
+import { setLatest } from "../base/core/collections/latest-entries.js";
+import { GENERATION_EPOCH_MS } from "../base/core/members/own-record.js";
 import type { Member } from "../membership/core/table/member.js";
 import type { ChannelDirectory } from "./channel-directory.js";
 import type { PubSubContext } from "./pubsub-context.js";

@@ -1,6 +1,6 @@
 // The interface to the registry that the peer's other features use.
 
-import { noConfirmation, type WaitOptions, Waits } from "../base/waits.js";
+import { noConfirmation, type WaitOptions, Waits } from "../base/time/waits.js";
 import type { Spares } from "../mesh/core/confirmation.js";
 import type { Feature, FeatureContext } from "../mesh/feature.js";
 import { Registry } from "./core/registry.js";

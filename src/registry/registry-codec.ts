@@ -1,6 +1,6 @@
 // Encodes, decodes and validates the registry's messages: `Registry` in proto/gossip/v1/gossip.proto.
 
-import { addressRejection, type RecordLimits } from "../base/core/address-limits.js";
+import { addressRejection, type RecordLimits } from "../base/core/members/address-limits.js";
 import type { RejectionCounter } from "../base/core/rejection.js";
 import type { ByteReader } from "../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../base/protobuf/byte-writer.js";

@@ -2,11 +2,11 @@
 // handlers, so they are simply tried: a member without the handler answers `no-handler`, and the request is retried at
 // another member.
 
+import { setLatest } from "../base/core/collections/latest-entries.js";
 import { GossipError } from "../base/core/errors.js";
-import { setLatest } from "../base/core/latest-entries.js";
 import { randomIndex } from "../base/core/random.js";
+import type { WaitOptions } from "../base/time/waits.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
-import type { WaitOptions } from "../base/waits.js";
 import type { Member } from "../membership/core/table/member.js";
 import type { MemberFilter } from "../membership/member-filter.js";
 import type { MemberMap } from "../membership/member-map.js";

@@ -2,7 +2,7 @@
 
 import type { FailureReason } from "../base/core/errors.js";
 import { backoffMs } from "../base/core/random.js";
-import { noConfirmation, type WaitOptions, Waits } from "../base/waits.js";
+import { noConfirmation, type WaitOptions, Waits } from "../base/time/waits.js";
 import type { Spares } from "../mesh/core/confirmation.js";
 import { ConfirmationTally } from "../mesh/core/confirmation.js";
 import type { Feature, FeatureContext } from "../mesh/feature.js";

@@ -1,12 +1,13 @@
 // Registers the application's request handlers, runs them when the core dispatches a request, and passes their outcomes
 // back to the core.
 
-import { knownOptions } from "../base/call-options.js";
-import { BusyMap } from "../base/core/busy-map.js";
+import { BusyMap } from "../base/core/collections/busy-map.js";
 import { GossipError } from "../base/core/errors.js";
 import type { Payload } from "../base/core/payload.js";
 import { thrownCode, thrownText } from "../base/core/thrown.js";
 import { inEmptyContext } from "../base/empty-context.js";
+import { knownOptions } from "../base/input/call-options.js";
+import { optionText } from "../base/input/wrong-input.js";
 import { warnOnce } from "../base/logger.js";
 import { isThenable, isTraced, traced } from "../base/traces.js";
 import { decodeHeaders, type MessageHeaders } from "../base/values/headers.js";
@@ -19,7 +20,6 @@ import {
 } from "../base/values/payload-encoding.js";
 import { isSameOutput, replacementsOf } from "../base/values/schema-output.js";
 import { issuesText, type StandardSchema, validate } from "../base/values/standard-schema.js";
-import { optionText } from "../base/wrong-input.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import type { ServedRequest } from "./core/incoming-requests.js";

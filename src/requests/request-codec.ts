@@ -1,7 +1,7 @@
 // Encodes, decodes and validates requests, answers and cancels, as proto/gossip/v1/gossip.proto defines them.
 
-import { addressRejection } from "../base/core/address-limits.js";
 import { MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
+import { addressRejection } from "../base/core/members/address-limits.js";
 import { ENCODINGS, MAX_HEADER_BYTES, NO_PAYLOAD, type Payload } from "../base/core/payload.js";
 import type { RejectionCounter } from "../base/core/rejection.js";
 import type { ByteReader } from "../base/protobuf/byte-reader.js";

@@ -1,7 +1,8 @@
 // A request's name together with its schemas and codecs, so that both ends share one typed definition.
 
-import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
+import { knownOptions } from "../base/input/call-options.js";
+import { unlessString } from "../base/input/wrong-input.js";
 import { type Codec, checkCodec } from "../base/values/payload-encoding.js";
 import {
   checkSchema,
@@ -9,7 +10,6 @@ import {
   type SchemaOutput,
   type StandardSchema,
 } from "../base/values/standard-schema.js";
-import { unlessString } from "../base/wrong-input.js";
 import { MAX_REQUEST_NAME_LENGTH } from "./core/message.js";
 
 /**

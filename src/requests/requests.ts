@@ -2,11 +2,12 @@
 // or errors.
 
 import { onAbort } from "../base/abort-listeners.js";
-import { BusyMap } from "../base/core/busy-map.js";
+import { BusyMap } from "../base/core/collections/busy-map.js";
 import { type FailureReason, GossipError } from "../base/core/errors.js";
 import type { QueueFill } from "../base/core/limits.js";
 import type { Payload } from "../base/core/payload.js";
 import { thrownText } from "../base/core/thrown.js";
+import { optionText } from "../base/input/wrong-input.js";
 import { isTraced, type TracedCall, traced } from "../base/traces.js";
 import { decodeHeaders, encodeHeaders, type MessageHeaders } from "../base/values/headers.js";
 import {
@@ -16,7 +17,6 @@ import {
   payloadOf,
 } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
-import { optionText } from "../base/wrong-input.js";
 import type { MemberFilter } from "../membership/member-filter.js";
 import type { Message } from "../mesh/core/service.js";
 import type { Feature, LeaveSteps } from "../mesh/feature.js";

@@ -1,7 +1,7 @@
 // Runs the application's health check periodically.
 
 import { thrownText } from "../base/core/thrown.js";
-import { type WakeUpEnvironment, WakeUpTimer } from "../base/wake-up-timer.js";
+import { type WakeUpEnvironment, WakeUpTimer } from "../base/time/wake-up-timer.js";
 
 /** The application's own health check; see {@link PeerOptions.health}. */
 export interface HealthCheckOptions {

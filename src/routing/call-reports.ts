@@ -2,7 +2,7 @@
 // this peer's reports, and marks a member as degraded when most of its callers report it as failing.
 
 import { GossipError } from "../base/core/errors.js";
-import { type WakeUpEnvironment, WakeUpTimer } from "../base/wake-up-timer.js";
+import { type WakeUpEnvironment, WakeUpTimer } from "../base/time/wake-up-timer.js";
 import { type CallOutcome, reportEntries } from "../membership/core/table/availability.js";
 import type { Member, MemberEvent } from "../membership/core/table/member.js";
 import { CallOutcomes } from "./core/call-outcomes.js";

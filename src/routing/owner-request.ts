@@ -3,8 +3,8 @@
 import { onAbort } from "../base/abort-listeners.js";
 import { GossipError } from "../base/core/errors.js";
 import { backoffMs } from "../base/core/random.js";
+import type { WaitOptions } from "../base/time/waits.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
-import type { WaitOptions } from "../base/waits.js";
 import { checkTimeout, type RequestOptions } from "../requests/requests.js";
 
 /** Options of {@link Peer.requestOwner}. */

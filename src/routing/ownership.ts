@@ -2,8 +2,8 @@
 
 import { CAPABILITIES } from "../base/core/capabilities.js";
 import { GossipError } from "../base/core/errors.js";
+import { optionText, typeText } from "../base/input/wrong-input.js";
 import { type Logger, warnOnce } from "../base/logger.js";
-import { optionText, typeText } from "../base/wrong-input.js";
 import type { Member } from "../membership/core/table/member.js";
 import { type MemberFilter, memberPredicateOf } from "../membership/member-filter.js";
 import type { MemberMap } from "../membership/member-map.js";

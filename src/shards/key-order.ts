@@ -1,8 +1,8 @@
 // Keeps one caller's requests to a key in order. A request is sent to a holder only after its predecessor has completed
 // or was sent to the same holder. It therefore cannot overtake an earlier request that the previous holder refused.
 
-import type { Clock } from "../base/clock.js";
-import { type WaitOptions, Waits } from "../base/waits.js";
+import type { Clock } from "../base/time/clock.js";
+import { type WaitOptions, Waits } from "../base/time/waits.js";
 
 /** A pending request's place in the linked list of requests to its key. */
 export interface Ticket {

@@ -2,8 +2,8 @@
 // a lease over when it has seen the same revision for the holder's full duration, measured on its own monotonic clock.
 
 import { GossipError } from "../base/core/errors.js";
-import { pause, withTimeout } from "../base/timeouts.js";
-import { optionText } from "../base/wrong-input.js";
+import { optionText } from "../base/input/wrong-input.js";
+import { pause, withTimeout } from "../base/time/timeouts.js";
 import type { Environment } from "../transport/host/environment.js";
 
 /** The record that a lease store keeps for one singleton. */

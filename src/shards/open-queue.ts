@@ -1,7 +1,7 @@
 // Limits how many shards of one group open concurrently, so that the opens do not time out while they queue for a small
 // database pool.
 
-import type { Clock } from "../base/clock.js";
+import type { Clock } from "../base/time/clock.js";
 import { AdaptiveConcurrency } from "./core/pace.js";
 
 const FIRST_PACE = 64;

@@ -1,7 +1,7 @@
 // The application's side of one group: calls `open` and `close`, and keeps the state of each open shard.
 
 import { isUint8Array } from "node:util/types";
-import { withTimeout } from "../base/timeouts.js";
+import { withTimeout } from "../base/time/timeouts.js";
 import type { RunningRequest } from "../requests/handlers.js";
 import type { Environment } from "../transport/host/environment.js";
 import type { CloseReason } from "./core/shard-slot.js";

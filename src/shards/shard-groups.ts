@@ -4,11 +4,11 @@
 import * as v from "valibot";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { keepContext } from "../base/empty-context.js";
+import { typeText, unlessString } from "../base/input/wrong-input.js";
 import { SILENT_LOGGER } from "../base/logger.js";
-import { pause, withTimeout } from "../base/timeouts.js";
+import { pause, withTimeout } from "../base/time/timeouts.js";
+import { Waits } from "../base/time/waits.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
-import { Waits } from "../base/waits.js";
-import { typeText, unlessString } from "../base/wrong-input.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import type { Service, ServiceFacts } from "../mesh/core/service.js";
 import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";

@@ -1,8 +1,8 @@
 // Runs the handlers of one open shard. With `oneAtATime`, requests are queued in lanes: one lane for each key, or one
 // for the whole shard.
 
+import { LinkedQueue } from "../base/core/collections/linked-queue.js";
 import { GossipError } from "../base/core/errors.js";
-import { LinkedQueue } from "../base/core/linked-queue.js";
 import { inEmptyContext } from "../base/empty-context.js";
 import { isThenable } from "../base/traces.js";
 import { RunningRequest } from "../requests/handlers.js";

@@ -3,8 +3,8 @@
 
 import type { GossipError } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
-import { pause } from "../base/timeouts.js";
-import { Waits } from "../base/waits.js";
+import { pause } from "../base/time/timeouts.js";
+import { Waits } from "../base/time/waits.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { OnConfirmed } from "../registry/core/confirmations.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";

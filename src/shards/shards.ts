@@ -1,14 +1,14 @@
 // The class that `peer.shards` returns. It sends requests by key, and registers the handlers that receive a shard's
 // state.
 
-import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
+import { setLatest } from "../base/core/collections/latest-entries.js";
 import { GossipError } from "../base/core/errors.js";
-import { setLatest } from "../base/core/latest-entries.js";
 import { keepContext } from "../base/empty-context.js";
-import { warnOfRefusal } from "../base/refusals.js";
+import { knownOptions } from "../base/input/call-options.js";
+import { warnOfRefusal } from "../base/input/refusals.js";
+import { optionText } from "../base/input/wrong-input.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
-import { optionText } from "../base/wrong-input.js";
 import { MAX_OWNERSHIP_TEXT_LENGTH, type RequestOwnership } from "../requests/core/message.js";
 import type {
   HandlerOptions,

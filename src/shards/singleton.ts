@@ -2,12 +2,12 @@
 // optionally guarded by a lease.
 
 import { onAbort } from "../base/abort-listeners.js";
-import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
 import { backoffMs } from "../base/core/random.js";
 import { thrownText } from "../base/core/thrown.js";
 import { keepContext } from "../base/empty-context.js";
-import { pause } from "../base/timeouts.js";
+import { knownOptions } from "../base/input/call-options.js";
+import { pause } from "../base/time/timeouts.js";
 import type { Environment } from "../transport/host/environment.js";
 import { checkedLease, type Lease, Tenure } from "./lease.js";
 import {

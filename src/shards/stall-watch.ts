@@ -1,8 +1,8 @@
 // Detects a stall of this process that is long enough for other members to take over its shards. A lone member cannot
 // be replaced, so it runs no timer.
 
-import type { Clock } from "../base/clock.js";
-import { nextTickMs } from "../base/core/ticks.js";
+import { nextTickMs } from "../base/core/timing/ticks.js";
+import type { Clock } from "../base/time/clock.js";
 import type { Membership } from "../mesh/core/member-lookup.js";
 
 /** Measures the gaps between the update steps of one group of shards. */

@@ -1,6 +1,6 @@
 // `gossip/simulator`: runs clusters in virtual time, for tests of this package and of applications.
 
-export type { PeerRecord } from "../base/core/record.js";
+export type { PeerRecord } from "../base/core/members/record.js";
 export type {
   MetadataEntry,
   RecordStatus,

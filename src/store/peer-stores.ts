@@ -1,12 +1,12 @@
 // Manages all stores of one peer: dispatches frames and registry changes to them, and reports their statistics.
 
-import { knownOptions } from "../base/call-options.js";
 import type { HistogramFigures } from "../base/core/histogram.js";
+import { knownOptions } from "../base/input/call-options.js";
+import { optionText } from "../base/input/wrong-input.js";
 import { warnOnce } from "../base/logger.js";
-import { UNLIMITED_MEMORY } from "../base/process-memory.js";
+import { UNLIMITED_MEMORY } from "../base/system/process-memory.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { ValueOptions } from "../base/values/value-options.js";
-import { optionText } from "../base/wrong-input.js";
 import type { ReadyLink } from "../membership/core/links/link-details.js";
 import type { Service, ServiceFacts, ServiceFrames } from "../mesh/core/service.js";
 import type { Feature, LeaveSteps } from "../mesh/feature.js";

@@ -1,9 +1,9 @@
 // Passes the application's calls to a store's core, and converts the results to promises and errors.
 
 import { kept } from "../base/callbacks.js";
-import { afterLoopIteration } from "../base/clock.js";
 import { GossipError, stopped } from "../base/core/errors.js";
-import { warnOfRefusal } from "../base/refusals.js";
+import { warnOfRefusal } from "../base/input/refusals.js";
+import { afterLoopIteration } from "../base/time/clock.js";
 import { isTraced, traced } from "../base/traces.js";
 import { CallFigures } from "./call-figures.js";
 import type { CallResult, OnResult } from "./core/client/calls.js";

@@ -2,10 +2,10 @@
 // one loader runs at a time until a loader fails. A loader's error is not shared with other calls, so each call must
 // then run its own loader.
 
+import { LinkedQueue } from "../base/core/collections/linked-queue.js";
 import { GossipError, stopped } from "../base/core/errors.js";
-import { LinkedQueue } from "../base/core/linked-queue.js";
 import { keepContext } from "../base/empty-context.js";
-import { pause, withTimeout } from "../base/timeouts.js";
+import { pause, withTimeout } from "../base/time/timeouts.js";
 import type { Environment } from "../transport/host/environment.js";
 import { parallelLoadsAfter, TOKEN_MARGIN_MS } from "./core/holder/key-tokens.js";
 import type { Operation } from "./core/model/operation.js";

@@ -3,8 +3,8 @@
 import type { GossipError } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
 import type { KindLogger } from "../base/logger.js";
-import type { WaitOptions } from "../base/waits.js";
-import { Waits } from "../base/waits.js";
+import type { WaitOptions } from "../base/time/waits.js";
+import { Waits } from "../base/time/waits.js";
 import { groupText } from "../shards/shard-faults.js";
 import type { ShardHost } from "../shards/shard-host.js";
 import { afterInput } from "../transport/host/environment.js";

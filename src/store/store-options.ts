@@ -1,8 +1,8 @@
 // Checks the options of a store.
 
 import { GossipError } from "../base/core/errors.js";
+import { optionText } from "../base/input/wrong-input.js";
 import { type Logger, warnOnce } from "../base/logger.js";
-import { optionText } from "../base/wrong-input.js";
 import type { StoreRules } from "./core/cluster/store-context.js";
 import { MAX_TIMEOUT_MS } from "./core/copy/receipts.js";
 import { MAX_TTL_MS } from "./core/model/store-frames.js";

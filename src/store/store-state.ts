@@ -1,6 +1,6 @@
 // The view of a store's state that the code for calls, waits and leaving shares.
 
-import type { Waits } from "../base/waits.js";
+import type { Waits } from "../base/time/waits.js";
 import type { StoreRules } from "./core/cluster/store-context.js";
 import type { StoreDirectory } from "./core/cluster/store-directory.js";
 import type { StoreCore } from "./core/store-core.js";

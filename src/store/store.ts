@@ -1,13 +1,16 @@
 // The `Store` class that `peer.store` returns. It validates each call, and converts the answer into a value or an
 // error.
 
-import { knownOptions, warnOfExtra } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import { fieldsIn, fieldsText } from "../base/core/json-fields.js";
 import { MAX_KEY_BYTES } from "../base/core/payload.js";
 import { keepContext } from "../base/empty-context.js";
+import { knownOptions, warnOfExtra } from "../base/input/call-options.js";
+import { optionText, typeText } from "../base/input/wrong-input.js";
 import { warnOnce } from "../base/logger.js";
+import type { WaitOptions } from "../base/time/waits.js";
+import { WAIT_OPTIONS } from "../base/time/waits.js";
 import { isThenable } from "../base/traces.js";
 import { json } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
@@ -15,9 +18,6 @@ import type { KeyFilter } from "../base/values/state-values.js";
 import { checkKey, isImpossibleKey, plainPrefix } from "../base/values/state-values.js";
 import type { PublishedValue, ReceivedValue } from "../base/values/value-options.js";
 import { checkName } from "../base/values/value-options.js";
-import type { WaitOptions } from "../base/waits.js";
-import { WAIT_OPTIONS } from "../base/waits.js";
-import { optionText, typeText } from "../base/wrong-input.js";
 import type { Operation } from "./core/model/operation.js";
 import type { Answer } from "./core/model/store-frames.js";
 import { hashOf, shardOf } from "./core/model/store-frames.js";

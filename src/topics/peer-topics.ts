@@ -1,23 +1,23 @@
 // Connects the application's topic calls to the topics core, and flushes published messages when the peer leaves.
 
 import { onAbort } from "../base/abort-listeners.js";
-import { knownOptions } from "../base/call-options.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import type { QueueFill } from "../base/core/limits.js";
+import { knownOptions } from "../base/input/call-options.js";
+import { noConfirmation, WAIT_OPTIONS, type WaitOptions, Waits } from "../base/time/waits.js";
 import { checkCodec } from "../base/values/payload-encoding.js";
 import { checkSchema, type StandardSchema } from "../base/values/standard-schema.js";
 import { checkName, type ReceivedValue, type ValueOptions } from "../base/values/value-options.js";
-import { noConfirmation, WAIT_OPTIONS, type WaitOptions, Waits } from "../base/waits.js";
 import type { MemberMap } from "../membership/member-map.js";
 import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
-import type { ReadFrom } from "./core/local-subscribers.js";
-import type { SubscriberQueue } from "./core/subscriber-queue.js";
-import { patternFault, type Selector, selectorOf } from "./core/topic-patterns.js";
-import { TopicPositions } from "./core/topic-positions.js";
-import { FOUND_WITHIN_MS, HEAD_KEPT_MS } from "./core/topic-timing.js";
+import { patternFault, type Selector, selectorOf } from "./core/model/topic-patterns.js";
+import { FOUND_WITHIN_MS, HEAD_KEPT_MS } from "./core/model/topic-timing.js";
+import { knowsBatches } from "./core/model/topics-context.js";
+import type { ReadFrom } from "./core/subscribing/local-subscribers.js";
+import type { SubscriberQueue } from "./core/subscribing/subscriber-queue.js";
+import { TopicPositions } from "./core/subscribing/topic-positions.js";
 import { Topics } from "./core/topics.js";
-import { knowsBatches } from "./core/topics-context.js";
 import { Publisher, tooManyTopics } from "./publisher.js";
 import { type Confirmation, type Subscription, TopicSubscription } from "./subscription.js";
 import {

@@ -1,16 +1,16 @@
 // Passes the application's messages to the topics core. When the queue is full, `publish` throws and `send` waits.
 
 import { onAbort } from "../base/abort-listeners.js";
-import { afterLoopIteration } from "../base/clock.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { DEFAULT_LIMITS, type Limits } from "../base/core/limits.js";
-import { RateLimit } from "../base/core/rate-limit.js";
+import { RateLimit } from "../base/core/throttling/rate-limit.js";
+import { optionText } from "../base/input/wrong-input.js";
 import { MAX_TIMER_MS } from "../base/platform-timers.js";
-import type { WaitOptions } from "../base/waits.js";
-import { optionText } from "../base/wrong-input.js";
+import { afterLoopIteration } from "../base/time/clock.js";
+import type { WaitOptions } from "../base/time/waits.js";
 import type { FeatureContext } from "../mesh/feature.js";
-import type { MessageContent } from "./core/message-batch.js";
-import type { Retention } from "./core/topic-frames.js";
+import type { MessageContent } from "./core/model/message-batch.js";
+import type { Retention } from "./core/model/topic-frames.js";
 import type { Topics } from "./core/topics.js";
 import { messageId } from "./topic-events.js";
 import type { TopicCounters } from "./topic-stats.js";

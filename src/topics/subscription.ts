@@ -4,6 +4,7 @@
 import type { AsyncItems } from "../base/async-items.js";
 import { thrownText } from "../base/core/thrown.js";
 import { queueMicrotask } from "../base/platform-timers.js";
+import type { WaitOptions } from "../base/time/waits.js";
 import { decodeHeaders } from "../base/values/headers.js";
 import { type Codec, decodePayload, jsonIn } from "../base/values/payload-encoding.js";
 import {
@@ -12,9 +13,12 @@ import {
   type StandardSchema,
   validate,
 } from "../base/values/standard-schema.js";
-import type { WaitOptions } from "../base/waits.js";
-import type { Cursor } from "./core/cursor-trail.js";
-import type { MessagesItem, ReaderItem, SubscriberQueue } from "./core/subscriber-queue.js";
+import type { Cursor } from "./core/subscribing/cursor-trail.js";
+import type {
+  MessagesItem,
+  ReaderItem,
+  SubscriberQueue,
+} from "./core/subscribing/subscriber-queue.js";
 import {
   gapEvent,
   openMessage,

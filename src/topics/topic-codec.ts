@@ -1,15 +1,15 @@
 // Decodes and validates topic frames, as proto/gossip/v1/gossip.proto defines them. The code that receives a decoded
 // frame assumes that it is well-formed.
 
-import { type AddressLimits, addressRejection } from "../base/core/address-limits.js";
 import { MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
+import { type AddressLimits, addressRejection } from "../base/core/members/address-limits.js";
 import { ENCODINGS, MAX_TOPIC_BYTES } from "../base/core/payload.js";
 import type { RejectionCounter, RejectionReason } from "../base/core/rejection.js";
 import type { ByteReader } from "../base/protobuf/byte-reader.js";
 import { NativeFields } from "../base/protobuf/native-fields.js";
 import { isTooLong } from "../base/protobuf/utf8.js";
 import type { FrameCodec } from "../mesh/message-codec.js";
-import { BatchWriter, checkedEntries } from "./core/message-batch.js";
+import { BatchWriter, checkedEntries } from "./core/model/message-batch.js";
 import type {
   DirectRun,
   LogId,
@@ -17,7 +17,7 @@ import type {
   TopicFrame,
   TopicHead,
   TopicRun,
-} from "./core/topic-frames.js";
+} from "./core/model/topic-frames.js";
 import * as tags from "./topic-tags.js";
 import { writeTopicFrame } from "./topic-writer.js";
 

@@ -1,9 +1,9 @@
 // The events that a subscriber reads: messages, invalid messages and gaps.
 
 import type { MessageHeaders } from "../base/values/headers.js";
-import type { Cursor } from "./core/cursor-trail.js";
-import type { GapItem, GapReason, MessagesItem } from "./core/subscriber-queue.js";
-import type { LogId } from "./core/topic-frames.js";
+import type { LogId } from "./core/model/topic-frames.js";
+import type { Cursor } from "./core/subscribing/cursor-trail.js";
+import type { GapItem, GapReason, MessagesItem } from "./core/subscribing/subscriber-queue.js";
 
 /** The fields that all topic events have. */
 interface EventHead {

@@ -1,9 +1,9 @@
 // Statistics by topic: what the application has published and read, and what the peer retains. Reading them has no side
 // effects.
 
-import type { HeldLog } from "./core/log-table.js";
-import { BatchReader } from "./core/message-batch.js";
-import type { ReaderItem } from "./core/subscriber-queue.js";
+import { BatchReader } from "./core/model/message-batch.js";
+import type { HeldLog } from "./core/state/log-table.js";
+import type { ReaderItem } from "./core/subscribing/subscriber-queue.js";
 import { messageId } from "./topic-events.js";
 
 /** The maximum number of messages that {@link Topic.inspect} returns. */

@@ -2,7 +2,7 @@
 
 import { ENCODINGS } from "../base/core/payload.js";
 import type { ByteWriter } from "../base/protobuf/byte-writer.js";
-import { BatchReader } from "./core/message-batch.js";
+import { BatchReader } from "./core/model/message-batch.js";
 import type {
   DirectRun,
   LogId,
@@ -10,7 +10,7 @@ import type {
   TopicFrame,
   TopicHead,
   TopicRun,
-} from "./core/topic-frames.js";
+} from "./core/model/topic-frames.js";
 import * as tags from "./topic-tags.js";
 
 /** Writes the fields of a frame. */

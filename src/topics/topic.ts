@@ -1,11 +1,13 @@
 // The `Topic` class that applications use, with its options and the validation of names and values.
 
 import { isUint8Array } from "node:util/types";
-import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
+import { knownOptions } from "../base/input/call-options.js";
+import { isRefusal, quotingError, warnOfRefusal } from "../base/input/refusals.js";
+import { optionText } from "../base/input/wrong-input.js";
 import { type Logger, warnOnce } from "../base/logger.js";
-import { isRefusal, quotingError, warnOfRefusal } from "../base/refusals.js";
+import type { WaitOptions } from "../base/time/waits.js";
 import { isTraced, traced } from "../base/traces.js";
 import { encodeHeaders, type MessageHeaders } from "../base/values/headers.js";
 import type { JsonUse } from "../base/values/json-loss.js";
@@ -23,12 +25,10 @@ import {
 } from "../base/values/standard-schema.js";
 import type { PublishedValue, ReceivedValue, ValueOptions } from "../base/values/value-options.js";
 import { checkName } from "../base/values/value-options.js";
-import type { WaitOptions } from "../base/waits.js";
-import { optionText } from "../base/wrong-input.js";
-import type { MessageContent } from "./core/message-batch.js";
-import type { Retention } from "./core/topic-frames.js";
-import { DEFAULT_RETENTION } from "./core/topic-log.js";
-import type { Selector } from "./core/topic-patterns.js";
+import type { MessageContent } from "./core/model/message-batch.js";
+import type { Retention } from "./core/model/topic-frames.js";
+import type { Selector } from "./core/model/topic-patterns.js";
+import { DEFAULT_RETENTION } from "./core/state/topic-log.js";
 import type { Publisher } from "./publisher.js";
 import type { Subscription } from "./subscription.js";
 import type { TopicDetail } from "./topic-stats.js";

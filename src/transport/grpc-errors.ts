@@ -1,7 +1,7 @@
 // Turns failures of gRPC and of the operating system into a GossipError that says what to do.
 
-import { parseAddress } from "../base/core/address.js";
 import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
+import { parseAddress } from "../base/core/members/address.js";
 import { type GrpcStatus, STATUS, statusName } from "./grpc-status.js";
 import type { LinkEnd } from "./transport.js";
 

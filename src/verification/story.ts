@@ -1,7 +1,7 @@
 // Describes a failed run as a readable timeline (a story): the faults, and the membership events of the peers involved,
 // up to the moment at which an invariant broke or an exception was thrown.
 
-import type { PeerInfo } from "../base/core/record.js";
+import type { PeerInfo } from "../base/core/members/record.js";
 import { thrownText } from "../base/core/thrown.js";
 import type { HistoryStep } from "../membership/core/table/history.js";
 import type { MemberEvent } from "../membership/core/table/member.js";

@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { RejectionCounter } from "../../src/base/core/rejection.js";
-import { sealed } from "../../src/base/sealed-file.js";
+import { sealed } from "../../src/base/system/sealed-file.js";
 import { readJournal, readMaps, writeRecord } from "../../src/maps/map-format.js";
 import { MessageCodec } from "../../src/mesh/message-codec.js";
 import { Simulator } from "../../src/simulator/index.js";

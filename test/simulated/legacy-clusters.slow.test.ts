@@ -1,7 +1,7 @@
 // Tests clusters that use the legacy protocol: our peers in legacy mode (`failureDetection: "immediate"`), and mixed
 // clusters with peers of the original program.
 
-import type { PeerRecord } from "../../src/base/core/record.js";
+import type { PeerRecord } from "../../src/base/core/members/record.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { ListWatch } from "./support/removals.js";
 import { type Stage, scenario } from "./support/stage.js";

@@ -2,7 +2,7 @@
 // members are scripted.
 
 import type { Limits } from "../../src/base/core/limits.js";
-import { DEFAULT_TIMING } from "../../src/base/core/shared-timing.js";
+import { DEFAULT_TIMING } from "../../src/base/core/timing/shared-timing.js";
 import type { SimPeer } from "../../src/simulator/index.js";
 import { errorCodeOf } from "../support/peers.js";
 import { RecordingLogger } from "../support/recording-logger.js";

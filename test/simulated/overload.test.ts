@@ -1,7 +1,7 @@
 // Measures the cost of idling, mass changes and overload, in virtual time.
 
 import { expect, test } from "vitest";
-import { findingsOf } from "../../src/agent/admin/findings.js";
+import { findingsOf } from "../../src/agent/admin/doctor/findings.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { machineOf } from "../../src/verification/faults/crowded-machines.js";
 

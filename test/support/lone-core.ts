@@ -2,9 +2,9 @@
 // them.
 
 import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
-import type { PeerRecord } from "../../src/base/core/record.js";
+import type { PeerRecord } from "../../src/base/core/members/record.js";
 import type { RejectionReason } from "../../src/base/core/rejection.js";
-import { DEFAULT_TIMING } from "../../src/base/core/shared-timing.js";
+import { DEFAULT_TIMING } from "../../src/base/core/timing/shared-timing.js";
 import { LegacyCore } from "../../src/legacy/core/legacy-core.js";
 import type { Effect, Input } from "../../src/legacy/core/legacy-io.js";
 import { seededRandom } from "./seeded-random.js";

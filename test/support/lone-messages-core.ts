@@ -7,10 +7,10 @@ import type { PeerStatus } from "../../src/mesh/core/member-lookup.js";
 import type { Message } from "../../src/mesh/core/service.js";
 import type { Request } from "../../src/requests/core/message.js";
 import type { Question } from "../../src/requests/core/question-target.js";
-import type { ReadFrom } from "../../src/topics/core/local-subscribers.js";
-import { BatchWriter, type MessageContent } from "../../src/topics/core/message-batch.js";
-import type { Retention, TopicRun } from "../../src/topics/core/topic-frames.js";
-import { DEFAULT_RETENTION } from "../../src/topics/core/topic-log.js";
+import { BatchWriter, type MessageContent } from "../../src/topics/core/model/message-batch.js";
+import type { Retention, TopicRun } from "../../src/topics/core/model/topic-frames.js";
+import { DEFAULT_RETENTION } from "../../src/topics/core/state/topic-log.js";
+import type { ReadFrom } from "../../src/topics/core/subscribing/local-subscribers.js";
 import { WholeCore } from "./mesh-core.js";
 import { seededRandom } from "./seeded-random.js";
 

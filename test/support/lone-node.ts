@@ -3,7 +3,7 @@
 
 import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
 import type { Rejection, RejectionReason } from "../../src/base/core/rejection.js";
-import { DEFAULT_TIMING, type Timing } from "../../src/base/core/shared-timing.js";
+import { DEFAULT_TIMING, type Timing } from "../../src/base/core/timing/shared-timing.js";
 import type { Frame } from "../../src/membership/core/links/frames.js";
 import type {
   LinkInquiryEnded,

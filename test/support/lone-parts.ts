@@ -2,7 +2,7 @@
 // delivers a frame or a fact, and inspects the result.
 
 import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
-import { DEFAULT_TIMING } from "../../src/base/core/shared-timing.js";
+import { DEFAULT_TIMING } from "../../src/base/core/timing/shared-timing.js";
 import { Dispatcher } from "../../src/membership/core/dispatcher.js";
 import type { Frame } from "../../src/membership/core/links/frames.js";
 import type { LinkState } from "../../src/membership/core/links/link-table.js";

@@ -1,7 +1,7 @@
 // A clock that a test advances by hand. Promises settle between its timers.
 
 import { setImmediate } from "node:timers/promises";
-import type { Clock } from "../../src/base/clock.js";
+import type { Clock } from "../../src/base/time/clock.js";
 import { Schedule } from "../../src/simulator/world/schedule.js";
 
 const MAX_STEPS = 200;

@@ -5,7 +5,7 @@ import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { RejectionCounter } from "../../src/base/core/rejection.js";
 import { Schedule } from "../../src/simulator/world/schedule.js";
-import { DEFAULT_RETENTION } from "../../src/topics/core/topic-log.js";
+import { DEFAULT_RETENTION } from "../../src/topics/core/state/topic-log.js";
 import { encodeMessage, WholeCore, wholeCodec } from "./mesh-core.js";
 import { seededRandom } from "./seeded-random.js";
 

@@ -1,7 +1,7 @@
 // Selects the members that serve calls, and finds their hosts and ports.
 
-import { parseAddress } from "../../base/core/address.js";
 import { GossipError } from "../../base/core/errors.js";
+import { parseAddress } from "../../base/core/members/address.js";
 import type { Member } from "../../membership/core/table/member.js";
 import type { MemberFilter } from "../../membership/member-filter.js";
 import type { Peer } from "../../peer/peer.js";

@@ -1,7 +1,7 @@
 // Lets a degraded member recover: a router periodically sends it a trial call, and reports the outcome.
 
+import { setLatest } from "../../base/core/collections/latest-entries.js";
 import { type FailureReason, GossipError } from "../../base/core/errors.js";
-import { setLatest } from "../../base/core/latest-entries.js";
 import type { CallOutcome } from "../../membership/core/table/availability.js";
 import type { Peer } from "../../peer/peer.js";
 import { TRIAL_PERIOD_MS } from "../../routing/core/routing-timing.js";

@@ -1,8 +1,8 @@
 // Validates the adapters' options, so that an invalid value fails at startup and not during a shutdown or a call.
 
 import { GossipError } from "../../base/core/errors.js";
+import { optionText } from "../../base/input/wrong-input.js";
 import { MAX_TIMER_MS } from "../../base/platform-timers.js";
-import { optionText } from "../../base/wrong-input.js";
 
 /** @throws GossipError INVALID_OPTION */
 export function checkOption(name: string, isValid: boolean, advice: string): void {

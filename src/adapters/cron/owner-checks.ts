@@ -1,8 +1,8 @@
 // Warns if a job's owner has no coordinator, because then no member runs that job.
 
 import { kept } from "../../base/callbacks.js";
+import { setLatest } from "../../base/core/collections/latest-entries.js";
 import { GossipError } from "../../base/core/errors.js";
-import { setLatest } from "../../base/core/latest-entries.js";
 import { warnOnce } from "../../base/logger.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";

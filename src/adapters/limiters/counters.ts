@@ -2,8 +2,8 @@
 // keys.
 
 import { kept } from "../../base/callbacks.js";
+import { optionText } from "../../base/input/wrong-input.js";
 import { warnOnce } from "../../base/logger.js";
-import { optionText } from "../../base/wrong-input.js";
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 import type { Store } from "../../store/store.js";

@@ -1,7 +1,7 @@
 // Keeps one peer's hit tallies for one store, and sends them to the store. Each key has at most one call in flight, and
 // further hits on that key wait for it.
 
-import type { Clock } from "../../base/clock.js";
+import type { Clock } from "../../base/time/clock.js";
 import type { Store } from "../../store/store.js";
 import { type HitRule, type Hits, HitTally } from "./core/hit-tally.js";
 

@@ -1,6 +1,6 @@
 // Briefly caches blocks that were read from the store, so that a flood from a blocked client causes few store calls.
 
-import type { Clock } from "../../base/clock.js";
+import type { Clock } from "../../base/time/clock.js";
 import { type Hits, REFUSAL_MS } from "./core/hit-tally.js";
 
 /**

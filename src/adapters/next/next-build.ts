@@ -1,7 +1,7 @@
 // Identifies a build of Next.js.
 
 import { createHash } from "node:crypto";
-import { builtinModule } from "../../base/builtin-module.js";
+import { builtinModule } from "../../base/system/builtin-module.js";
 
 const BUILD_FILES = ["BUILD_ID", "required-server-files.json", "build-manifest.json"];
 

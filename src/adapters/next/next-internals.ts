@@ -1,8 +1,8 @@
 // Loads internal modules of Next.js, and warns if an expected one is missing.
 
-import { builtinModule } from "../../base/builtin-module.js";
 import { kept } from "../../base/callbacks.js";
 import { warnOnce } from "../../base/logger.js";
+import { builtinModule } from "../../base/system/builtin-module.js";
 import { type PeerOrPromise, started } from "../common/starting-peer.js";
 
 /**

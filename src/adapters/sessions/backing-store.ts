@@ -3,7 +3,7 @@
 import { isDate } from "node:util/types";
 import { GossipError } from "../../base/core/errors.js";
 import { thrownCode } from "../../base/core/thrown.js";
-import { withTimeout } from "../../base/timeouts.js";
+import { withTimeout } from "../../base/time/timeouts.js";
 import { checkOption } from "../common/option-checks.js";
 import { type PeerOrPromise, started } from "../common/starting-peer.js";
 import type { BackingStore, HostObject } from "./host-types.js";

@@ -1,7 +1,7 @@
 // Finds the `Session` and `Cookie` classes of the application's own copy of express-session, which the application may
 // have extended.
 
-import { builtinModule } from "../../base/builtin-module.js";
+import { builtinModule } from "../../base/system/builtin-module.js";
 
 export interface SessionClasses {
   readonly Session: new (request: object, data: object) => unknown;

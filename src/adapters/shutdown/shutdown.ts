@@ -1,7 +1,7 @@
 // The steps of a graceful shutdown.
 
-import { knownOptions } from "../../base/call-options.js";
 import { Callbacks } from "../../base/callbacks.js";
+import { knownOptions } from "../../base/input/call-options.js";
 import { SILENT_LOGGER, warnOnce } from "../../base/logger.js";
 import { monotonicMs, nextTurn, pause } from "../../base/platform-timers.js";
 import { AdapterHost } from "../../peer/adapter-host.js";

@@ -1,22 +1,22 @@
 // The servers behind the admin port. With their libraries they account for a third of an agent's memory, so an agent
 // loads them only when the first client connects.
 
-import { ActionGuard } from "./action-guard.js";
 import { type AdminServiceParts, adminMethods } from "./admin-service.js";
-import type { CertifiedCallers } from "./certified-callers.js";
+import { MemberFeed } from "./cluster/member-feed.js";
+import { ReachFeed } from "./cluster/reach-feed.js";
+import { WatcherSlots } from "./common/watcher-slots.js";
 import { DashboardFiles } from "./dashboard-files.js";
-import { HostGuard } from "./host-guard.js";
-import { httpHandler } from "./http-handler.js";
-import { HttpServers } from "./http-servers.js";
-import { MemberFeed } from "./member-feed.js";
-import { metricsEndpoint } from "./metrics-endpoint.js";
-import type { OpenCalls } from "./open-calls.js";
-import { plainApi } from "./plain-api.js";
-import { plainRoutes } from "./plain-routes.js";
-import { ReachFeed } from "./reach-feed.js";
-import { RemoteHandlers } from "./remote-handlers.js";
-import { RpcHandler } from "./rpc-handler.js";
-import { WatcherSlots } from "./watcher-slots.js";
+import type { CertifiedCallers } from "./http/certified-callers.js";
+import { HostGuard } from "./http/host-guard.js";
+import { httpHandler } from "./http/http-handler.js";
+import { HttpServers } from "./http/http-servers.js";
+import type { OpenCalls } from "./http/open-calls.js";
+import { RemoteHandlers } from "./messaging/remote-handlers.js";
+import { ActionGuard } from "./protocols/action-guard.js";
+import { metricsEndpoint } from "./protocols/metrics-endpoint.js";
+import { plainApi } from "./protocols/plain-api.js";
+import { plainRoutes } from "./protocols/plain-routes.js";
+import { RpcHandler } from "./protocols/rpc-handler.js";
 
 /** The parts that exist before the first client connects. */
 export interface ServersSetup

@@ -20,18 +20,19 @@ import {
   type JoinOutcomeSchema,
   ReplySchema,
 } from "../gen/gossip/admin/v1/admin_pb.js";
-import type { AdminMethods } from "./admin-methods.js";
-import { deprecatedFigures } from "./deprecated.js";
-import { Diagnosis } from "./diagnosis.js";
-import { watchEvents } from "./event-feed.js";
-import type { EventLog } from "./event-log.js";
-import type { FigureHistory } from "./figure-history.js";
-import { KeySpread } from "./key-spread.js";
-import { MAX_LIST_BYTES, MAX_OWNER_INFO_BYTES } from "./limits.js";
-import type { MemberFeed } from "./member-feed.js";
-import { MemberMessages } from "./member-messages.js";
-import { inParts } from "./member-parts.js";
-import { isSelective, isWantedBy, pickedBy } from "./member-query.js";
+import { watchEvents } from "./cluster/event-feed.js";
+import type { EventLog } from "./cluster/event-log.js";
+import { KeySpread } from "./cluster/key-spread.js";
+import type { MemberFeed } from "./cluster/member-feed.js";
+import { MemberMessages } from "./cluster/member-messages.js";
+import { inParts } from "./cluster/member-parts.js";
+import { isSelective, isWantedBy, pickedBy } from "./cluster/member-query.js";
+import type { ReachFeed } from "./cluster/reach-feed.js";
+import { listShards } from "./cluster/shard-list.js";
+import type { AdminMethods } from "./common/admin-methods.js";
+import { deprecatedFigures } from "./common/deprecated.js";
+import type { FigureHistory } from "./common/figure-history.js";
+import { MAX_LIST_BYTES, MAX_OWNER_INFO_BYTES } from "./common/limits.js";
 import {
   countsOf,
   durationOf,
@@ -42,18 +43,17 @@ import {
   seedMessage,
   stepMessage,
   timestampOf,
-} from "./messages.js";
-import type { ResolvedAdminOptions } from "./options.js";
-import { processFigures } from "./process-figures.js";
-import type { ReachFeed } from "./reach-feed.js";
-import type { RemoteHandlers } from "./remote-handlers.js";
-import { listShards } from "./shard-list.js";
-import { stateMethods } from "./state-actions.js";
-import { storeMethods } from "./store-actions.js";
-import { listStores } from "./store-list.js";
-import { topicMethods } from "./topic-reads.js";
-import { ANY_VALUE, isAskedBy, replyMessage, sentValue, timeoutMsOf } from "./values.js";
-import type { WatcherSlots } from "./watcher-slots.js";
+} from "./common/messages.js";
+import type { ResolvedAdminOptions } from "./common/options.js";
+import { processFigures } from "./common/process-figures.js";
+import { ANY_VALUE, isAskedBy, replyMessage, sentValue, timeoutMsOf } from "./common/values.js";
+import type { WatcherSlots } from "./common/watcher-slots.js";
+import { Diagnosis } from "./doctor/diagnosis.js";
+import type { RemoteHandlers } from "./messaging/remote-handlers.js";
+import { stateMethods } from "./messaging/state-actions.js";
+import { topicMethods } from "./messaging/topic-reads.js";
+import { storeMethods } from "./stores/store-actions.js";
+import { listStores } from "./stores/store-list.js";
 
 /** How long `SetReady` waits if the caller gives no timeout. */
 const READY_TIMEOUT_MS = 10_000;

@@ -14,13 +14,13 @@ import {
   parseListenAddress,
 } from "gossip/internal/peer.js";
 import type { newServers } from "./admin-servers.js";
-import { CertifiedCallers } from "./certified-callers.js";
-import { EventLog } from "./event-log.js";
-import { FigureHistory } from "./figure-history.js";
-import { keptFigures } from "./kept-figures.js";
-import { OpenCalls } from "./open-calls.js";
-import type { AdminOptions, ResolvedAdminOptions } from "./options.js";
-import { PortMux } from "./port-mux.js";
+import { EventLog } from "./cluster/event-log.js";
+import { FigureHistory } from "./common/figure-history.js";
+import { keptFigures } from "./common/kept-figures.js";
+import type { AdminOptions, ResolvedAdminOptions } from "./common/options.js";
+import { CertifiedCallers } from "./http/certified-callers.js";
+import { OpenCalls } from "./http/open-calls.js";
+import { PortMux } from "./http/port-mux.js";
 
 /** How long calls in progress may take to finish on close. */
 const CLOSE_GRACE_MS = 1_000;

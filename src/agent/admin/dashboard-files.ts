@@ -5,8 +5,8 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { extname, join, relative, sep } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Responder } from "./http-handler.js";
-import type { AdminRequest, AdminResponse } from "./http-messages.js";
+import type { Responder } from "./http/http-handler.js";
+import type { AdminRequest, AdminResponse } from "./http/http-messages.js";
 
 /** Files under this path have a content hash in their name, so they can be cached forever. */
 const HASHED = "/assets/";

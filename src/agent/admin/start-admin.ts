@@ -4,7 +4,7 @@ import type { Peer } from "gossip";
 import { kept } from "gossip/internal/peer.js";
 import { Admin } from "./admin.js";
 import { newServers } from "./admin-servers.js";
-import { type AdminOptions, resolveAdminOptions } from "./options.js";
+import { type AdminOptions, resolveAdminOptions } from "./common/options.js";
 
 /**
  * Serves a peer's admin service on one port: gRPC, gRPC-Web, Connect and JSON over plain HTTP. Resolves once

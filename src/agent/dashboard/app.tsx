@@ -1,23 +1,23 @@
 // The frame around the views: navigation, the agent's details, and its connection state.
 
 import { pollDiagnosis } from "./model/diagnosis.js";
-import { WHOLE_LIST } from "./model/member-list.js";
+import { WHOLE_LIST } from "./model/member-table/member-list.js";
 import { route } from "./model/route.js";
-import { ActionDialogs } from "./parts/action-dialogs.js";
-import { ConnectionBanner } from "./parts/connection-banner.js";
-import { JoinStateBanner } from "./parts/join-state-banner.js";
-import { Notices } from "./parts/notice.js";
-import { Sidebar } from "./parts/sidebar.js";
-import { useWhileVisible } from "./parts/use-looking.js";
+import { ActionDialogs } from "./parts/actions/action-dialogs.js";
+import { Notices } from "./parts/actions/notice.js";
+import { useWhileVisible } from "./parts/hooks/use-looking.js";
+import { ConnectionBanner } from "./parts/layout/connection-banner.js";
+import { JoinStateBanner } from "./parts/layout/join-state-banner.js";
+import { Sidebar } from "./parts/layout/sidebar.js";
 import { ChartsView } from "./views/charts-view.js";
-import { GraphView } from "./views/graph-view.js";
-import { MemberPage } from "./views/member-page.js";
-import { MembersView } from "./views/members-view.js";
+import { GraphView } from "./views/graph/graph-view.js";
+import { MemberPage } from "./views/members/member-page.js";
+import { MembersView } from "./views/members/members-view.js";
 import { Overview } from "./views/overview.js";
-import { OwnersView } from "./views/owners-view.js";
-import { ReachView } from "./views/reach-view.js";
+import { OwnersView } from "./views/owners/owners-view.js";
+import { ReachView } from "./views/reach/reach-view.js";
 import { StateView } from "./views/state-view.js";
-import { StoresView } from "./views/stores-view.js";
+import { StoresView } from "./views/stores/stores-view.js";
 import { TimelineView } from "./views/timeline-view.js";
 import { TopicsView } from "./views/topics-view.js";
 

@@ -12,9 +12,9 @@ import "./styles/events.css";
 import "./styles/cards.css";
 import { render } from "preact";
 import { App } from "./app.js";
+import { followTheme } from "./model/common/theme.js";
 import { followHash } from "./model/route.js";
 import { startSession } from "./model/session.js";
-import { followTheme } from "./model/theme.js";
 
 const place = document.getElementById("app");
 if (place !== null) {

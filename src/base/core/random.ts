@@ -1,6 +1,6 @@
 // The injected source of randomness, and two helpers that use it: a random index, and backoff with jitter.
 
-import type { BackoffRange } from "./shared-timing.js";
+import type { BackoffRange } from "./timing/shared-timing.js";
 
 /** A source of random numbers. Each call returns a number from 0 (inclusive) to 1 (exclusive), like `Math.random`. */
 export type Random = () => number;

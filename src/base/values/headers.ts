@@ -2,7 +2,7 @@
 
 import { GossipError } from "../core/errors.js";
 import { MAX_HEADER_BYTES } from "../core/payload.js";
-import { typeText } from "../wrong-input.js";
+import { typeText } from "../input/wrong-input.js";
 
 /**
  * String headers that are sent along with a value, such as a trace id. Names are case-sensitive. The headers may take

@@ -4,8 +4,8 @@ import { isDate, isMap, isNativeError, isSet } from "node:util/types";
 import { kept } from "../callbacks.js";
 import type { GossipError } from "../core/errors.js";
 import { thrownText } from "../core/thrown.js";
+import { quotingError } from "../input/refusals.js";
 import { type Logger, warnOnce } from "../logger.js";
-import { quotingError } from "../refusals.js";
 import { isSameOutput } from "./schema-output.js";
 import type { StandardSchema } from "./standard-schema.js";
 

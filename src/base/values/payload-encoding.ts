@@ -5,7 +5,7 @@ import { isUint8Array } from "node:util/types";
 import { GossipError } from "../core/errors.js";
 import { NO_PAYLOAD, type Payload } from "../core/payload.js";
 import { thrownText } from "../core/thrown.js";
-import { quotingError } from "../refusals.js";
+import { quotingError } from "../input/refusals.js";
 import { type JsonUse, jsonOf } from "./json-loss.js";
 import { issuesText, type StandardSchema, validate } from "./standard-schema.js";
 

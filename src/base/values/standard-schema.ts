@@ -3,7 +3,7 @@
 
 import { GossipError } from "../core/errors.js";
 import { thrownText } from "../core/thrown.js";
-import { quotingError } from "../refusals.js";
+import { quotingError } from "../input/refusals.js";
 
 /** A schema of any library that follows Standard Schema. */
 export interface StandardSchema<Input = unknown, Output = Input> {

@@ -2,17 +2,17 @@
 // encoding.
 
 import { isUint8Array } from "node:util/types";
-import { knownOptions } from "../call-options.js";
 import { kept } from "../callbacks.js";
 import { GossipError } from "../core/errors.js";
 import type { Limits } from "../core/limits.js";
 import type { Payload } from "../core/payload.js";
 import { ENCODINGS, MAX_KEY_BYTES } from "../core/payload.js";
 import { thrownText } from "../core/thrown.js";
+import { knownOptions } from "../input/call-options.js";
+import { quotingError } from "../input/refusals.js";
+import { typeText } from "../input/wrong-input.js";
 import { type KindLogger, type Logger, warnOnce } from "../logger.js";
 import { isTooLong } from "../protobuf/utf8.js";
-import { quotingError } from "../refusals.js";
-import { typeText } from "../wrong-input.js";
 import { borrowedPayloadOf, type Codec, checkCodec, decodePayload } from "./payload-encoding.js";
 import { checkSchema, issuesText, type StandardSchema, validate } from "./standard-schema.js";
 import { checkName } from "./value-options.js";

@@ -2,8 +2,8 @@
 
 import { GossipError } from "../core/errors.js";
 import { MAX_TOPIC_BYTES } from "../core/payload.js";
+import { unlessString } from "../input/wrong-input.js";
 import { isTooLong } from "../protobuf/utf8.js";
-import { unlessString } from "../wrong-input.js";
 import type { Codec } from "./payload-encoding.js";
 import type { SchemaInput, SchemaOutput, StandardSchema } from "./standard-schema.js";
 

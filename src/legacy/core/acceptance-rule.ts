@@ -1,8 +1,8 @@
 // Decides what to do with a relayed record about a live member: accept it, verify it with the member, or ignore it.
 
-import { mayHaveReplaced } from "../../base/core/legacy-versions.js";
 import type { Limits } from "../../base/core/limits.js";
-import type { PeerRecord } from "../../base/core/record.js";
+import { mayHaveReplaced } from "../../base/core/members/legacy-versions.js";
+import type { PeerRecord } from "../../base/core/members/record.js";
 import type { MemberEntry } from "./legacy-entry.js";
 import { comparePrecedence } from "./precedence.js";
 

@@ -1,7 +1,7 @@
 // Tracks this peer's outgoing calls: which are pending, which records each call sends, and the state that the peer held
 // when each call began.
 
-import type { PeerRecord } from "../../base/core/record.js";
+import type { PeerRecord } from "../../base/core/members/record.js";
 import type { CallPurpose } from "./legacy-io.js";
 import type { LegacyState } from "./legacy-state.js";
 import { recordsFor } from "./outgoing-records.js";

@@ -3,7 +3,7 @@
 
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../base/core/limits.js";
-import { MAX_VERSION_ON_WIRE } from "../../base/core/record.js";
+import { MAX_VERSION_ON_WIRE } from "../../base/core/members/record.js";
 import { DeadCorrections } from "./dead-corrections.js";
 import { LegacyTable } from "./legacy-table.js";
 

@@ -5,9 +5,9 @@
 // We therefore send it a deleted record for the dead peer. We do so only if it lists that peer, because it would ping
 // an unknown address and wait for the answer.
 
-import { LEGACY_VERSION_END, mayBeLegacy } from "../../base/core/legacy-versions.js";
 import type { Limits } from "../../base/core/limits.js";
-import { MAX_VERSION_ON_WIRE, type PeerRecord } from "../../base/core/record.js";
+import { LEGACY_VERSION_END, mayBeLegacy } from "../../base/core/members/legacy-versions.js";
+import { MAX_VERSION_ON_WIRE, type PeerRecord } from "../../base/core/members/record.js";
 import type { MemberEntry } from "./legacy-entry.js";
 import type { LegacyTable } from "./legacy-table.js";
 import type { Natives } from "./natives.js";

@@ -1,8 +1,8 @@
 // Schedules exchanges: one with a member in each ping period, plus extra exchanges with legacy peers that have deleted
 // us or that list dead peers of this library.
 
-import { mayBeLegacy } from "../../base/core/legacy-versions.js";
-import type { PeerRecord } from "../../base/core/record.js";
+import { mayBeLegacy } from "../../base/core/members/legacy-versions.js";
+import type { PeerRecord } from "../../base/core/members/record.js";
 import type { Calls, PendingCall } from "./calls.js";
 import type { ExchangeAnswer } from "./legacy-io.js";
 import type { LegacyState } from "./legacy-state.js";

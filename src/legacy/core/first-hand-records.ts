@@ -1,9 +1,9 @@
 // Handles the first-hand information in an answer: what the dialled peer reports about itself. An address becomes a
 // member only after it has answered us, and its own record overrides the record that we held.
 
-import { otherNamesOf } from "../../base/core/address.js";
-import { isUnwritten } from "../../base/core/legacy-versions.js";
-import type { PeerRecord } from "../../base/core/record.js";
+import { otherNamesOf } from "../../base/core/members/address.js";
+import { isUnwritten } from "../../base/core/members/legacy-versions.js";
+import type { PeerRecord } from "../../base/core/members/record.js";
 import type { PendingCall } from "./calls.js";
 import type { LeaveCalls } from "./leave-calls.js";
 import type { MemberEntry } from "./legacy-entry.js";

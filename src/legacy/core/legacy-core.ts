@@ -2,9 +2,13 @@
 // docs/internals/legacy-protocol.md states the rules.
 
 import { ECHO } from "../../base/core/errors.js";
-import { mayBeLegacy } from "../../base/core/legacy-versions.js";
-import type { PeerInfo, PeerRecord } from "../../base/core/record.js";
-import { CANDIDATE_BACKOFF, CHECK_BACKOFF, DEAD_BACKOFF } from "../../base/core/shared-timing.js";
+import { mayBeLegacy } from "../../base/core/members/legacy-versions.js";
+import type { PeerInfo, PeerRecord } from "../../base/core/members/record.js";
+import {
+  CANDIDATE_BACKOFF,
+  CHECK_BACKOFF,
+  DEAD_BACKOFF,
+} from "../../base/core/timing/shared-timing.js";
 import { type DialFailure, SeedDials } from "../../membership/core/discovery/seed-dials.js";
 import { Calls, type PendingCall } from "./calls.js";
 import { ExchangeRounds } from "./exchange-rounds.js";

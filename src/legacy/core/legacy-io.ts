@@ -1,7 +1,7 @@
 // The inputs and effects of the legacy core. The core does no I/O: its driver makes the calls, runs the timers and
 // notifies the application.
 
-import type { PeerRecord } from "../../base/core/record.js";
+import type { PeerRecord } from "../../base/core/members/record.js";
 import type { Rejection } from "../../base/core/rejection.js";
 import type { SeedEffect, SeedResolved } from "../../membership/core/discovery/seed-dials.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";

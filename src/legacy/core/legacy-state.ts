@@ -2,11 +2,11 @@
 // the pending effects.
 
 import type { Limits } from "../../base/core/limits.js";
-import { OwnRecord } from "../../base/core/own-record.js";
+import { OwnRecord } from "../../base/core/members/own-record.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
 import type { Random } from "../../base/core/random.js";
-import type { PeerInfo } from "../../base/core/record.js";
 import { RejectionCounter } from "../../base/core/rejection.js";
-import type { Timing } from "../../base/core/shared-timing.js";
+import type { Timing } from "../../base/core/timing/shared-timing.js";
 import { DialQueue } from "../../membership/core/discovery/dial-queue.js";
 import { FormerMembers } from "../../membership/core/discovery/former-members.js";
 import { SeedSchedule } from "../../membership/core/discovery/seed-schedule.js";

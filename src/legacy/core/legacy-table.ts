@@ -1,11 +1,11 @@
 // The table of legacy members, excluding this peer. Live members have all answered this peer directly. Dead members are
 // remembered for a while. Every change goes through this table, which emits the member events.
 
-import { type Fingerprint, RecordSum } from "../../base/core/fingerprint.js";
 import type { Limits } from "../../base/core/limits.js";
+import { type Fingerprint, RecordSum } from "../../base/core/members/fingerprint.js";
+import type { PeerRecord } from "../../base/core/members/record.js";
 import { type Random, randomIndex } from "../../base/core/random.js";
-import type { PeerRecord } from "../../base/core/record.js";
-import { AWAY_MS } from "../../base/core/shared-timing.js";
+import { AWAY_MS } from "../../base/core/timing/shared-timing.js";
 import type { Member, MemberEvent } from "../../membership/core/table/member.js";
 import { legacyMemberOf, type MemberEntry, newEntry } from "./legacy-entry.js";
 import { type Claim, comparePrecedence } from "./precedence.js";

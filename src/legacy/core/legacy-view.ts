@@ -1,8 +1,8 @@
 // Read-only queries of the legacy core: the member list, and the details of each member.
 
-import type { Fingerprint } from "../../base/core/fingerprint.js";
 import type { HistogramFigures } from "../../base/core/histogram.js";
-import type { PeerRecord } from "../../base/core/record.js";
+import type { Fingerprint } from "../../base/core/members/fingerprint.js";
+import type { PeerRecord } from "../../base/core/members/record.js";
 import type { KeptMember } from "../../membership/core/discovery/snapshot.js";
 import { AVAILABLE } from "../../membership/core/table/availability.js";
 import type { Member, MemberDetail } from "../../membership/core/table/member.js";

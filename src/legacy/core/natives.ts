@@ -1,6 +1,6 @@
 // What the legacy core needs to know about native members.
 
-import type { PeerRecord } from "../../base/core/record.js";
+import type { PeerRecord } from "../../base/core/members/record.js";
 
 export interface Natives {
   /** Whether the address is a live native member. */

@@ -1,8 +1,8 @@
 // Selects the records to send: our own and those of the live members. Every live member has answered us, so we never
 // cause another peer to dial an address that may be unresponsive or forged.
 
-import { mayBeLegacy, mayHaveReplaced } from "../../base/core/legacy-versions.js";
-import type { PeerRecord } from "../../base/core/record.js";
+import { mayBeLegacy, mayHaveReplaced } from "../../base/core/members/legacy-versions.js";
+import type { PeerRecord } from "../../base/core/members/record.js";
 import type { LegacyTable } from "./legacy-table.js";
 import type { Natives } from "./natives.js";
 

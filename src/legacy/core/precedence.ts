@@ -1,7 +1,7 @@
 // Decides which of two claims about one peer wins. No other code decides this. The order is total, so merging is
 // commutative, associative and idempotent (see the property tests).
 
-import type { PeerRecord } from "../../base/core/record.js";
+import type { PeerRecord } from "../../base/core/members/record.js";
 
 /**
  * A record is `first-hand` if the peer that it describes sent it in answer to our call. Every other record is

@@ -1,8 +1,8 @@
 // A member list that many tables share, each storing only its differences, so that a large simulated cluster fits into
 // memory.
 
-import { RecordSum } from "../../base/core/fingerprint.js";
-import type { PeerRecord } from "../../base/core/record.js";
+import { RecordSum } from "../../base/core/members/fingerprint.js";
+import type { PeerRecord } from "../../base/core/members/record.js";
 import { type MemberEntry, newEntry } from "./legacy-entry.js";
 
 /** An immutable list of live members, whose records all count as first-hand. */

@@ -1,7 +1,7 @@
 // Handles relayed records: what other peers report about a third peer, or about this peer. Such a record is unverified,
 // so it never adds or removes a member. It can only update a live member, trigger a dial, or be refuted.
 
-import type { PeerRecord } from "../../base/core/record.js";
+import type { PeerRecord } from "../../base/core/members/record.js";
 import { judgeRelayed } from "./acceptance-rule.js";
 import type { MemberEntry } from "./legacy-entry.js";
 import type { LegacyState } from "./legacy-state.js";

@@ -6,8 +6,8 @@
 // A table is "unsure" while it cannot tell which entries have expired. It then fetches the whole map, as if it had no
 // heads.
 
+import { SortedKeys } from "../../base/core/collections/prefix-index.js";
 import { GossipError } from "../../base/core/errors.js";
-import { SortedKeys } from "../../base/core/prefix-index.js";
 import {
   type MapDelta,
   type MapEntry,

@@ -2,8 +2,8 @@
 // clock cannot distinguish a sleep from a clock adjustment. The monotonic clock of a remote process that we knew before
 // the jump can, because it kept running.
 
-import { setLatest } from "../../base/core/latest-entries.js";
-import { MAX_CLOCK_ERROR_MS } from "../../base/core/own-record.js";
+import { setLatest } from "../../base/core/collections/latest-entries.js";
+import { MAX_CLOCK_ERROR_MS } from "../../base/core/members/own-record.js";
 
 /**
  * If two clocks diverge by less than `CLOCK_SLACK_MS` plus `DRIFT` times the elapsed time, the difference is attributed

@@ -1,6 +1,6 @@
 // Encodes and decodes one entry of a record's metadata.
 
-import type { MetadataValue } from "../../base/core/record.js";
+import type { MetadataValue } from "../../base/core/members/record.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import type { MetadataEntry } from "../core/table/member-record.js";

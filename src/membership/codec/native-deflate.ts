@@ -1,8 +1,8 @@
 // Compresses lists of member records. They compress well, because their addresses and names are similar.
 
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import { ANY_INFLATION, type Inflation } from "../../base/core/caller-accounts.js";
 import type { RejectionCounter } from "../../base/core/rejection.js";
+import { ANY_INFLATION, type Inflation } from "../../base/core/throttling/caller-accounts.js";
 import { thrownCode } from "../../base/core/thrown.js";
 
 /** Shorter input is not worth compressing. */

@@ -2,8 +2,8 @@
 // types. The codec is written by hand for speed, because every message passes through it. The tests compare it with the
 // code that protobuf-es generates.
 
-import { ANY_INFLATION, type Inflation } from "../../base/core/caller-accounts.js";
 import type { RejectionCounter } from "../../base/core/rejection.js";
+import { ANY_INFLATION, type Inflation } from "../../base/core/throttling/caller-accounts.js";
 import { thrownText } from "../../base/core/thrown.js";
 import type { Frame } from "../core/links/frames.js";
 import { NativeFrameReader } from "./native-frame-reader.js";

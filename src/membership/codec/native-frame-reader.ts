@@ -1,10 +1,10 @@
 // Decodes and validates frames of the native protocol, so that the rest of the code can rely on frames being
 // well-formed.
 
-import { addressRejection } from "../../base/core/address-limits.js";
-import type { Inflation } from "../../base/core/caller-accounts.js";
-import type { Fingerprint } from "../../base/core/fingerprint.js";
+import { addressRejection } from "../../base/core/members/address-limits.js";
+import type { Fingerprint } from "../../base/core/members/fingerprint.js";
 import type { RejectionCounter } from "../../base/core/rejection.js";
+import type { Inflation } from "../../base/core/throttling/caller-accounts.js";
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { NativeFields } from "../../base/protobuf/native-fields.js";
 import type {

@@ -1,6 +1,6 @@
 // Encodes and decodes a peer's report of its links.
 
-import { addressRejection } from "../../base/core/address-limits.js";
+import { addressRejection } from "../../base/core/members/address-limits.js";
 import type { RejectionCounter } from "../../base/core/rejection.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";

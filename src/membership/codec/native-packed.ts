@@ -1,7 +1,7 @@
 // Encodes and decodes the values that the native protocol packs into bytes fields, because separate protobuf fields
 // would be larger: the coded symbols of a sketch, record hashes, and the lanes of a fingerprint.
 
-import type { Fingerprint } from "../../base/core/fingerprint.js";
+import type { Fingerprint } from "../../base/core/members/fingerprint.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { MAX_FORMER_IDS } from "../core/discovery/cluster-ids.js";

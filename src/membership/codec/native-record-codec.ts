@@ -1,7 +1,7 @@
 // Encodes, decodes and validates member records of the native protocol, so that the rest of the code can rely on
 // records being well-formed.
 
-import { addressRejection } from "../../base/core/address-limits.js";
+import { addressRejection } from "../../base/core/members/address-limits.js";
 import type { RejectionCounter, RejectionReason } from "../../base/core/rejection.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";

@@ -1,7 +1,7 @@
 // Decodes the two frames that hold records: Records and Rumors.
 
-import type { Inflation } from "../../base/core/caller-accounts.js";
 import type { RejectionCounter } from "../../base/core/rejection.js";
+import type { Inflation } from "../../base/core/throttling/caller-accounts.js";
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { Rumors } from "../core/links/frames.js";
 import type { Records } from "../core/replication/exchange-frames.js";

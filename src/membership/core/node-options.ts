@@ -1,9 +1,9 @@
 // The options of a node.
 
 import type { Limits } from "../../base/core/limits.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
 import type { Random } from "../../base/core/random.js";
-import type { PeerInfo } from "../../base/core/record.js";
-import type { Timing } from "../../base/core/shared-timing.js";
+import type { Timing } from "../../base/core/timing/shared-timing.js";
 import type { KeptMember } from "./discovery/snapshot.js";
 import type { HistoryStep } from "./table/history.js";
 import type { TableChange } from "./table/membership-table.js";

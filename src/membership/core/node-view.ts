@@ -1,7 +1,7 @@
 // Read-only queries of a node: its members, its links and its health.
 
-import type { Fingerprint } from "../../base/core/fingerprint.js";
 import type { HistogramFigures } from "../../base/core/histogram.js";
+import type { Fingerprint } from "../../base/core/members/fingerprint.js";
 import type { NodeCounters } from "../../base/core/node-counters.js";
 import type { ExchangeOutcomes } from "./detection/pending-probes.js";
 import type { KeptMember } from "./discovery/snapshot.js";

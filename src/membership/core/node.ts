@@ -1,8 +1,8 @@
 // The protocol as a pure state machine. It gets an input and the time, and returns effects. `wiring.ts` lists the
 // modules that do the work, and docs/internals/membership-protocol.md states the rules.
 
-import { KEEP_ALIVE_MS } from "../../base/core/native-timing.js";
-import type { PeerInfo } from "../../base/core/record.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
+import { KEEP_ALIVE_MS } from "../../base/core/timing/native-timing.js";
 import { Dispatcher } from "./dispatcher.js";
 import type { Fact } from "./links/facts.js";
 import type { Frame } from "./links/frames.js";

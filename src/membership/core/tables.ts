@@ -1,8 +1,8 @@
 // Builds the data that the modules of a node share.
 
-import { nativeTiming } from "../../base/core/native-timing.js";
 import { NodeCounters } from "../../base/core/node-counters.js";
 import { RejectionCounter } from "../../base/core/rejection.js";
+import { nativeTiming } from "../../base/core/timing/native-timing.js";
 import { LocalHealth } from "./detection/local-health.js";
 import { ClusterIds } from "./discovery/cluster-ids.js";
 import { DialQueue } from "./discovery/dial-queue.js";

@@ -5,7 +5,7 @@ import type { Rejection, RejectionReason } from "../../base/core/rejection.js";
 import { newRejectedCounts } from "../../base/core/rejection.js";
 import { inEmptyContext } from "../../base/empty-context.js";
 import type { Logger } from "../../base/logger.js";
-import { WakeUpTimer } from "../../base/wake-up-timer.js";
+import { WakeUpTimer } from "../../base/time/wake-up-timer.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { SeedEffect, SeedResolved } from "../core/discovery/seed-dials.js";
 import type { SeedOutcome } from "../core/discovery/seed-schedule.js";

@@ -1,8 +1,8 @@
 // Writes the engine's log lines for member events, seed events and rejected input. Users' log filters may match the
 // start of these lines, so do not change their first words.
 
-import { RateLimit } from "../../base/core/rate-limit.js";
 import type { Rejection } from "../../base/core/rejection.js";
+import { RateLimit } from "../../base/core/throttling/rate-limit.js";
 import { type KindLogger, SILENT_LOGGER } from "../../base/logger.js";
 import { hostOf } from "../../base/repeated-log-lines.js";
 import type { SeedOutcome } from "../core/discovery/seed-schedule.js";

@@ -2,7 +2,7 @@
 // against the user's rule.
 
 import { networkInterfaces } from "node:os";
-import { bareIp, isLoopback, parseAddress } from "../../base/core/address.js";
+import { bareIp, isLoopback, parseAddress } from "../../base/core/members/address.js";
 import type { RejectionReason } from "../../base/core/rejection.js";
 import type { CertificateHolder } from "../../transport/transport.js";
 

@@ -1,9 +1,9 @@
 // Connects the native core to the network: links, frames and port probes.
 
-import type { CallerAccounts } from "../../base/core/caller-accounts.js";
 import type { Limits } from "../../base/core/limits.js";
-import { RateLimit } from "../../base/core/rate-limit.js";
 import { RejectionCounter } from "../../base/core/rejection.js";
+import type { CallerAccounts } from "../../base/core/throttling/caller-accounts.js";
+import { RateLimit } from "../../base/core/throttling/rate-limit.js";
 import { afterInput } from "../../transport/host/environment.js";
 import type { Link, LinkEnd, LinkListener, LinkService } from "../../transport/transport.js";
 import { LINK_METHOD, type NativeCodec } from "../codec/native-dialect.js";

@@ -1,9 +1,9 @@
 // Manages a peer's open links. Decides which frames are sent immediately and which are queued until the link drains,
 // and charges the queued bytes to the remote caller.
 
-import type { CallerAccounts } from "../../base/core/caller-accounts.js";
-import type { Holder } from "../../base/core/caller-shares.js";
 import type { Limits } from "../../base/core/limits.js";
+import type { CallerAccounts } from "../../base/core/throttling/caller-accounts.js";
+import type { Holder } from "../../base/core/throttling/caller-shares.js";
 import type { Link } from "../../transport/transport.js";
 import type { Frame } from "../core/links/frames.js";
 import { longestRecordBytes } from "../core/replication/frame-batches.js";

@@ -1,6 +1,6 @@
 // Resolves a seed for the core of either protocol.
 
-import { formatAddress, parseAddress } from "../../base/core/address.js";
+import { formatAddress, parseAddress } from "../../base/core/members/address.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { SeedResolved } from "../core/discovery/seed-dials.js";
 

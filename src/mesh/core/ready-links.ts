@@ -1,6 +1,6 @@
 // The links that can carry messages, and the members that still need a link.
 
-import { nextTickMs } from "../../base/core/ticks.js";
+import { nextTickMs } from "../../base/core/timing/ticks.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 
 /** The maximum number of links that are being opened for messages at one time. Further members are queued. */

@@ -1,7 +1,7 @@
 // Flow control for bulk transfers between two members. Many pieces may be in flight at once, up to a window measured in
 // bytes.
 
-import { LinkedQueue } from "../../base/core/linked-queue.js";
+import { LinkedQueue } from "../../base/core/collections/linked-queue.js";
 
 /** Sends or requests one piece, and returns how many bytes of the window it occupies. */
 type Piece<Input> = (input: Input) => number;

@@ -1,9 +1,9 @@
 // A seed source that reads DNS SRV records.
 
 import type { SrvRecord } from "node:dns";
-import { knownOptions } from "../../base/call-options.js";
-import { formatAddress, parseAddress } from "../../base/core/address.js";
 import { GossipError } from "../../base/core/errors.js";
+import { formatAddress, parseAddress } from "../../base/core/members/address.js";
+import { knownOptions } from "../../base/input/call-options.js";
 import { pause } from "../../base/platform-timers.js";
 import { NameFiles } from "../../transport/dns/hosts-and-resolv-conf.js";
 import { DnsQueries, NameResolver } from "../../transport/dns/name-resolver.js";

@@ -1,9 +1,9 @@
 // The seed source that lists pods through the Kubernetes API.
 
 import { isIP, isIPv6 } from "node:net";
-import { knownOptions } from "../../base/call-options.js";
-import { parseAddress } from "../../base/core/address.js";
 import { GossipError } from "../../base/core/errors.js";
+import { parseAddress } from "../../base/core/members/address.js";
+import { knownOptions } from "../../base/input/call-options.js";
 import type { KubernetesClient, KubernetesOptions } from "../../transport/kubernetes-client.js";
 import { namedSource, type SeedSource } from "./seed-source.js";
 

@@ -1,8 +1,8 @@
 // Seed sources: functions that suggest addresses to join through.
 
-import { parseAddress } from "../../base/core/address.js";
+import { parseAddress } from "../../base/core/members/address.js";
 import { thrownText } from "../../base/core/thrown.js";
-import { typedAddress } from "../../base/typed-text.js";
+import { typedAddress } from "../../base/input/typed-text.js";
 import type { Environment } from "../../transport/host/environment.js";
 
 /** The source that lists a project's processes for an agent in development. */

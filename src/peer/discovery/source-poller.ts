@@ -1,7 +1,7 @@
 // Polls one seed source, and passes each result to the peer. A source only suggests addresses, and never removes
 // members.
 
-import { formatAddress, parseAddress } from "../../base/core/address.js";
+import { formatAddress, parseAddress } from "../../base/core/members/address.js";
 import { backoffMs } from "../../base/core/random.js";
 import type { Environment } from "../../transport/host/environment.js";
 import {

@@ -1,6 +1,6 @@
 // The settings and callbacks of an engine.
 
-import type { CallerAccounts } from "../../base/core/caller-accounts.js";
+import type { CallerAccounts } from "../../base/core/throttling/caller-accounts.js";
 import type { SharedPeers } from "../../legacy/core/shared-peers.js";
 import type { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
 import type { NativeCodec } from "../../membership/codec/native-dialect.js";

@@ -1,10 +1,10 @@
 // Defines the operations of a peer's membership engine, and the table that describes how to proxy them to a worker
 // thread.
 
-import type { Fingerprint } from "../../base/core/fingerprint.js";
 import { Histogram } from "../../base/core/histogram.js";
+import type { Fingerprint } from "../../base/core/members/fingerprint.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
 import { NodeCounters } from "../../base/core/node-counters.js";
-import type { PeerInfo } from "../../base/core/record.js";
 import type { RejectionReason } from "../../base/core/rejection.js";
 import { newRejectedCounts } from "../../base/core/rejection.js";
 import { newExchangeOutcomes } from "../../membership/core/detection/pending-probes.js";

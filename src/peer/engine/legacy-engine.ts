@@ -1,6 +1,6 @@
 // The engine for `failureDetection: "immediate"`, which runs only the legacy protocol.
 
-import type { PeerInfo } from "../../base/core/record.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
 import type { RejectionReason } from "../../base/core/rejection.js";
 import { LegacyCore } from "../../legacy/core/legacy-core.js";
 import type { RecordChange } from "../../legacy/core/legacy-table.js";

@@ -1,7 +1,7 @@
 // The default engine. It runs the native protocol, and reaches legacy peers through a bridge.
 
-import { startGeneration } from "../../base/core/own-record.js";
-import type { PeerInfo } from "../../base/core/record.js";
+import { startGeneration } from "../../base/core/members/own-record.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
 import type { RejectionReason } from "../../base/core/rejection.js";
 import { LegacyBridge } from "../../legacy/legacy-bridge.js";
 import { Node } from "../../membership/core/node.js";

@@ -1,7 +1,7 @@
 // An observer that sees each step of a peer synchronously, before the application does. The simulator's checkers use
 // it.
 
-import type { PeerInfo } from "../../base/core/record.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
 import type { RecordChange } from "../../legacy/core/legacy-table.js";
 import type { HistoryStep } from "../../membership/core/table/history.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";

@@ -1,10 +1,10 @@
 // The statistics that a peer reports about itself.
 
-import type { SharedResource } from "../../base/core/caller-accounts.js";
 import type { HistogramFigures } from "../../base/core/histogram.js";
 import type { Limits, QueueFill } from "../../base/core/limits.js";
 import type { NodeCounters } from "../../base/core/node-counters.js";
 import type { RejectionReason } from "../../base/core/rejection.js";
+import type { SharedResource } from "../../base/core/throttling/caller-accounts.js";
 import type { LegacyCounters } from "../../legacy/core/legacy-counters.js";
 import type { MapFigures } from "../../maps/peer-maps.js";
 import type { ExchangeOutcomes } from "../../membership/core/detection/pending-probes.js";

@@ -1,7 +1,7 @@
 // Implements the option `aloneAfterMs`: a peer whose seeds have not answered for that long stops waiting for them.
 
 import { warnOnce } from "../../base/logger.js";
-import { WakeUpTimer } from "../../base/wake-up-timer.js";
+import { WakeUpTimer } from "../../base/time/wake-up-timer.js";
 import type { Join } from "../../mesh/core/join.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { ResolvedOptions } from "../options/options.js";

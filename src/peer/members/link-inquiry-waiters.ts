@@ -1,7 +1,7 @@
 // Tracks pending requests for another member's links.
 
 import { GossipError } from "../../base/core/errors.js";
-import { optionText } from "../../base/wrong-input.js";
+import { optionText } from "../../base/input/wrong-input.js";
 import type { LinkDetail } from "../../membership/core/links/link-details.js";
 import type { LinkInquiryEnded } from "../../membership/core/links/node-io.js";
 import type { MemberDetail } from "../../membership/core/table/member.js";

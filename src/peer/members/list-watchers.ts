@@ -6,7 +6,7 @@ import type { AsyncItems } from "../../base/async-items.js";
 import { GossipError } from "../../base/core/errors.js";
 import { keepContext } from "../../base/empty-context.js";
 import { queueMicrotask } from "../../base/platform-timers.js";
-import { type WaitOptions, Waits } from "../../base/waits.js";
+import { type WaitOptions, Waits } from "../../base/time/waits.js";
 import type { Member } from "../../membership/core/table/member.js";
 import { type MemberFilter, memberPredicateOf } from "../../membership/member-filter.js";
 import type { MemberMap } from "../../membership/member-map.js";

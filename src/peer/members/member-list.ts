@@ -1,7 +1,7 @@
 // The member list that applications see.
 
-import { bracketsHint } from "../../base/core/address.js";
 import { GossipError } from "../../base/core/errors.js";
+import { bracketsHint } from "../../base/core/members/address.js";
 import type { MemberDetail, MemberEvent } from "../../membership/core/table/member.js";
 import { type MemberFilter, predicateOf, withDetail } from "../../membership/member-filter.js";
 import type { MemberMap } from "../../membership/member-map.js";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { SEED_BACKOFF } from "../../base/core/shared-timing.js";
+import { SEED_BACKOFF } from "../../base/core/timing/shared-timing.js";
 import { Seeds } from "./seeds.js";
 
 const [SEED, OTHER] = ["10.0.0.5:7946", "b:1"];

@@ -1,8 +1,8 @@
 // Tracks a peer's seeds: the outcome of the latest attempt at each, and the callers that wait for an answer.
 
 import { GossipError } from "../../base/core/errors.js";
-import { SEED_BACKOFF } from "../../base/core/shared-timing.js";
-import { type WaitOptions, Waits } from "../../base/waits.js";
+import { SEED_BACKOFF } from "../../base/core/timing/shared-timing.js";
+import { type WaitOptions, Waits } from "../../base/time/waits.js";
 import type { SeedFinding } from "../../membership/core/discovery/seed-failures.js";
 import type { SeedOutcome } from "../../membership/core/discovery/seed-schedule.js";
 import type { Environment } from "../../transport/host/environment.js";

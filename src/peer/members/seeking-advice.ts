@@ -1,7 +1,7 @@
 // Builds the advice for an operator whose peer has not found any member. The advice depends on how the attempts to dial
 // the seeds ended.
 
-import { isLoopback, parseAddress, parseListenAddress } from "../../base/core/address.js";
+import { isLoopback, parseAddress, parseListenAddress } from "../../base/core/members/address.js";
 import type { ResolvedOptions } from "../options/options.js";
 import type { SeedAttempt, Seeds } from "./seeds.js";
 

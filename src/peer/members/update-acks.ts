@@ -2,8 +2,8 @@
 // replies as soon as it has received the update.
 
 import { GossipError } from "../../base/core/errors.js";
-import { Waits } from "../../base/waits.js";
-import { optionText } from "../../base/wrong-input.js";
+import { optionText } from "../../base/input/wrong-input.js";
+import { Waits } from "../../base/time/waits.js";
 import type { FeatureContext } from "../../mesh/feature.js";
 import type { AskMembers } from "../../requests/ask-members.js";
 import { SEEN_QUESTION } from "../../requests/core/message.js";

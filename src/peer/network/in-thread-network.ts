@@ -1,7 +1,7 @@
 // The real (not simulated) network of a peer that runs in the current thread: the listening port, TLS, and the limits
 // on callers.
 
-import { CallerAccounts } from "../../base/core/caller-accounts.js";
+import { CallerAccounts } from "../../base/core/throttling/caller-accounts.js";
 import { monotonicMs, nextTurn } from "../../base/platform-timers.js";
 import { PING_METHOD, SHARE_DATA_METHOD } from "../../legacy/legacy-dialect.js";
 import { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";

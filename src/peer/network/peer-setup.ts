@@ -1,7 +1,7 @@
 // Types for constructing a peer: the inputs that it needs, and the parts that the construction returns.
 
 import type { Callbacks } from "../../base/callbacks.js";
-import { CallerAccounts } from "../../base/core/caller-accounts.js";
+import { CallerAccounts } from "../../base/core/throttling/caller-accounts.js";
 import type { MapFile } from "../../maps/map-file.js";
 import type { InitialState } from "../../membership/core/discovery/snapshot.js";
 import type { StoreFolder } from "../../store/disk/store-folder.js";

@@ -1,8 +1,8 @@
 // Computes the address that a peer advertises. It is separate from `options.ts`, so that a worker thread does not have
 // to load the option validation.
 
-import { formatAddress, parseListenAddress } from "../../base/core/address.js";
 import { GossipError } from "../../base/core/errors.js";
+import { formatAddress, parseListenAddress } from "../../base/core/members/address.js";
 import type { ResolvedOptions } from "./options.js";
 
 /** Returns the address that other peers dial, given the port that this peer has bound. */

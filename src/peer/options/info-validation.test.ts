@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS, type Limits } from "../../base/core/limits.js";
-import type { PeerInfo } from "../../base/core/record.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
 import { changedInfo, checkInfo, type InfoChange } from "./info-validation.js";
 
 const HALF_A_PAIR = "\ud800";

@@ -3,9 +3,9 @@
 import { isUint8Array } from "node:util/types";
 import { GossipError } from "../../base/core/errors.js";
 import type { Limits } from "../../base/core/limits.js";
-import type { MetadataValue, PeerInfo, PeerMetadata } from "../../base/core/record.js";
+import type { MetadataValue, PeerInfo, PeerMetadata } from "../../base/core/members/record.js";
+import { readGiven } from "../../base/input/read-given.js";
 import { utf8Length } from "../../base/protobuf/utf8.js";
-import { readGiven } from "../../base/read-given.js";
 import { OWN_KEYS } from "../../membership/core/table/availability.js";
 
 /** The change that {@link Peer.update} applies. */

@@ -2,10 +2,10 @@
 
 import * as v from "valibot";
 import { MAX_PAYLOAD_BYTES } from "../../base/core/limits.js";
-import type { PeerInfo } from "../../base/core/record.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
+import { hasMethods } from "../../base/input/read-once.js";
 import type { Logger } from "../../base/logger.js";
 import { MAX_TIMER_MS } from "../../base/platform-timers.js";
-import { hasMethods } from "../../base/read-once.js";
 import type { LinkCandidate } from "../../membership/driver/link-admission.js";
 import type { HealthCheckOptions } from "../../routing/application-check.js";
 import { networkOf } from "../../transport/connections/address-filter.js";

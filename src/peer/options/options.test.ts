@@ -3,7 +3,7 @@
 
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../base/core/limits.js";
-import { DEFAULT_TIMING } from "../../base/core/shared-timing.js";
+import { DEFAULT_TIMING } from "../../base/core/timing/shared-timing.js";
 import { SILENT_LOGGER } from "../../base/logger.js";
 import { advertisedAddress } from "./advertised-address.js";
 import { checkDialAddress, type PeerOptions, resolveOptions } from "./options.js";

@@ -3,13 +3,18 @@
 import { resolve } from "node:path";
 import { inspect } from "node:util";
 import * as v from "valibot";
-import { addressHint, bareIp, parseAddress, parseListenAddress } from "../../base/core/address.js";
 import { GossipError } from "../../base/core/errors.js";
 import type { Limits as ResolvedLimits } from "../../base/core/limits.js";
-import type { PeerInfo } from "../../base/core/record.js";
-import { DEFAULT_TIMING, type Timing } from "../../base/core/shared-timing.js";
+import {
+  addressHint,
+  bareIp,
+  parseAddress,
+  parseListenAddress,
+} from "../../base/core/members/address.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
+import { DEFAULT_TIMING, type Timing } from "../../base/core/timing/shared-timing.js";
+import { checkedOptions } from "../../base/input/read-once.js";
 import { type KindLogger, type Logger, SILENT_LOGGER } from "../../base/logger.js";
-import { checkedOptions } from "../../base/read-once.js";
 import type { OwnsKeys } from "../../membership/core/table/availability.js";
 import type { LinkCandidate } from "../../membership/driver/link-admission.js";
 import type { HealthCheckOptions } from "../../routing/application-check.js";

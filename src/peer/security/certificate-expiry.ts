@@ -1,6 +1,6 @@
 // Reports the expiry of this peer's certificate, since others refuse the peer from then on.
 
-import { setAlarm } from "../../base/alarm.js";
+import { setAlarm } from "../../base/time/alarm.js";
 
 /** The message for an expired certificate; undefined if it has not expired. */
 export function expiredMessage(expiresAtMs: number, nowMs: number): string | undefined {

@@ -1,6 +1,6 @@
 // Counts and logs failed TLS handshakes, with certificates or with shared keys.
 
-import { RateLimit } from "../../base/core/rate-limit.js";
+import { RateLimit } from "../../base/core/throttling/rate-limit.js";
 import type { KindLogger } from "../../base/logger.js";
 import { monotonicMs } from "../../base/platform-timers.js";
 import { hostOf } from "../../base/repeated-log-lines.js";

@@ -3,7 +3,7 @@
 
 import { existsSync } from "node:fs";
 import { thrownCode, thrownText } from "../../base/core/thrown.js";
-import { readRegularFile } from "../../base/regular-file.js";
+import { readRegularFile } from "../../base/system/regular-file.js";
 
 const HIDDEN = "[hidden]";
 /**

@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { durationMsOf, durationText } from "../../base/typed-text.js";
+import { durationMsOf, durationText } from "../../base/input/typed-text.js";
 import { optionsFromEnv } from "./options-from-env.js";
 
 const KEY = Buffer.alloc(32, 7).toString("base64");

@@ -1,7 +1,7 @@
 // Reads a peer's options from environment variables.
 
 import * as v from "valibot";
-import { metadataHints, unquoted } from "../../base/typed-text.js";
+import { metadataHints, unquoted } from "../../base/input/typed-text.js";
 import type { PeerOptions } from "../options/options.js";
 import { projectDataDir } from "../storage/project-folders.js";
 import { givenVariable, optionsOfSettings, PEER_SETTINGS } from "./peer-settings.js";

@@ -1,9 +1,9 @@
 // The settings that describe a peer. The agent and `optionsFromEnv` both read them from this table.
 
 import { hostname } from "node:os";
-import { bracketsHint, parseAddress, parseListenAddress } from "../../base/core/address.js";
 import { GossipError } from "../../base/core/errors.js";
-import { DEFAULT_PORT, itemsOf, typedAddress } from "../../base/typed-text.js";
+import { bracketsHint, parseAddress, parseListenAddress } from "../../base/core/members/address.js";
+import { DEFAULT_PORT, itemsOf, typedAddress } from "../../base/input/typed-text.js";
 import { networkOf } from "../../transport/connections/address-filter.js";
 import { sourceAt } from "../discovery/source-urls.js";
 import type { PeerOptions } from "../options/options.js";

@@ -3,7 +3,6 @@
 
 import * as v from "valibot";
 import { GossipError } from "../../base/core/errors.js";
-import { printable } from "../../base/printable-text.js";
 import {
   DURATION_RULE,
   durationMsOf,
@@ -12,7 +11,8 @@ import {
   pairOf,
   pairTextsOf,
   unquoted,
-} from "../../base/typed-text.js";
+} from "../../base/input/typed-text.js";
+import { printable } from "../../base/printable-text.js";
 import { shownValue } from "../security/secrets.js";
 
 /** One setting: its flag, its purpose and its type. */

@@ -1,7 +1,7 @@
 // Warns when a peer runs in production without its `GOSSIP_` variables. Each replica would then form a cluster of its
 // own.
 
-import { isLoopback, parseListenAddress } from "../../base/core/address.js";
+import { isLoopback, parseListenAddress } from "../../base/core/members/address.js";
 import { warnOnce } from "../../base/logger.js";
 import type { ResolvedOptions } from "../options/options.js";
 

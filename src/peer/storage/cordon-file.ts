@@ -4,7 +4,7 @@ import { unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { thrownCode, thrownText } from "../../base/core/thrown.js";
 import type { Logger } from "../../base/logger.js";
-import { readRegularFile, replaceRegularFile } from "../../base/regular-file.js";
+import { readRegularFile, replaceRegularFile } from "../../base/system/regular-file.js";
 
 const FILE_MODE = 0o600;
 const MAX_BYTES = 4_096;

@@ -5,7 +5,7 @@ import { lstat, mkdir, readdir, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { GossipError } from "../../base/core/errors.js";
 import { thrownCode } from "../../base/core/thrown.js";
-import { readRegularFile, renameFile, replaceRegularFile } from "../../base/regular-file.js";
+import { readRegularFile, renameFile, replaceRegularFile } from "../../base/system/regular-file.js";
 import { isKeptByStores } from "../../store/disk/file-names.js";
 import { lockDataDir } from "./data-dir-lock.js";
 import type { HeldSocket } from "./local-socket.js";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { parseAddress } from "../../base/core/address.js";
+import { parseAddress } from "../../base/core/members/address.js";
 import type { Snapshot } from "../../membership/core/discovery/snapshot.js";
 import { maxSnapshotBytes, readSnapshot, writeSnapshot } from "./snapshot-format.js";
 

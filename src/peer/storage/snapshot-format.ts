@@ -3,8 +3,8 @@
 
 import { createHash } from "node:crypto";
 import * as v from "valibot";
-import { parseAddress } from "../../base/core/address.js";
 import type { Limits } from "../../base/core/limits.js";
+import { parseAddress } from "../../base/core/members/address.js";
 import { MAX_FORMER_IDS } from "../../membership/core/discovery/cluster-ids.js";
 import type { KeptMember, Snapshot } from "../../membership/core/discovery/snapshot.js";
 

@@ -5,7 +5,7 @@ import { GossipError } from "../../base/core/errors.js";
 import type { Limits } from "../../base/core/limits.js";
 import { thrownText } from "../../base/core/thrown.js";
 import type { Logger } from "../../base/logger.js";
-import { WakeUpTimer } from "../../base/wake-up-timer.js";
+import { WakeUpTimer } from "../../base/time/wake-up-timer.js";
 import {
   type InitialState,
   initialStateOf,

@@ -2,7 +2,7 @@
 // thread, together with the handlers.
 
 import { OWN_CAPABILITIES } from "../../base/core/capabilities.js";
-import { setLatest } from "../../base/core/latest-entries.js";
+import { setLatest } from "../../base/core/collections/latest-entries.js";
 import type { MessageLinks, MessageSide } from "../../membership/driver/message-links.js";
 import type { Membership } from "../../mesh/core/member-lookup.js";
 import type { MeshBase } from "../../mesh/mesh.js";

@@ -1,7 +1,7 @@
 // Runs a peer's network and engine in the worker thread. The application's thread calls the public methods through the
 // channel.
 
-import type { PeerInfo } from "../../base/core/record.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
 import { type Logger, SILENT_LOGGER } from "../../base/logger.js";
 import { monotonicMs, queueMicrotask, setInterval } from "../../base/platform-timers.js";
 import type { InitialState } from "../../membership/core/discovery/snapshot.js";

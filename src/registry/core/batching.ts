@@ -6,7 +6,7 @@
 // stalls would cause more stalls. The pause also grows when neighbours answer slowly, because healthy members would
 // otherwise keep an overloaded machine overloaded.
 
-import { setLatest } from "../../base/core/latest-entries.js";
+import { setLatest } from "../../base/core/collections/latest-entries.js";
 
 /**
  * The registry is busy while this many members have written or requested a confirmation within the last

@@ -1,7 +1,7 @@
 // Confirms that all members have received our entries, and that we have received theirs. A confirmation request floods
 // the overlay, and each acknowledgement travels back along the path on which the request first arrived.
 
-import { setLatest } from "../../base/core/latest-entries.js";
+import { setLatest } from "../../base/core/collections/latest-entries.js";
 import { backoffMs } from "../../base/core/random.js";
 import type { Spares } from "../../mesh/core/confirmation.js";
 import { ConfirmationTally } from "../../mesh/core/confirmation.js";

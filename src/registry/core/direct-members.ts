@@ -2,7 +2,7 @@
 // to them directly. This takes one hop, and far fewer frames than relaying through the overlay.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
-import { NEWCOMER_MS } from "../../base/core/native-timing.js";
+import { NEWCOMER_MS } from "../../base/core/timing/native-timing.js";
 import {
   hasRoomForDirectLinks,
   MAX_DIRECT_MEMBERS,

@@ -1,7 +1,7 @@
 // The entries of all members by table and key, and the observers of their changes.
 
 import { bytesOfText } from "../../base/core/byte-text.js";
-import { PrefixObservers, SortedKeys } from "../../base/core/prefix-index.js";
+import { PrefixObservers, SortedKeys } from "../../base/core/collections/prefix-index.js";
 import type { Change } from "./registry-frames.js";
 
 /** The stored value that each member has set for one key, by the member's address. */

@@ -1,7 +1,7 @@
 // The sending side of replication: announces the copies that this peer holds, and serves them in pages.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
-import { IDLE_LINK_MS } from "../../base/core/native-timing.js";
+import { IDLE_LINK_MS } from "../../base/core/timing/native-timing.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { ReplicaLink, ReplicaLinks } from "../../mesh/core/replica-links.js";
 import { pageAt } from "../../mesh/core/transfer-window.js";

@@ -1,7 +1,7 @@
 // Acknowledges completed requests, so that the serving member can drop their cached answers. The ids are piggybacked on
 // the next request to that member.
 
-import { setLatest } from "../../base/core/latest-entries.js";
+import { setLatest } from "../../base/core/collections/latest-entries.js";
 import { MAX_ENDED } from "./message.js";
 
 /**

@@ -1,10 +1,10 @@
 // The serving side of requests. It deduplicates requests so that each runs only once, and runs them in arrival order,
 // within each handler's concurrency limit.
 
-import { BusyMap } from "../../base/core/busy-map.js";
-import { setLatest } from "../../base/core/latest-entries.js";
-import { LinkedQueue, type QueueNode } from "../../base/core/linked-queue.js";
-import { nextTickMs } from "../../base/core/ticks.js";
+import { BusyMap } from "../../base/core/collections/busy-map.js";
+import { setLatest } from "../../base/core/collections/latest-entries.js";
+import { LinkedQueue, type QueueNode } from "../../base/core/collections/linked-queue.js";
+import { nextTickMs } from "../../base/core/timing/ticks.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
 import {
   BUILT_IN_REQUESTS,

@@ -1,8 +1,8 @@
 // The asking side of requests. Tracks each question until every recipient has answered, failed or left, or
 // until it times out.
 
-import { BusyMap } from "../../base/core/busy-map.js";
 import { CAPABILITIES } from "../../base/core/capabilities.js";
+import { BusyMap } from "../../base/core/collections/busy-map.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
 import { shortestRoutes, type Way } from "../../mesh/core/ways.js";

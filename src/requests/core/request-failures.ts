@@ -1,7 +1,7 @@
 // The failures that the asker detects locally. Each failure's reason shows whether the request may have run.
 
-import { bracketsHint } from "../../base/core/address.js";
 import type { FailureReason } from "../../base/core/errors.js";
+import { bracketsHint } from "../../base/core/members/address.js";
 import type { PeerStatus } from "../../mesh/core/member-lookup.js";
 import type { Target } from "./question-target.js";
 

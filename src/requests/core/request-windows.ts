@@ -1,8 +1,8 @@
 // Flow control at the asker. Each member has a window that limits the unanswered requests to it. The rest of a burst is
 // queued here in order, so that the member does not have to refuse it.
 
+import { LinkedQueue, type QueueNode } from "../../base/core/collections/linked-queue.js";
 import type { Limits } from "../../base/core/limits.js";
-import { LinkedQueue, type QueueNode } from "../../base/core/linked-queue.js";
 
 export interface WindowsContext<Item> {
   readonly limits: Pick<Limits, "maxUnsentBytesOfAll">;

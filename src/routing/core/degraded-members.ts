@@ -2,7 +2,7 @@
 // reports into its own membership record. Peers with the same member table therefore reach the same result, and a
 // report disappears when its caller dies.
 
-import { hashText } from "../../base/core/fingerprint.js";
+import { hashText } from "../../base/core/members/fingerprint.js";
 import type {
   CallOutcome,
   CallReports,

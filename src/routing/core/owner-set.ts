@@ -2,7 +2,7 @@
 // the key. Peers with the same member list compute the same owner. When a member joins or leaves, only the keys that it
 // gains or loses move.
 
-import { hashText } from "../../base/core/fingerprint.js";
+import { hashText } from "../../base/core/members/fingerprint.js";
 
 /** A member that may own keys. */
 export interface OwnerCandidate {

@@ -1,7 +1,7 @@
 // Decides when a member whose application keeps failing "steps aside", which lets other candidates take its work for a
 // while.
 
-import { Relapses } from "../../base/core/relapses.js";
+import { Relapses } from "../../base/core/throttling/relapses.js";
 
 /** How long failures must persist before the member steps aside, so that a brief error moves no shards. */
 const FAILING_MS = 3_000;

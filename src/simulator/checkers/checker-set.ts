@@ -1,8 +1,8 @@
 // Bundles all checkers of a simulation except those for application messaging. Some check every step, and others run at
 // the end of a simulation.
 
-import { knownOptions } from "../../base/call-options.js";
-import type { PeerInfo } from "../../base/core/record.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
+import { knownOptions } from "../../base/input/call-options.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { TableChange } from "../../membership/core/table/membership-table.js";
 import type { HistoryStep } from "../../peer/deprecated.js";

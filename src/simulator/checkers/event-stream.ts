@@ -1,7 +1,7 @@
 // Checks that a peer's member events are consistent with its member list. Replaying the events must give the same list
 // as `members()` at every step, and each event must be valid after the earlier ones.
 
-import type { PeerInfo } from "../../base/core/record.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
 import type { Member, MemberEvent } from "../../membership/core/table/member.js";
 import type { StepObserver } from "../world/observers.js";
 import type { SimPeer } from "../world/sim-peer.js";

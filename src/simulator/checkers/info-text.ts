@@ -1,7 +1,7 @@
 // Serialises a member's info to one string, for the checkers. It does not use the core's hashes or ordering, which are
 // under test.
 
-import type { MetadataValue } from "../../base/core/record.js";
+import type { MetadataValue } from "../../base/core/members/record.js";
 import type { MemberRecord, MetadataEntry } from "../../membership/core/table/member-record.js";
 
 /** A cache of the serialised infos. Records are immutable, and each is compared many times. */

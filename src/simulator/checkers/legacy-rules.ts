@@ -1,9 +1,9 @@
 // The invariants that must hold after every step in a simulation of peers that use the legacy protocol. They are cheap
 // enough to be always on, because each check examines only what the step changed.
 
-import { RecordSum, sameFingerprint } from "../../base/core/fingerprint.js";
-import { type PeerRecord, sameRecord } from "../../base/core/record.js";
-import { DEFAULT_TIMING } from "../../base/core/shared-timing.js";
+import { RecordSum, sameFingerprint } from "../../base/core/members/fingerprint.js";
+import { type PeerRecord, sameRecord } from "../../base/core/members/record.js";
+import { DEFAULT_TIMING } from "../../base/core/timing/shared-timing.js";
 import type { RecordChange } from "../../legacy/core/legacy-table.js";
 import { mergeClaims } from "../../legacy/core/precedence.js";
 import type { Member } from "../../membership/core/table/member.js";

@@ -1,7 +1,7 @@
 // Checks of a native peer's whole member list: the values derived from the list must match it, and peers with equal
 // fingerprints must have equal lists.
 
-import { sameFingerprint } from "../../base/core/fingerprint.js";
+import { sameFingerprint } from "../../base/core/members/fingerprint.js";
 import type { Node } from "../../membership/core/node.js";
 import type { MemberRecord } from "../../membership/core/table/member-record.js";
 import { hashOf } from "../../membership/core/table/record-hash.js";

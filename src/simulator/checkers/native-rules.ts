@@ -1,13 +1,13 @@
 // The invariants that must hold after every step in a simulation of native peers. They are cheap enough to be always
 // on: each check examines only what the step changed, and whole lists are checked only at sampled steps.
 
+import { MAX_GENERATION_LEAD_MS } from "../../base/core/members/own-record.js";
 import {
   MAX_REJOIN_BACKOFF_MS,
   QUALITY_CHECK_PROBES,
   QUALITY_CHECK_STEP_MS,
   REJOIN_BACKOFF_BASE_MS,
-} from "../../base/core/native-timing.js";
-import { MAX_GENERATION_LEAD_MS } from "../../base/core/own-record.js";
+} from "../../base/core/timing/native-timing.js";
 import { QUALITY_CHECK_REASON } from "../../membership/core/detection/detector.js";
 import type { MemberRecord } from "../../membership/core/table/member-record.js";
 import type { TableChange } from "../../membership/core/table/membership-table.js";

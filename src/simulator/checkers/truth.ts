@@ -4,7 +4,7 @@
 import type { Member, MemberEvent } from "../../membership/core/table/member.js";
 import type { ExplainedStep } from "../../peer/engine/explained-step.js";
 import type { QueueName } from "../../peer/engine/stats.js";
-import { heldBytesOf } from "../../topics/core/message-batch.js";
+import { heldBytesOf } from "../../topics/core/model/message-batch.js";
 import type { FaultKind, StepObserver } from "../world/observers.js";
 import type { SimProcess } from "../world/processes.js";
 import type { SimPeer } from "../world/sim-peer.js";

@@ -1,7 +1,7 @@
 // Checks that the info which an application writes appears immediately at its own peer, and eventually in every other
 // peer's list. It compares against what the application wrote, never against a core's copy.
 
-import type { PeerInfo } from "../../base/core/record.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
 import type { StepObserver } from "../world/observers.js";
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Simulator } from "../world/simulator.js";

@@ -1,6 +1,6 @@
 // Whether the peers of a simulation agree on their member lists, and how two of them differ.
 
-import { sameFingerprint } from "../../base/core/fingerprint.js";
+import { sameFingerprint } from "../../base/core/members/fingerprint.js";
 import { SimOriginal } from "./original.js";
 import type { Processes, SimProcess } from "./processes.js";
 import type { SimPeer } from "./sim-peer.js";

@@ -1,7 +1,7 @@
 // Starts a simulation in a converged state, in which every peer already lists every other peer.
 
 import type { Limits } from "../../base/core/limits.js";
-import { startGeneration, startVersion } from "../../base/core/own-record.js";
+import { startGeneration, startVersion } from "../../base/core/members/own-record.js";
 import { SharedPeers } from "../../legacy/core/shared-peers.js";
 import { withCapabilities } from "../../membership/core/table/member-capabilities.js";
 import { firstRecord, wholeRecord } from "../../membership/core/table/own-member.js";

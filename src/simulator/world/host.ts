@@ -1,6 +1,6 @@
 // A simulated machine that runs one process: its clocks, its CPU, and the faults that can be injected into it.
 
-import { LinkedQueue } from "../../base/core/linked-queue.js";
+import { LinkedQueue } from "../../base/core/collections/linked-queue.js";
 import type { Schedule, Scheduled } from "./schedule.js";
 
 const PEER_PORT = 7_946;

@@ -1,6 +1,6 @@
 // Notifies observers of each step of a simulation, and records the steps in a trace.
 
-import type { PeerInfo } from "../../base/core/record.js";
+import type { PeerInfo } from "../../base/core/members/record.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { TableChange } from "../../membership/core/table/membership-table.js";
 import type { HistoryStep } from "../../peer/deprecated.js";

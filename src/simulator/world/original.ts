@@ -2,7 +2,7 @@
 // them, it pings every newly received address before it answers, and its calls have no deadline. Simulations use it to
 // check that this library's peers neither harm legacy peers nor are misled by them.
 
-import type { PeerRecord } from "../../base/core/record.js";
+import type { PeerRecord } from "../../base/core/members/record.js";
 import { RejectionCounter } from "../../base/core/rejection.js";
 import { EMPTY_MESSAGE, PING_METHOD, SHARE_DATA_METHOD } from "../../legacy/legacy-dialect.js";
 import type { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";

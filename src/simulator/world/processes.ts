@@ -1,6 +1,6 @@
 // Creates the processes of a simulation, native and legacy, each on its own host, and looks them up by address.
 
-import { DEFAULT_TIMING } from "../../base/core/shared-timing.js";
+import { DEFAULT_TIMING } from "../../base/core/timing/shared-timing.js";
 import { addressOf, type Cpu, Host } from "./host.js";
 import { SimOriginal } from "./original.js";
 import type { Schedule } from "./schedule.js";

@@ -2,7 +2,7 @@
 // synced.
 
 import type { Random } from "../../base/core/random.js";
-import type { AppendOnlyFile, Disk } from "../../base/disk.js";
+import type { AppendOnlyFile, Disk } from "../../base/system/disk.js";
 
 type After = (call: () => void, delayMs: number) => void;
 

@@ -1,12 +1,16 @@
 // A simulated peer: its machine, its current process, and the same `Peer` object that applications use, running in
 // virtual time.
 
-import { formatAddress, parseAddress, parseListenAddress } from "../../base/core/address.js";
-import type { Fingerprint } from "../../base/core/fingerprint.js";
-import { startGeneration } from "../../base/core/own-record.js";
+import {
+  formatAddress,
+  parseAddress,
+  parseListenAddress,
+} from "../../base/core/members/address.js";
+import type { Fingerprint } from "../../base/core/members/fingerprint.js";
+import { startGeneration } from "../../base/core/members/own-record.js";
+import type { PeerInfo, PeerRecord } from "../../base/core/members/record.js";
 import type { Random } from "../../base/core/random.js";
-import type { PeerInfo, PeerRecord } from "../../base/core/record.js";
-import { UNLIMITED_MEMORY } from "../../base/process-memory.js";
+import { UNLIMITED_MEMORY } from "../../base/system/process-memory.js";
 import type { LegacyCore } from "../../legacy/core/legacy-core.js";
 import type { SharedPeers } from "../../legacy/core/shared-peers.js";
 import type { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
@@ -29,7 +33,7 @@ import {
 } from "../../peer/options/options.js";
 import { Peer } from "../../peer/peer.js";
 import { StoreFolder } from "../../store/disk/store-folder.js";
-import type { HeldLog } from "../../topics/core/log-table.js";
+import type { HeldLog } from "../../topics/core/state/log-table.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { CallHandler, LinkService } from "../../transport/transport.js";
 import { type RecordChange, type RosterChange, rosterChangeOf, withWasGone } from "./deprecated.js";

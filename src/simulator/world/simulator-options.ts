@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { GossipError } from "../../base/core/errors.js";
-import { checkedOptions } from "../../base/read-once.js";
+import { checkedOptions } from "../../base/input/read-once.js";
 import type { PeerOptions } from "../../peer/options/options.js";
 import type { Costs } from "./deprecated.js";
 import type { NetworkOptions } from "./network.js";

@@ -1,7 +1,7 @@
 // Periodically frees expired values, receipts and tombstones. Every member that keeps a copy does this, whether or not
 // it holds the store.
 
-import { nextTickMs } from "../../base/core/ticks.js";
+import { nextTickMs } from "../../base/core/timing/ticks.js";
 import type { LocalCopies, LocalCopy } from "./backup/local-copies.js";
 import type { StoreContext } from "./cluster/store-context.js";
 import type { Holder } from "./holder/holder.js";

@@ -2,7 +2,7 @@
 // length of the previous segment.
 
 import { rethrowUnlessMissing } from "../../base/core/thrown.js";
-import type { AppendOnlyFile, Disk } from "../../base/disk.js";
+import type { AppendOnlyFile, Disk } from "../../base/system/disk.js";
 import { succeeds } from "./disk-faults.js";
 import { isOldFile, numberOf, oldNameOf, segmentName } from "./file-names.js";
 import { SEGMENT_HEADER } from "./journal-format.js";

@@ -2,7 +2,7 @@ import { describe, expect, test, vi } from "vitest";
 import { ManualClock } from "../../../test/support/manual-clock.js";
 import { receipt, record } from "../../../test/support/store/items.js";
 import { emptyUsage } from "../../../test/support/store/usage.js";
-import type { AppendOnlyFile } from "../../base/disk.js";
+import type { AppendOnlyFile } from "../../base/system/disk.js";
 import { SimDisk } from "../../simulator/world/sim-disk.js";
 import { Copy } from "../core/copy/copy.js";
 import { clockAt } from "../core/model/store-frames.js";

@@ -4,10 +4,10 @@
 // Invariant: replaying the files yields the copies as of the last flush. If the disk fails, the files are marked as old
 // before any change that they lack is acknowledged, and the store continues in memory.
 
-import type { Clock } from "../../base/clock.js";
 import { assert } from "../../base/core/assert.js";
 import { backoffMs } from "../../base/core/random.js";
 import { thrownText } from "../../base/core/thrown.js";
+import type { Clock } from "../../base/time/clock.js";
 import type { Copy, Usage } from "../core/copy/copy.js";
 import type { ChangeLog, CopyChange } from "../core/model/change-log.js";
 import { clockAt } from "../core/model/store-frames.js";

@@ -5,8 +5,8 @@
 // block.
 
 import { rethrowUnlessMissing } from "../../base/core/thrown.js";
-import type { Disk } from "../../base/disk.js";
-import { readWhole } from "../../base/disk.js";
+import type { Disk } from "../../base/system/disk.js";
+import { readWhole } from "../../base/system/disk.js";
 import { manifestName } from "./file-names.js";
 
 /** The manifest of one journal. Methods reject with the operating system's errors. */

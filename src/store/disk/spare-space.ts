@@ -4,7 +4,7 @@
 // their keys.
 
 import { createHash } from "node:crypto";
-import type { AppendOnlyFile, Disk } from "../../base/disk.js";
+import type { AppendOnlyFile, Disk } from "../../base/system/disk.js";
 import { succeeds } from "./disk-faults.js";
 import { spareName } from "./file-names.js";
 

@@ -2,8 +2,8 @@
 // stop, starts the journal, and saves that file again at the next stop.
 
 import { thrownText } from "../../base/core/thrown.js";
-import { readWhole, saveTimeoutMs } from "../../base/disk.js";
-import { withTimeout } from "../../base/timeouts.js";
+import { readWhole, saveTimeoutMs } from "../../base/system/disk.js";
+import { withTimeout } from "../../base/time/timeouts.js";
 import { Copy } from "../core/copy/copy.js";
 import { lacksSpace } from "./disk-faults.js";
 import { isOldFile } from "./file-names.js";

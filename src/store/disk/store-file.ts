@@ -4,11 +4,11 @@
 // It is a sealed file that contains the pages of the copies, each encoded as `Message.store`. Expiry times are in
 // milliseconds since 1970. Terms are stored in fields that release 0.3.0 skips, so that release can read the file too.
 
-import type { Clock } from "../../base/clock.js";
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../base/protobuf/byte-writer.js";
-import type { FileFormat } from "../../base/sealed-file.js";
-import { sealed, unsealed } from "../../base/sealed-file.js";
+import type { FileFormat } from "../../base/system/sealed-file.js";
+import { sealed, unsealed } from "../../base/system/sealed-file.js";
+import type { Clock } from "../../base/time/clock.js";
 import { readStoreFrame, STORE_TAG, writeStoreFrame } from "../codec/store-codec.js";
 import { pagesOf } from "../core/cluster/transfer.js";
 import { OLDEST_DIALECT } from "../core/compat/dialect.js";

@@ -1,9 +1,9 @@
 // The part of a data directory that belongs to stores: their files, and the id of the directory.
 
-import type { Clock } from "../../base/clock.js";
 import { rethrowUnlessMissing } from "../../base/core/thrown.js";
-import type { Disk } from "../../base/disk.js";
-import { readWhole } from "../../base/disk.js";
+import type { Disk } from "../../base/system/disk.js";
+import { readWhole } from "../../base/system/disk.js";
+import type { Clock } from "../../base/time/clock.js";
 import { DIRECTORY_ID_NAME, isSegment, oldSavedName, stemOf } from "./file-names.js";
 
 /** The files of one store. */

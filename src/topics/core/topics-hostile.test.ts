@@ -9,9 +9,9 @@ import {
   runOf,
 } from "../../../test/support/lone-messages-core.js";
 import { heardBy, MessagesNet } from "../../../test/support/messages-net.js";
-import type { TopicFrame, TopicRun } from "./topic-frames.js";
-import { DEFAULT_RETENTION } from "./topic-log.js";
-import { ANSWER_TIMEOUT_MS, HEAD_KEPT_MS } from "./topic-timing.js";
+import type { TopicFrame, TopicRun } from "./model/topic-frames.js";
+import { ANSWER_TIMEOUT_MS, HEAD_KEPT_MS } from "./model/topic-timing.js";
+import { DEFAULT_RETENTION } from "./state/topic-log.js";
 
 const THIRD = "10.0.0.3:7946";
 const ENDLESS = { messages: 2 ** 50, bytes: 2 ** 50, forMs: 2 ** 50 };

@@ -4,7 +4,7 @@
 import { expect, it } from "vitest";
 import { heardBy, MessagesNet } from "../../../test/support/messages-net.js";
 import { seededRandom } from "../../../test/support/seeded-random.js";
-import { PUBLISHER_RELINK_MS } from "./topic-timing.js";
+import { PUBLISHER_RELINK_MS } from "./model/topic-timing.js";
 
 const RUNS = Number(process.env["TOPIC_RUNS"] ?? 25);
 const FIRST = Number(process.env["TOPIC_FIRST"] ?? 1);

@@ -2,36 +2,36 @@
 // peer retains and relays for other members.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
-import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../../base/core/own-record.js";
+import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../../base/core/members/own-record.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { Service, ServiceFacts, ServiceFrames } from "../../mesh/core/service.js";
-import { ArrivingGroups, type LogBatch } from "./batch-groups.js";
-import { DeliveryChecks } from "./delivery-checks.js";
-import { backdated, DirectPositions } from "./direct-positions.js";
-import { HybridClock } from "./hybrid-clock.js";
-import { LocalSubscribers, type ReadFrom } from "./local-subscribers.js";
-import { type HeldLog, LogTable } from "./log-table.js";
-import { positionOf } from "./member-channel.js";
+import { DeliveryChecks } from "./broadcast/delivery-checks.js";
+import { TopicOverlay } from "./broadcast/topic-overlay.js";
+import { type SpreadContext, TopicSpread } from "./broadcast/topic-spread.js";
+import { ArrivingGroups, type LogBatch } from "./model/batch-groups.js";
+import { HybridClock } from "./model/hybrid-clock.js";
 import {
   type Batch,
   BatchWriter,
   batchOf,
   compacted,
   type MessageContent,
-} from "./message-batch.js";
-import { type DirectLog, OwnLogs } from "./own-logs.js";
-import type { PartsContext } from "./parts-context.js";
-import { PublishQueue } from "./publish-queue.js";
-import { RemoteSubscribers } from "./remote-subscribers.js";
-import type { SubscriberQueue } from "./subscriber-queue.js";
-import type { DirectRun, LogId, Retention, SpreadFrame, TopicFrame } from "./topic-frames.js";
-import { isLost, type LogUpdate } from "./topic-log.js";
-import { TopicOverlay } from "./topic-overlay.js";
-import type { Selector } from "./topic-patterns.js";
-import { type SpreadContext, TopicSpread } from "./topic-spread.js";
-import { JOIN_MS, SWEEP_PERIOD_MS } from "./topic-timing.js";
-import type { TopicsContext } from "./topics-context.js";
-import { knowsBatches } from "./topics-context.js";
+} from "./model/message-batch.js";
+import type { DirectRun, LogId, Retention, SpreadFrame, TopicFrame } from "./model/topic-frames.js";
+import type { Selector } from "./model/topic-patterns.js";
+import { JOIN_MS, SWEEP_PERIOD_MS } from "./model/topic-timing.js";
+import type { TopicsContext } from "./model/topics-context.js";
+import { knowsBatches } from "./model/topics-context.js";
+import { backdated, DirectPositions } from "./publishing/direct-positions.js";
+import { positionOf } from "./publishing/member-channel.js";
+import { PublishQueue } from "./publishing/publish-queue.js";
+import { type HeldLog, LogTable } from "./state/log-table.js";
+import { type DirectLog, OwnLogs } from "./state/own-logs.js";
+import type { PartsContext } from "./state/parts-context.js";
+import { RemoteSubscribers } from "./state/remote-subscribers.js";
+import { isLost, type LogUpdate } from "./state/topic-log.js";
+import { LocalSubscribers, type ReadFrom } from "./subscribing/local-subscribers.js";
+import type { SubscriberQueue } from "./subscribing/subscriber-queue.js";
 
 /** Identifies a message. */
 export interface MessageId {

@@ -1,7 +1,7 @@
 // The allowlist of IP addresses for a peer. It applies to both inbound connections and outbound dials.
 
 import { BlockList, isIP, isIPv6 } from "node:net";
-import { bareIp, parseAddress } from "../../base/core/address.js";
+import { bareIp, parseAddress } from "../../base/core/members/address.js";
 
 /** An allowlist of IP addresses and networks. */
 export class AddressFilter {

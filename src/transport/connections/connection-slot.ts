@@ -1,8 +1,8 @@
 // Accounts for one inbound connection within the limit on connections.
 
 import type { Socket } from "node:net";
-import { callerAt } from "../../base/core/caller-accounts.js";
-import type { CallerShares, Holder } from "../../base/core/caller-shares.js";
+import { callerAt } from "../../base/core/throttling/caller-accounts.js";
+import type { CallerShares, Holder } from "../../base/core/throttling/caller-shares.js";
 import type { InboundConnection } from "./inbound-connection.js";
 
 /** One connection's slot, held from before its handshake until it closes. */

@@ -2,11 +2,11 @@
 // dial the addresses that other members announce, so without these limits a malicious member could make the cluster
 // flood a third party.
 
-import type { HostAndPort } from "../../base/core/address.js";
-import { callerAt } from "../../base/core/caller-accounts.js";
-import { setLatest } from "../../base/core/latest-entries.js";
+import { setLatest } from "../../base/core/collections/latest-entries.js";
+import type { HostAndPort } from "../../base/core/members/address.js";
 import { backoffMs } from "../../base/core/random.js";
-import { RateLimit } from "../../base/core/rate-limit.js";
+import { callerAt } from "../../base/core/throttling/caller-accounts.js";
+import { RateLimit } from "../../base/core/throttling/rate-limit.js";
 
 type Endpoint = Pick<HostAndPort, "host" | "port">;
 

@@ -10,7 +10,7 @@ import {
   unusedAddress,
 } from "../../../test/support/hosts.js";
 import { TestNames } from "../../../test/support/test-names.js";
-import { parseAddress } from "../../base/core/address.js";
+import { parseAddress } from "../../base/core/members/address.js";
 import { AddressFilter, NOT_ALLOWED } from "./address-filter.js";
 import { connectSocket, Dial, type DialEnd, type DialSetup } from "./dial.js";
 

@@ -3,7 +3,7 @@
 // second, and never retries it.
 
 import { connect, isIP, type Socket } from "node:net";
-import type { HostAndPort } from "../../base/core/address.js";
+import type { HostAndPort } from "../../base/core/members/address.js";
 import { clearTimeout, queueMicrotask, setTimeout } from "../../base/platform-timers.js";
 import type { NameResolver } from "../dns/name-resolver.js";
 import { type AddressFilter, NOT_ALLOWED } from "./address-filter.js";

@@ -2,7 +2,7 @@
 // at any stage leaves no socket behind.
 
 import type { ClientHttp2Stream, OutgoingHttpHeaders } from "node:http2";
-import { parseAddress } from "../../base/core/address.js";
+import { parseAddress } from "../../base/core/members/address.js";
 import { queueMicrotask } from "../../base/platform-timers.js";
 import { KeyRefusedError } from "../tls/key-dial.js";
 import type { TlsTarget } from "../tls/tls-dial.js";

@@ -3,8 +3,8 @@
 
 import type { ServerHttp2Session } from "node:http2";
 import type { Socket } from "node:net";
-import { callerAt } from "../../base/core/caller-accounts.js";
-import { RateLimit } from "../../base/core/rate-limit.js";
+import { callerAt } from "../../base/core/throttling/caller-accounts.js";
+import { RateLimit } from "../../base/core/throttling/rate-limit.js";
 import { clearTimeout, monotonicMs, setImmediate, setTimeout } from "../../base/platform-timers.js";
 import type { TlsIdentity } from "../tls/tls-identity.js";
 import type { TransportTls } from "../tls/transport-tls.js";

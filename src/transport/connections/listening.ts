@@ -1,8 +1,8 @@
 // Listens on an address that may be a name, using the first of its IP addresses that this machine has.
 
 import type { AddressInfo, Server } from "node:net";
-import { addressHint, parseListenAddress } from "../../base/core/address.js";
 import { GossipError } from "../../base/core/errors.js";
+import { addressHint, parseListenAddress } from "../../base/core/members/address.js";
 import type { NameResolver } from "../dns/name-resolver.js";
 import { listenError } from "../grpc-errors.js";
 import { stoppedError } from "../transport.js";

@@ -1,7 +1,7 @@
 // A port probe: a TCP connection that is closed soon after it is made, to learn whether a port is open.
 
 import type { Socket } from "node:net";
-import { parseAddress } from "../../base/core/address.js";
+import { parseAddress } from "../../base/core/members/address.js";
 import { thrownCode } from "../../base/core/thrown.js";
 import {
   clearTimeout,

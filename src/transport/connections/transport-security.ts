@@ -1,6 +1,6 @@
 // A transport's security settings: allowed addresses, TLS, and the resource limits of callers.
 
-import type { CallerAccounts } from "../../base/core/caller-accounts.js";
+import type { CallerAccounts } from "../../base/core/throttling/caller-accounts.js";
 import type { TransportKeys } from "../tls/transport-keys.js";
 import type { TransportTls } from "../tls/transport-tls.js";
 import type { AddressFilter } from "./address-filter.js";

@@ -3,7 +3,7 @@
 
 import type { Writable } from "node:stream";
 import { gunzipSync, inflateSync } from "node:zlib";
-import { ANY_INFLATION, type Inflation } from "../../base/core/caller-accounts.js";
+import { ANY_INFLATION, type Inflation } from "../../base/core/throttling/caller-accounts.js";
 import { thrownCode } from "../../base/core/thrown.js";
 import { type GrpcStatus, STATUS } from "../grpc-status.js";
 

@@ -11,8 +11,8 @@ import {
   type ServerHttp2Stream,
 } from "node:http2";
 import { createServer, type Server as NetServer, type Socket } from "node:net";
-import { type CallerAccounts, callerAt } from "../../base/core/caller-accounts.js";
-import type { CallerShares } from "../../base/core/caller-shares.js";
+import { type CallerAccounts, callerAt } from "../../base/core/throttling/caller-accounts.js";
+import type { CallerShares } from "../../base/core/throttling/caller-shares.js";
 import { monotonicMs } from "../../base/platform-timers.js";
 import type { AddressFilter } from "../connections/address-filter.js";
 import { ConnectionSlot } from "../connections/connection-slot.js";

@@ -1,8 +1,8 @@
 // The gRPC transport that peers use, built on node:http2.
 
-import { CallerAccounts, type SharedLimits } from "../../base/core/caller-accounts.js";
 import { GossipError } from "../../base/core/errors.js";
 import type { Limits } from "../../base/core/limits.js";
+import { CallerAccounts, type SharedLimits } from "../../base/core/throttling/caller-accounts.js";
 import { monotonicMs } from "../../base/platform-timers.js";
 import { DialBudget } from "../connections/dial-budget.js";
 import { handlesClosed } from "../connections/handles-closed.js";

@@ -2,7 +2,7 @@
 // directly, because links run on it, and the cost per frame determines the CPU use of an idle peer.
 
 import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
-import type { CallerShares, Holder } from "../../base/core/caller-shares.js";
+import type { CallerShares, Holder } from "../../base/core/throttling/caller-shares.js";
 import { clearTimeout, queueMicrotask, setTimeout } from "../../base/platform-timers.js";
 import type { InboundConnection } from "../connections/inbound-connection.js";
 import { type GrpcStatus, STATUS } from "../grpc-status.js";

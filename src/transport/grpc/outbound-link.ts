@@ -1,9 +1,9 @@
 // An outbound gRPC link: one stream of frames on a dedicated connection.
 
-import { parseAddress } from "../../base/core/address.js";
-import { type CallerAccounts, callerAt } from "../../base/core/caller-accounts.js";
-import type { CallerShares, Holder } from "../../base/core/caller-shares.js";
 import { GossipError } from "../../base/core/errors.js";
+import { parseAddress } from "../../base/core/members/address.js";
+import { type CallerAccounts, callerAt } from "../../base/core/throttling/caller-accounts.js";
+import type { CallerShares, Holder } from "../../base/core/throttling/caller-shares.js";
 import { clearTimeout, monotonicMs, setImmediate, setTimeout } from "../../base/platform-timers.js";
 import { type ConnectionSetup, Http2Connection } from "../connections/http2-connection.js";
 import { expiredError, linkEnd } from "../grpc-errors.js";

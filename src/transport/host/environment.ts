@@ -2,7 +2,6 @@
 // implementation. The simulator supplies another, which runs the same peer in virtual time.
 
 import { randomBytes } from "node:crypto";
-import type { Clock } from "../../base/clock.js";
 import { GossipError } from "../../base/core/errors.js";
 import type { Memory } from "../../base/core/memory.js";
 import type { Random } from "../../base/core/random.js";
@@ -15,7 +14,8 @@ import {
   nextTurn,
   setTimer,
 } from "../../base/platform-timers.js";
-import { PROCESS_MEMORY } from "../../base/process-memory.js";
+import { PROCESS_MEMORY } from "../../base/system/process-memory.js";
+import type { Clock } from "../../base/time/clock.js";
 import { NameResolver } from "../dns/name-resolver.js";
 import type { Transport } from "../transport.js";
 

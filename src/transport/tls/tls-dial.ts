@@ -3,7 +3,7 @@
 import { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { connect, type PeerCertificate, type TLSSocket } from "node:tls";
-import { parseAddress } from "../../base/core/address.js";
+import { parseAddress } from "../../base/core/members/address.js";
 import { TlsIdentity } from "./tls-identity.js";
 import { endedByOther, TLS_REFUSAL_REASONS, type TlsDecision, tlsDecision } from "./tls-refusal.js";
 import type { TransportTls } from "./transport-tls.js";

@@ -2,7 +2,7 @@
 
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { parseAddress } from "../../base/core/address.js";
+import { parseAddress } from "../../base/core/members/address.js";
 
 /** A certificate names one peer by a URI made of this prefix and the advertised address. */
 export const PEER_ID_PREFIX = "gossip://";

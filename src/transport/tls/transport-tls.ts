@@ -3,8 +3,8 @@
 
 import { constants, X509Certificate } from "node:crypto";
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
-import { setAlarm } from "../../base/alarm.js";
 import { queueMicrotask } from "../../base/platform-timers.js";
+import { setAlarm } from "../../base/time/alarm.js";
 import { TlsIdentity } from "./tls-identity.js";
 import type { TlsFailure } from "./tls-refusal.js";
 

@@ -2,9 +2,9 @@
 // each log.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
-import { type HeldLog, hashOfLogs, keyOf } from "../../topics/core/log-table.js";
-import { BatchReader } from "../../topics/core/message-batch.js";
-import type { TopicLog } from "../../topics/core/topic-log.js";
+import { BatchReader } from "../../topics/core/model/message-batch.js";
+import { type HeldLog, hashOfLogs, keyOf } from "../../topics/core/state/log-table.js";
+import type { TopicLog } from "../../topics/core/state/topic-log.js";
 
 /** A peer's address and its logs, indexed by `keyOf`. */
 interface Holder {

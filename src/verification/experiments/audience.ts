@@ -4,7 +4,7 @@
 import { SubscriberAccount } from "../../simulator/checkers/subscribers.js";
 import type { SimProcess } from "../../simulator/world/processes.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
-import type { Retention } from "../../topics/core/topic-frames.js";
+import type { Retention } from "../../topics/core/model/topic-frames.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 

@@ -2,8 +2,8 @@
 // changed records.
 
 import { DEFAULT_LIMITS } from "../../base/core/limits.js";
-import { startGeneration } from "../../base/core/own-record.js";
-import { DEFAULT_TIMING } from "../../base/core/shared-timing.js";
+import { startGeneration } from "../../base/core/members/own-record.js";
+import { DEFAULT_TIMING } from "../../base/core/timing/shared-timing.js";
 import { NativeCodec } from "../../membership/codec/native-dialect.js";
 import type { SentRecord } from "../../membership/core/table/member-record.js";
 import { firstRecord, wholeRecord } from "../../membership/core/table/own-member.js";

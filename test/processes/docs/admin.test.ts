@@ -8,7 +8,9 @@ test("docs/reference/admin-api.md lists each route with its method", () => {
     row.slice(0, 2),
   );
   const routes = Array.from(
-    read("src/agent/admin/plain-routes.ts").matchAll(/Route\(\s*"([^"]+)",\s*method\.(\w)(\w+)/g),
+    read("src/agent/admin/protocols/plain-routes.ts").matchAll(
+      /Route\(\s*"([^"]+)",\s*method\.(\w)(\w+)/g,
+    ),
     ([, path, first = "", rest = ""]) => [path, first.toUpperCase() + rest],
   );
   expect(routes.length).toBeGreaterThan(0);

@@ -2,10 +2,10 @@
 // core must pass the same scenarios.
 
 import { expect, onTestFinished, test, vi } from "vitest";
-import { RecordSum } from "../../../src/base/core/fingerprint.js";
-import * as timing from "../../../src/base/core/native-timing.js";
+import { RecordSum } from "../../../src/base/core/members/fingerprint.js";
+import { OwnRecord } from "../../../src/base/core/members/own-record.js";
 import * as counters from "../../../src/base/core/node-counters.js";
-import { OwnRecord } from "../../../src/base/core/own-record.js";
+import * as timing from "../../../src/base/core/timing/native-timing.js";
 import { Calls } from "../../../src/legacy/core/calls.js";
 import { DeadCorrections } from "../../../src/legacy/core/dead-corrections.js";
 import * as legacyTable from "../../../src/legacy/core/legacy-table.js";
@@ -49,8 +49,8 @@ import { LocalCopies } from "../../../src/store/core/backup/local-copies.js";
 import { Channel } from "../../../src/store/core/cluster/channel.js";
 import { StoreDirectory } from "../../../src/store/core/cluster/store-directory.js";
 import { ShardJobs } from "../../../src/store/core/holder/shard-jobs.js";
-import { SubscriberQueue } from "../../../src/topics/core/subscriber-queue.js";
-import { TopicLog } from "../../../src/topics/core/topic-log.js";
+import { TopicLog } from "../../../src/topics/core/state/topic-log.js";
+import { SubscriberQueue } from "../../../src/topics/core/subscribing/subscriber-queue.js";
 import { PING_PERIOD_MS, SCENARIOS } from "./checker-scenarios.js";
 
 // Disable assertions, which would stop a broken core before a checker could catch it.

@@ -4,7 +4,7 @@
 
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
-import type { PeerRecord } from "../../../src/base/core/record.js";
+import type { PeerRecord } from "../../../src/base/core/members/record.js";
 import { RejectionCounter } from "../../../src/base/core/rejection.js";
 import { encodeRecord } from "../../../src/legacy/legacy-dialect.js";
 import { LegacyRecordCache } from "../../../src/legacy/legacy-record-cache.js";

@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { CAPABILITIES, OWN_CAPABILITIES } from "../../../src/base/core/capabilities.js";
-import { hashText } from "../../../src/base/core/fingerprint.js";
+import { hashText } from "../../../src/base/core/members/fingerprint.js";
 import { ByteReader } from "../../../src/base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../../src/base/protobuf/byte-writer.js";
 import { readStoreFrame, writeStoreFrame } from "../../../src/store/codec/store-codec.js";

@@ -1,7 +1,7 @@
 // Scripted peers. A forger is a simulated process that sends native protocol frames one by one, under any number of
 // addresses, so that a test can send a peer what no honest cluster would send.
 
-import { startGeneration } from "../../../src/base/core/own-record.js";
+import { startGeneration } from "../../../src/base/core/members/own-record.js";
 import type { Frame, Hello } from "../../../src/membership/core/links/frames.js";
 import type { NodeEffect, NodeInput } from "../../../src/membership/core/links/node-io.js";
 import type { Node } from "../../../src/membership/core/node.js";

@@ -1,7 +1,7 @@
 // Scripted peers of the legacy protocol. The test supplies their answers, and can inspect what they receive.
 
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
-import type { PeerRecord } from "../../../src/base/core/record.js";
+import type { PeerRecord } from "../../../src/base/core/members/record.js";
 import { RejectionCounter } from "../../../src/base/core/rejection.js";
 import {
   EMPTY_MESSAGE,

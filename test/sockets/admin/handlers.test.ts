@@ -6,7 +6,7 @@ import { Code } from "@connectrpc/connect";
 import type { Peer } from "gossip";
 import type { Admin } from "gossip/admin";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { sentValue, valueMessage } from "../../../src/agent/admin/values.js";
+import { sentValue, valueMessage } from "../../../src/agent/admin/common/values.js";
 import type {
   HandleRequestSchema,
   HandleResponse,

@@ -3,8 +3,8 @@
 import { create } from "@bufbuild/protobuf";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { inParts } from "../../../src/agent/admin/member-parts.js";
-import { pickedBy } from "../../../src/agent/admin/member-query.js";
+import { inParts } from "../../../src/agent/admin/cluster/member-parts.js";
+import { pickedBy } from "../../../src/agent/admin/cluster/member-query.js";
 import { ListMembersRequestSchema } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { memberDetail } from "../../support/member-detail.js";
 

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { type ClientHttp2Session, connect } from "node:http2";
 import { expect, onTestFinished, test } from "vitest";
-import type { AdminLimits } from "../../../src/agent/admin/limits.js";
+import type { AdminLimits } from "../../../src/agent/admin/common/limits.js";
 import { eventually } from "../../support/eventually.js";
 import { startAgent } from "./clients.js";
 

@@ -5,7 +5,7 @@ import { connect as connectHttp2, constants } from "node:http2";
 import { connect, createServer } from "node:net";
 import type { Admin } from "gossip/admin";
 import { expect, onTestFinished, test } from "vitest";
-import { parseAddress } from "../../../src/base/core/address.js";
+import { parseAddress } from "../../../src/base/core/members/address.js";
 import { errorOf } from "../../support/peers.js";
 import { clientOf, serve, startAgent } from "./clients.js";
 

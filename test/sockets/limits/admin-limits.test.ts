@@ -132,8 +132,8 @@ const LIMITS = {
     const addresses = Array<string>(count).fill(address);
     return isDone(clientOf(admin).join({ addresses }), Code.InvalidArgument);
   }),
-  maxReachMembers: elsewhere("src/agent/admin/reach-feed.test.ts"),
-  maxReachAsksPerSecond: elsewhere("src/agent/admin/reach-feed.test.ts"),
+  maxReachMembers: elsewhere("src/agent/admin/cluster/reach-feed.test.ts"),
+  maxReachAsksPerSecond: elsewhere("src/agent/admin/cluster/reach-feed.test.ts"),
   maxHandlers: few(async (amount, maxHandlers) => {
     const client = clientOf((await startLimited({ maxHandlers })).admin);
     const register = (index: number) => client.pollRequests({ name: `job-${index}`, wait: {} });
@@ -147,7 +147,7 @@ const LIMITS = {
   requestTimeoutMs: elsewhere(PORT_TEST),
   answerTimeoutMs: elsewhere("test/sockets/admin/open-calls.test.ts"),
   idleTimeoutMs: elsewhere(PORT_TEST),
-  refreshPeriodMs: elsewhere("src/agent/admin/member-feed.test.ts"),
+  refreshPeriodMs: elsewhere("src/agent/admin/cluster/member-feed.test.ts"),
 } satisfies Readonly<Record<keyof AdminLimits, Row>>;
 
 test("every admin limit has a row in this file's table of tests", () => {

@@ -2,10 +2,10 @@
 // The row of a limit that is tested elsewhere names that test file.
 
 import { expect, test } from "vitest";
-import { CallerAccounts } from "../../../src/base/core/caller-accounts.js";
 import { DEFAULT_LIMITS, type Limits } from "../../../src/base/core/limits.js";
-import { OwnRecord } from "../../../src/base/core/own-record.js";
+import { OwnRecord } from "../../../src/base/core/members/own-record.js";
 import { RejectionCounter } from "../../../src/base/core/rejection.js";
+import { CallerAccounts } from "../../../src/base/core/throttling/caller-accounts.js";
 import { NativeCodec } from "../../../src/membership/codec/native-dialect.js";
 import { DialQueue } from "../../../src/membership/core/discovery/dial-queue.js";
 import { FormerMembers } from "../../../src/membership/core/discovery/former-members.js";
@@ -17,9 +17,9 @@ import { wholeRecord } from "../../../src/membership/core/table/own-member.js";
 import { hashOf, KEY_COST_BYTES } from "../../../src/membership/core/table/record-hash.js";
 import { EventQueue } from "../../../src/peer/members/event-queue.js";
 import type { Request } from "../../../src/requests/core/message.js";
-import { LOG_BYTES } from "../../../src/topics/core/log-table.js";
-import type { TopicRun } from "../../../src/topics/core/topic-frames.js";
-import { DEFAULT_RETENTION } from "../../../src/topics/core/topic-log.js";
+import type { TopicRun } from "../../../src/topics/core/model/topic-frames.js";
+import { LOG_BYTES } from "../../../src/topics/core/state/log-table.js";
+import { DEFAULT_RETENTION } from "../../../src/topics/core/state/topic-log.js";
 import { CallInbox } from "../../../src/transport/grpc/call-inbox.js";
 import { LoneCore, record } from "../../support/lone-core.js";
 import { LoneMessagesCore, requestOf, runOf } from "../../support/lone-messages-core.js";

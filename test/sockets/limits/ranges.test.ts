@@ -3,7 +3,7 @@
 import type { PeerOptions } from "gossip";
 import { type AdminLimits, DEFAULT_ADMIN_LIMITS } from "gossip/admin";
 import { describe, expect, test } from "vitest";
-import { resolveAdminOptions } from "../../../src/agent/admin/options.js";
+import { resolveAdminOptions } from "../../../src/agent/admin/common/options.js";
 import { DEFAULT_LIMITS, type Limits } from "../../../src/base/core/limits.js";
 import { checkAskTimeout } from "../../../src/peer/members/link-inquiry-waiters.js";
 import { resolveOptions } from "../../../src/peer/options/options.js";

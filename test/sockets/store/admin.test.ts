@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { Code } from "@connectrpc/connect";
 import { expect, test, vi } from "vitest";
-import { measureUsage } from "../../../src/agent/admin/store-contents.js";
+import { measureUsage } from "../../../src/agent/admin/stores/store-contents.js";
 import { EventType } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { eventually } from "../../support/eventually.js";
 import { freePorts } from "../../support/hosts.js";

@@ -9,7 +9,7 @@ import {
 } from "node:http2";
 import { createServer as createTcpServer, type Server, type Socket } from "node:net";
 import { onTestFinished } from "vitest";
-import { formatAddress } from "../../../src/base/core/address.js";
+import { formatAddress } from "../../../src/base/core/members/address.js";
 import { framed } from "./http2-caller.js";
 
 /** Handles one call at a `TestHttp2Server`. */

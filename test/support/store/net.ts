@@ -3,9 +3,9 @@
 
 import { textOfBytes } from "../../../src/base/core/byte-text.js";
 import { OWN_CAPABILITIES } from "../../../src/base/core/capabilities.js";
-import { UNLIMITED_MEMORY } from "../../../src/base/process-memory.js";
 import { ByteReader } from "../../../src/base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../../src/base/protobuf/byte-writer.js";
+import { UNLIMITED_MEMORY } from "../../../src/base/system/process-memory.js";
 import { forkRandom } from "../../../src/simulator/world/random.js";
 import { readStoreFrame, writeStoreFrame } from "../../../src/store/codec/store-codec.js";
 import { NO_EXCLUSION } from "../../../src/store/core/cluster/exclusion.js";

@@ -1,6 +1,6 @@
 // Creates the memory accounting that a `Copy` needs, for tests without a store.
 
-import { UNLIMITED_MEMORY } from "../../../src/base/process-memory.js";
+import { UNLIMITED_MEMORY } from "../../../src/base/system/process-memory.js";
 import type { Usage } from "../../../src/store/core/copy/copy.js";
 import { MemoryGuard } from "../../../src/store/core/memory/memory-guard.js";
 import { Slabs } from "../../../src/store/core/memory/slabs.js";

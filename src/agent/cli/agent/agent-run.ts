@@ -15,7 +15,7 @@ import {
 } from "gossip/internal/peer.js";
 import type { Logger as PinoLogger } from "pino";
 import { Admin } from "../../admin/admin.js";
-import { type AdminOptions, resolveAdminOptions } from "../../admin/options.js";
+import { type AdminOptions, resolveAdminOptions } from "../../admin/common/options.js";
 import { readToken } from "../common/admin-token.js";
 import { EXIT_FAILURE, EXIT_OK, type ExitCode } from "../common/exit-codes.js";
 import { formatDuration } from "../output/output.js";

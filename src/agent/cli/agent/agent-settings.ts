@@ -21,7 +21,7 @@ import {
   typedAddress,
 } from "gossip/internal/peer.js";
 import * as v from "valibot";
-import { DEFAULT_ADMIN_ADDRESS, DEFAULT_ADMIN_PORT } from "../../admin/options.js";
+import { DEFAULT_ADMIN_ADDRESS, DEFAULT_ADMIN_PORT } from "../../admin/common/options.js";
 import { LOG_FORMATS, LOG_LEVELS } from "./log-choices.js";
 import { STORES_SETTING } from "./store-settings.js";
 

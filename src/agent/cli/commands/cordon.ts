@@ -1,7 +1,7 @@
 // `gossip cordon`, `gossip uncordon` and `gossip ready`: stop, resume or start giving work to an agent's peer.
 
 import type { Command } from "commander";
-import { durationOf } from "../../admin/messages.js";
+import { durationOf } from "../../admin/common/messages.js";
 import { AGENT_GRACE_MS, ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
 import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";

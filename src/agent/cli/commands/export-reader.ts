@@ -3,7 +3,7 @@
 import { isUtf8 } from "node:buffer";
 import { TextDecoder } from "node:util";
 import { thrownText } from "gossip/internal/peer.js";
-import { MAX_IMPORT_LINES, MAX_LINE_BYTES, parseLine } from "../../admin/store-lines.js";
+import { MAX_IMPORT_LINES, MAX_LINE_BYTES, parseLine } from "../../admin/stores/store-lines.js";
 import { CommandFailed } from "../common/command-failed.js";
 
 /** Well below the default `maxRequestBytes`. */

@@ -3,8 +3,8 @@
 import { isUint8Array } from "node:util/types";
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
-import { durationOf } from "../../admin/messages.js";
-import { sentValue } from "../../admin/values.js";
+import { durationOf } from "../../admin/common/messages.js";
+import { sentValue } from "../../admin/common/values.js";
 import type { Value } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { AGENT_GRACE_MS, ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
 import { parseFilter } from "../common/arguments.js";

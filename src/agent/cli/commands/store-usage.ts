@@ -2,7 +2,7 @@
 
 import { InvalidArgumentError } from "commander";
 import { printable } from "gossip/internal/peer.js";
-import { MAX_USAGE_ROWS } from "../../admin/usage-tally.js";
+import { MAX_USAGE_ROWS } from "../../admin/stores/usage-tally.js";
 import type { KeyGroup, StoreUsage } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { type ClientFlags, download } from "../common/admin-client.js";
 import { CommandFailed } from "../common/command-failed.js";

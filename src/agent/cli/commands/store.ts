@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { durationFromMs } from "@bufbuild/protobuf/wkt";
 import { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
-import { DEFAULT_USAGE_ROWS } from "../../admin/usage-tally.js";
+import { DEFAULT_USAGE_ROWS } from "../../admin/stores/usage-tally.js";
 import { ask, type ClientFlags, clientCommand, download } from "../common/admin-client.js";
 import { parseLifetime } from "../common/arguments.js";
 import {

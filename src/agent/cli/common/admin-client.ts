@@ -12,7 +12,7 @@ import {
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { Command, Option } from "commander";
 import { printable } from "gossip/internal/peer.js";
-import { DEFAULT_ADMIN_ADDRESS } from "../../admin/options.js";
+import { DEFAULT_ADMIN_ADDRESS } from "../../admin/common/options.js";
 import { AdminService } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { type OutputFlags, withOutputFlags } from "../output/answer-output.js";
 import { AdminRefusal, adminFailure } from "./admin-failure.js";

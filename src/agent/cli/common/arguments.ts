@@ -11,7 +11,7 @@ import {
   thrownText,
   typedAddress,
 } from "gossip/internal/peer.js";
-import { DEFAULT_ADMIN_PORT } from "../../admin/options.js";
+import { DEFAULT_ADMIN_PORT } from "../../admin/common/options.js";
 
 /** A duration such as `100ms`, `1s` or `2m`, in milliseconds. */
 export function parseDuration(text: string): number {

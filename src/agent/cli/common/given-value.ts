@@ -4,7 +4,7 @@ import { fstatSync } from "node:fs";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { Command } from "commander";
 import { readRegularFile, thrownText } from "gossip/internal/peer.js";
-import { valueMessage } from "../../admin/values.js";
+import { valueMessage } from "../../admin/common/values.js";
 import type { ValueSchema } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { CommandFailed } from "./command-failed.js";
 import { jsonOrBytes } from "./json-or-bytes.js";

@@ -1,6 +1,6 @@
 // Interprets a value from a user or a program as JSON if possible, and otherwise as bytes.
 
-import { changedNumberIn } from "../../admin/json-numbers.js";
+import { changedNumberIn } from "../../admin/http/json-numbers.js";
 
 /** This decoder drops a leading byte-order mark, which some editors put before JSON. */
 const FROM_UTF8 = new TextDecoder("utf-8", { fatal: true });

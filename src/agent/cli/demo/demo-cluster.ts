@@ -1,6 +1,6 @@
 // Manages the demo's processes, and ends all of them when the demo ends.
 
-import { DEFAULT_ADMIN_ADDRESS } from "../../admin/options.js";
+import { DEFAULT_ADMIN_ADDRESS } from "../../admin/common/options.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { DemoAgent, type Ending } from "./demo-agent.js";
 

@@ -1,6 +1,6 @@
 // The demo's output: text and a table for people, or a line of JSON for each step.
 
-import { DEFAULT_ADMIN_ADDRESS } from "../../admin/options.js";
+import { DEFAULT_ADMIN_ADDRESS } from "../../admin/common/options.js";
 import { formatDuration } from "../output/output.js";
 import { plainTable } from "../output/table.js";
 import type { DemoAgent } from "./demo-agent.js";

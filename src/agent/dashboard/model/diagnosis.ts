@@ -2,10 +2,10 @@
 
 import { signal as makeSignal } from "@preact/signals";
 import type { DiagnoseResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { admin } from "./admin-client.js";
+import { DIAGNOSIS_MEMBER_MS, DIAGNOSIS_PERIOD_MS, DIAGNOSIS_TIMEOUT_MS } from "./common/limits.js";
+import { admin } from "./connection/admin-client.js";
+import { pause } from "./connection/pause.js";
 import { takeLosses } from "./happening.js";
-import { DIAGNOSIS_MEMBER_MS, DIAGNOSIS_PERIOD_MS, DIAGNOSIS_TIMEOUT_MS } from "./limits.js";
-import { pause } from "./pause.js";
 
 /** The latest diagnosis. Undefined before the first examination, and after a failed examination. */
 export const diagnosis = makeSignal<DiagnoseResponse | undefined>(undefined);

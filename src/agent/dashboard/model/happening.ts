@@ -6,10 +6,10 @@ import {
   type Finding,
   type WatchEventsResponse,
 } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { agentNowMs } from "./clock.js";
-import { EVENTS_KEPT, FLUSH_PERIOD_MS, SPREADING_MS } from "./limits.js";
-import { epochMs, memberView } from "./member-view.js";
-import { healthName, PHASE_NAMES } from "./status.js";
+import { agentNowMs } from "./common/clock.js";
+import { EVENTS_KEPT, FLUSH_PERIOD_MS, SPREADING_MS } from "./common/limits.js";
+import { epochMs, memberView } from "./members/member-view.js";
+import { healthName, PHASE_NAMES } from "./members/status.js";
 
 /** The kinds of events that are shown. */
 export type HappeningType = keyof typeof HAPPENING_NAMES;

@@ -2,8 +2,6 @@
 // shows it.
 
 import { signal as makeSignal } from "@preact/signals";
-import { admin, userCallOptions } from "./admin-client.js";
-import { takeFigures } from "./figures.js";
 import {
   FIGURES_PERIOD_MS,
   FIGURES_RELOAD_MS,
@@ -14,12 +12,19 @@ import {
   ROUND_TRIP_KEPT_MS,
   ROUND_TRIPS_AT_ONCE,
   ROUND_TRIPS_PERIOD_MS,
-} from "./limits.js";
-import { type AskedRoundTrips, lacksRoundTrip } from "./member-list.js";
-import { self, table } from "./member-snapshot.js";
-import { epochMs, lengthMs } from "./member-view.js";
-import { pause } from "./pause.js";
-import { type ProbeReport, probeReportFrom, probeReportFromLinks, reachMap } from "./reach.js";
+} from "./common/limits.js";
+import { admin, userCallOptions } from "./connection/admin-client.js";
+import { pause } from "./connection/pause.js";
+import { takeFigures } from "./figures/figures.js";
+import { type AskedRoundTrips, lacksRoundTrip } from "./member-table/member-list.js";
+import { self, table } from "./members/member-snapshot.js";
+import { epochMs, lengthMs } from "./members/member-view.js";
+import {
+  type ProbeReport,
+  probeReportFrom,
+  probeReportFromLinks,
+  reachMap,
+} from "./members/reach.js";
 
 const SHOWN_EVERY_MS = 200;
 

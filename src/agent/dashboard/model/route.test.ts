@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { WHOLE_LIST } from "./member-list.js";
+import { WHOLE_LIST } from "./member-table/member-list.js";
 import { hrefTo, parseRoute } from "./route.js";
 
 test.each([

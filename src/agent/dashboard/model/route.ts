@@ -1,10 +1,10 @@
 // The current view. It is stored in the URL, so that the back button and shared links work.
 
 import { signal } from "@preact/signals";
-import { ADDRESS_PERIOD_MS } from "./limits.js";
-import type { ListQuery } from "./member-list.js";
-import { ownList } from "./own-columns.js";
-import { readQuery, writeQuery } from "./query-text.js";
+import { ADDRESS_PERIOD_MS } from "./common/limits.js";
+import type { ListQuery } from "./member-table/member-list.js";
+import { ownList } from "./member-table/own-columns.js";
+import { readQuery, writeQuery } from "./member-table/query-text.js";
 
 /** Identifies the map or presence set that the user has selected in the State view. */
 export interface StateChoice {

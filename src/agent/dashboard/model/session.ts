@@ -5,14 +5,14 @@ import type {
   WatchEventsResponse,
   WatchMembersResponse,
 } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { admin } from "./admin-client.js";
-import { startClock } from "./clock.js";
-import { askForHealth, keepAskingForHealth } from "./connection.js";
-import { type Following, follow } from "./follow.js";
+import { startClock } from "./common/clock.js";
+import { EVENTS_KEPT, HIDDEN_GRACE_MS } from "./common/limits.js";
+import { admin } from "./connection/admin-client.js";
+import { askForHealth, keepAskingForHealth } from "./connection/connection.js";
+import { type Following, follow } from "./connection/follow.js";
+import { pause } from "./connection/pause.js";
 import { takeEvent } from "./happening.js";
-import { EVENTS_KEPT, HIDDEN_GRACE_MS } from "./limits.js";
-import { MemberSnapshotFeed } from "./member-snapshot.js";
-import { pause } from "./pause.js";
+import { MemberSnapshotFeed } from "./members/member-snapshot.js";
 
 const feed = new MemberSnapshotFeed();
 const onBreak = (): void => void askForHealth();

@@ -4,9 +4,9 @@ import { effect } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
-import type { ChartModel, Series } from "../model/charts.js";
-import type { LineValue, Sample } from "../model/figures.js";
-import { timeOfDay, UNKNOWN } from "../model/format.js";
+import { timeOfDay, UNKNOWN } from "../model/common/format.js";
+import type { ChartModel, Series } from "../model/figures/charts.js";
+import type { LineValue, Sample } from "../model/figures/figures.js";
 import { palette } from "./palette.js";
 
 const HEIGHT_PX = 170;

@@ -1,6 +1,6 @@
 // How full a store or one of its holders is, as a bar and a number.
 
-import { UNKNOWN } from "../model/format.js";
+import { UNKNOWN } from "../model/common/format.js";
 
 /** The fill level at which `gossip doctor` starts to warn. */
 const NEARLY_FULL_PERCENT = 80;

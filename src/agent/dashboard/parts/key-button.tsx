@@ -1,7 +1,7 @@
 // A clickable key or key prefix of a store. It is a button and not a link, so that keys stay out of the browser's
 // history.
 
-import { escapeInvisible } from "../model/stored-text.js";
+import { escapeInvisible } from "../model/common/stored-text.js";
 
 interface KeyButtonProps {
   readonly text: string;

@@ -1,7 +1,7 @@
 // The style sheet's colours, for drawing on a canvas.
 
 import { computed } from "@preact/signals";
-import { isDark } from "../model/theme.js";
+import { isDark } from "../model/common/theme.js";
 
 /** The colours that canvases use. */
 export interface Palette {

@@ -2,14 +2,14 @@
 // while visible.
 
 import { useComputed, useSignal } from "@preact/signals";
-import { chartsFor } from "../model/charts.js";
-import { samples, spanOf } from "../model/figures.js";
-import { timeOfDay } from "../model/format.js";
+import { timeOfDay } from "../model/common/format.js";
+import { chartsFor } from "../model/figures/charts.js";
+import { samples, spanOf } from "../model/figures/figures.js";
 import { pollFigures } from "../model/looking.js";
 import { Chart } from "../parts/chart.js";
+import { useWhileVisible } from "../parts/hooks/use-looking.js";
+import { Empty, View } from "../parts/layout/view.js";
 import { SpanChoice, type SpanMin, spanMsOf } from "../parts/span-choice.js";
-import { useWhileVisible } from "../parts/use-looking.js";
-import { Empty, View } from "../parts/view.js";
 
 export function ChartsView() {
   useWhileVisible(pollFigures);

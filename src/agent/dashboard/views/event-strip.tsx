@@ -2,15 +2,15 @@
 // screen readers, because the table below it has the same data.
 
 import { useSignal } from "@preact/signals";
-import { nowMs } from "../model/clock.js";
-import { timeOfDay } from "../model/format.js";
+import { nowMs } from "../model/common/clock.js";
+import { timeOfDay } from "../model/common/format.js";
 import {
   HAPPENING_NAMES,
   HAPPENING_TYPES,
   type Happening,
   type HappeningType,
 } from "../model/happening.js";
-import { table } from "../model/member-snapshot.js";
+import { table } from "../model/members/member-snapshot.js";
 import { SpanChoice, type SpanMin, spanMsOf } from "../parts/span-choice.js";
 
 const LANE_PX = 20;

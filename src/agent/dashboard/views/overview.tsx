@@ -1,20 +1,20 @@
 // The landing view: the doctor's findings, followed by summaries of the members, stores, shards and singletons.
 
 import type { Finding } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { count, counted, timeOfDay } from "../model/common/format.js";
 import { diagnosis, toneOf } from "../model/diagnosis.js";
-import { count, counted, timeOfDay } from "../model/format.js";
-import { WHOLE_LIST } from "../model/member-list.js";
-import { countStatuses, table } from "../model/member-snapshot.js";
-import { epochMs } from "../model/member-view.js";
+import { readStores } from "../model/figures/stores.js";
+import { WHOLE_LIST } from "../model/member-table/member-list.js";
+import { countStatuses, table } from "../model/members/member-snapshot.js";
+import { epochMs } from "../model/members/member-view.js";
+import { STATUS_NAMES, STATUSES } from "../model/members/status.js";
 import { hrefTo } from "../model/route.js";
-import { STATUS_NAMES, STATUSES } from "../model/status.js";
-import { readStores } from "../model/stores.js";
+import { usePolled } from "../parts/hooks/use-polled.js";
 import { Icon } from "../parts/icon.js";
-import { MemberList } from "../parts/member-link.js";
-import { usePolled } from "../parts/use-polled.js";
-import { Empty, View } from "../parts/view.js";
-import { readShards, ShardTable } from "./shard-cards.js";
-import { StoreCard } from "./store-card.js";
+import { Empty, View } from "../parts/layout/view.js";
+import { MemberList } from "../parts/members/member-link.js";
+import { readShards, ShardTable } from "./owners/shard-cards.js";
+import { StoreCard } from "./stores/store-card.js";
 
 const FINDINGS_SHOWN = 20;
 

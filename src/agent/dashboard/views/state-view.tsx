@@ -5,14 +5,14 @@ import { durationMs, ValueSchema } from "@bufbuild/protobuf/wkt";
 import type { CallOptions } from "@connectrpc/connect";
 import { useCallback } from "preact/hooks";
 import type { StateEntry, StateSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { admin } from "../model/admin-client.js";
-import { bytes, count, duration } from "../model/format.js";
-import { ANSWER_CHARACTERS } from "../model/limits.js";
+import { bytes, count, duration } from "../model/common/format.js";
+import { ANSWER_CHARACTERS } from "../model/common/limits.js";
+import { admin } from "../model/connection/admin-client.js";
 import { hrefTo, type StateChoice } from "../model/route.js";
-import { MemberLink } from "../parts/member-link.js";
-import { TableCard } from "../parts/table-card.js";
-import { usePolled } from "../parts/use-polled.js";
-import { View } from "../parts/view.js";
+import { usePolled } from "../parts/hooks/use-polled.js";
+import { TableCard } from "../parts/layout/table-card.js";
+import { View } from "../parts/layout/view.js";
+import { MemberLink } from "../parts/members/member-link.js";
 
 const SHOWN_ENTRIES = 200;
 

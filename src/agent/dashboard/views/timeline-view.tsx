@@ -2,7 +2,7 @@
 
 import { useComputed, useSignal } from "@preact/signals";
 import { useRef } from "preact/hooks";
-import { counted, timeOfDay } from "../model/format.js";
+import { counted, timeOfDay } from "../model/common/format.js";
 import {
   HAPPENING_NAMES,
   HAPPENING_TYPES,
@@ -11,12 +11,12 @@ import {
   happenings,
 } from "../model/happening.js";
 import { Badge } from "../parts/badge.js";
-import { MemberLink } from "../parts/member-link.js";
-import { NamedText } from "../parts/named-text.js";
+import { useVirtualRows } from "../parts/hooks/use-virtual-rows.js";
+import { Empty, View } from "../parts/layout/view.js";
+import { MemberLink } from "../parts/members/member-link.js";
+import { NamedText } from "../parts/members/named-text.js";
 import { isNarrow } from "../parts/narrow.js";
 import { SpacerBody } from "../parts/spacer-body.js";
-import { useVirtualRows } from "../parts/use-virtual-rows.js";
-import { Empty, View } from "../parts/view.js";
 import { EventStrip } from "./event-strip.js";
 
 /**

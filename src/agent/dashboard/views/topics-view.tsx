@@ -6,18 +6,18 @@ import { ValueSchema } from "@bufbuild/protobuf/wkt";
 import type { CallOptions } from "@connectrpc/connect";
 import { useCallback } from "preact/hooks";
 import type { MessagePreview, Reply } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { admin } from "../model/admin-client.js";
-import { bytes, count, timeOfDay, UNKNOWN } from "../model/format.js";
-import { ANSWER_CHARACTERS } from "../model/limits.js";
-import { epochMs } from "../model/member-view.js";
+import { bytes, count, timeOfDay, UNKNOWN } from "../model/common/format.js";
+import { ANSWER_CHARACTERS } from "../model/common/limits.js";
+import { admin } from "../model/connection/admin-client.js";
+import { type TopicReading, topicRates } from "../model/figures/topic-rates.js";
+import { epochMs } from "../model/members/member-view.js";
 import { hrefTo } from "../model/route.js";
-import { type TopicReading, topicRates } from "../model/topic-rates.js";
-import { ActionButton } from "../parts/action-button.js";
-import { MemberLink } from "../parts/member-link.js";
-import { lastQuestion } from "../parts/message-dialogs.js";
-import { TableCard } from "../parts/table-card.js";
-import { usePolled } from "../parts/use-polled.js";
-import { View } from "../parts/view.js";
+import { ActionButton } from "../parts/actions/action-button.js";
+import { lastQuestion } from "../parts/actions/message-dialogs.js";
+import { usePolled } from "../parts/hooks/use-polled.js";
+import { TableCard } from "../parts/layout/table-card.js";
+import { View } from "../parts/layout/view.js";
+import { MemberLink } from "../parts/members/member-link.js";
 
 /** Shows the details of `topic`, or of the first topic if none is selected. */
 export function TopicsView({ topic }: { readonly topic: string | undefined }) {

@@ -2,15 +2,15 @@
 // declared failed only if most of them confirm the silence, or if no watcher reaches it for a long time. This combines
 // SWIM's indirect probe and suspicion with Lifeguard's decaying suspicion timeout and local health.
 
-import { parseAddress } from "../../../base/core/address.js";
-import { hashText } from "../../../base/core/fingerprint.js";
+import { parseAddress } from "../../../base/core/members/address.js";
+import { hashText } from "../../../base/core/members/fingerprint.js";
+import { randomIndex } from "../../../base/core/random.js";
 import {
   COORDINATOR_PATIENCE_MS,
   COORDINATOR_STEP_MS,
   RELAPSE_MS,
   SECOND_PORT_PROBE_MS,
-} from "../../../base/core/native-timing.js";
-import { randomIndex } from "../../../base/core/random.js";
+} from "../../../base/core/timing/native-timing.js";
 import type { ProbeAnswered } from "../links/facts.js";
 import type { IndirectProbe, IndirectResult } from "../links/frames.js";
 import type { LinkControl } from "../links/link-control.js";

@@ -2,9 +2,9 @@
 // receives acks may declare failures. A peer without acks probes a few members to test its connectivity, and waits far
 // longer.
 
-import type { NativeTiming } from "../../../base/core/native-timing.js";
-import { ISOLATION_PAUSE_MS } from "../../../base/core/native-timing.js";
 import { backoffMs, type Random, randomIndex } from "../../../base/core/random.js";
+import type { NativeTiming } from "../../../base/core/timing/native-timing.js";
+import { ISOLATION_PAUSE_MS } from "../../../base/core/timing/native-timing.js";
 import type { LinkTable } from "../links/link-table.js";
 import type { MembershipTable } from "../table/membership-table.js";
 import type { LocalHealth } from "./local-health.js";

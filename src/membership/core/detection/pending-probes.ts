@@ -1,7 +1,7 @@
 // Tracks the probes in flight. The remote peer acknowledges a probe at once. A probe that is not acknowledged in time
 // counts as missed, but a late ack is still accepted as an answer.
 
-import { LATE_ACK_MS } from "../../../base/core/native-timing.js";
+import { LATE_ACK_MS } from "../../../base/core/timing/native-timing.js";
 import type { LinkState } from "../links/link-table.js";
 
 /**

@@ -5,7 +5,7 @@ import {
   DIAL_PATIENCE_MS,
   JOIN_PROBE_PERIODS,
   NEWCOMER_MS,
-} from "../../../base/core/native-timing.js";
+} from "../../../base/core/timing/native-timing.js";
 import type { LinkEnded } from "../links/facts.js";
 import type { LinkControl } from "../links/link-control.js";
 import type { LinkState } from "../links/link-table.js";

@@ -10,7 +10,7 @@ import {
   QUALITY_CHECK_REST_MS,
   QUALITY_CHECK_STEP_MS,
   RELAPSE_MS,
-} from "../../../base/core/native-timing.js";
+} from "../../../base/core/timing/native-timing.js";
 import type { IndirectResult } from "../links/frames.js";
 import type { ProbeResult } from "../table/history.js";
 import type { MembershipTable } from "../table/membership-table.js";

@@ -1,7 +1,7 @@
 // Checks whether a member is reachable, with a probe over a link and, if the link breaks, a port probe. The result goes
 // to this peer's detector, and to the watchers that requested it with an indirect probe.
 
-import { MAX_CHECK_MS, SECOND_PORT_PROBE_MS } from "../../../base/core/native-timing.js";
+import { MAX_CHECK_MS, SECOND_PORT_PROBE_MS } from "../../../base/core/timing/native-timing.js";
 import type { ProbeResult } from "../table/history.js";
 
 /** The maximum number of requesters that can wait for one result. No member has this many watchers. */

@@ -2,8 +2,8 @@
 // other watchers confirm.
 
 import { expect, test } from "vitest";
-import { nativeTiming } from "../../../base/core/native-timing.js";
-import { DEFAULT_TIMING } from "../../../base/core/shared-timing.js";
+import { nativeTiming } from "../../../base/core/timing/native-timing.js";
+import { DEFAULT_TIMING } from "../../../base/core/timing/shared-timing.js";
 import { confirmationsNeeded, suspicionMs } from "./suspicion-timeout.js";
 
 const TIMING = nativeTiming({ ...DEFAULT_TIMING, pingPeriodMs: 1_000 }, 500);

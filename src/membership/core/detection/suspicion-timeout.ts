@@ -1,6 +1,6 @@
 // Computes the suspicion timeout, and the number of watchers that must confirm a suspicion.
 
-import type { NativeTiming } from "../../../base/core/native-timing.js";
+import type { NativeTiming } from "../../../base/core/timing/native-timing.js";
 
 /**
  * Returns how many confirmations reduce the suspicion timeout to its minimum: half of the other watchers, rounded up,

@@ -8,7 +8,7 @@ import {
   FIRST_ASKED,
   JUST_DEAD_PERIODS,
   REFUSED_ALONE_MS,
-} from "../../../base/core/native-timing.js";
+} from "../../../base/core/timing/native-timing.js";
 import type { Congestion } from "../links/congestion.js";
 import type { IndirectResult } from "../links/frames.js";
 import type { History, ProbeResult } from "../table/history.js";

@@ -2,12 +2,12 @@
 // reported as live, and live members about which a conflicting report arrived. The peer verifies such a report by
 // dialling before it believes it.
 
-import { setLatest } from "../../../base/core/latest-entries.js";
+import { setLatest } from "../../../base/core/collections/latest-entries.js";
+import { RandomSet } from "../../../base/core/collections/random-set.js";
 import type { Limits } from "../../../base/core/limits.js";
 import { backoffMs, type Random } from "../../../base/core/random.js";
-import { RandomSet } from "../../../base/core/random-set.js";
-import { RateLimit } from "../../../base/core/rate-limit.js";
-import type { BackoffRange } from "../../../base/core/shared-timing.js";
+import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
+import type { BackoffRange } from "../../../base/core/timing/shared-timing.js";
 
 /** The backoff state of an address: its number of consecutive attempts, and when its backoff ends. */
 interface AddressBackoff {

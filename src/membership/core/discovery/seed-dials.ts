@@ -1,9 +1,9 @@
 // Finds the cluster through its seeds, for both the native and the legacy protocol. It resolves each seed, dials each
 // of its addresses, and reports whether any answered.
 
-import { parseAddress } from "../../../base/core/address.js";
-import { setLatest } from "../../../base/core/latest-entries.js";
+import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import type { Limits } from "../../../base/core/limits.js";
+import { parseAddress } from "../../../base/core/members/address.js";
 import { findingOf, isSkipped, withLikelyCause } from "./seed-failures.js";
 import type { SeedDial, SeedOutcome, SeedSchedule } from "./seed-schedule.js";
 

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../../../test/support/seeded-random.js";
 import { DEFAULT_LIMITS, type Limits } from "../../../base/core/limits.js";
 import type { Random } from "../../../base/core/random.js";
-import { DEFAULT_TIMING, SEED_BACKOFF } from "../../../base/core/shared-timing.js";
+import { DEFAULT_TIMING, SEED_BACKOFF } from "../../../base/core/timing/shared-timing.js";
 import { SeedSchedule } from "./seed-schedule.js";
 
 const NOW = 1_000;

@@ -3,7 +3,7 @@
 
 import type { Limits } from "../../../base/core/limits.js";
 import { backoffMs, type Random } from "../../../base/core/random.js";
-import { SEED_BACKOFF, type Timing } from "../../../base/core/shared-timing.js";
+import { SEED_BACKOFF, type Timing } from "../../../base/core/timing/shared-timing.js";
 import { findingOf, type SeedFinding } from "./seed-failures.js";
 
 /**

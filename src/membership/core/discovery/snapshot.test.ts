@@ -1,6 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { LEGACY_VERSION_END } from "../../../base/core/legacy-versions.js";
-import { GENERATION_EPOCH_MS, MAX_GENERATION_LEAD_MS } from "../../../base/core/own-record.js";
+import { LEGACY_VERSION_END } from "../../../base/core/members/legacy-versions.js";
+import {
+  GENERATION_EPOCH_MS,
+  MAX_GENERATION_LEAD_MS,
+} from "../../../base/core/members/own-record.js";
 import { initialStateOf, keptMembers, type Snapshot } from "./snapshot.js";
 
 const CLOCK_MS = GENERATION_EPOCH_MS + 1_000_000;

@@ -5,7 +5,7 @@ import {
   MAX_GENERATION_LEAD_MS,
   startGeneration,
   startVersion,
-} from "../../../base/core/own-record.js";
+} from "../../../base/core/members/own-record.js";
 
 /** A member that an earlier process instance knew, and how much longer this peer should keep dialling it. */
 export interface KeptMember {

@@ -2,9 +2,9 @@
 // probe it, so that its silence is detected within one slot. Neighbours that have assigned us no turn, and occasionally
 // non-neighbours, are picked by the legacy rule: least recently contacted first.
 
-import { hashText } from "../../../base/core/fingerprint.js";
-import { PROBE_INTERVAL_PERIODS } from "../../../base/core/native-timing.js";
+import { hashText } from "../../../base/core/members/fingerprint.js";
 import { type Random, randomIndex } from "../../../base/core/random.js";
+import { PROBE_INTERVAL_PERIODS } from "../../../base/core/timing/native-timing.js";
 import type { PendingProbes } from "../detection/pending-probes.js";
 import type { MassJoin } from "../overlay/mass-join.js";
 import type { MembershipTable } from "../table/membership-table.js";

@@ -1,8 +1,11 @@
 // Decides when a peer starts an exchange: in the time slots (turns) that its neighbours assign to it, once per ping
 // period while some neighbour has assigned no slot, and four extra times during its first period.
 
-import { FAR_EXCHANGE_PERIODS, FIRST_CATCH_UP_PERIODS } from "../../../base/core/native-timing.js";
 import { randomIndex } from "../../../base/core/random.js";
+import {
+  FAR_EXCHANGE_PERIODS,
+  FIRST_CATCH_UP_PERIODS,
+} from "../../../base/core/timing/native-timing.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MassJoin } from "../overlay/mass-join.js";
 import type { ExchangePartner } from "./exchange-partner.js";

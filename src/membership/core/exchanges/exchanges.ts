@@ -1,11 +1,11 @@
 // Anti-entropy: two peers compare fingerprints, find their difference at a cost that grows only with its size, and send
 // each other the missing records.
 
-import { parseAddress } from "../../../base/core/address.js";
-import { type Fingerprint, sameFingerprint } from "../../../base/core/fingerprint.js";
-import { DIFFERENCE_TIMEOUT_MS } from "../../../base/core/native-timing.js";
+import { parseAddress } from "../../../base/core/members/address.js";
+import { type Fingerprint, sameFingerprint } from "../../../base/core/members/fingerprint.js";
 import { randomIndex } from "../../../base/core/random.js";
-import { RateLimit } from "../../../base/core/rate-limit.js";
+import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
+import { DIFFERENCE_TIMEOUT_MS } from "../../../base/core/timing/native-timing.js";
 import type { LongAbsence } from "../detection/long-absence.js";
 import type { Prober } from "../detection/prober.js";
 import type { LinkControl } from "../links/link-control.js";

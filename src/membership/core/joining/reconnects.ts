@@ -1,7 +1,7 @@
 // Heals partitions by periodically dialling failed members, and the members that this peer knew before it restarted.
 
 import { randomIndex } from "../../../base/core/random.js";
-import { CANDIDATE_BACKOFF, DEAD_BACKOFF } from "../../../base/core/shared-timing.js";
+import { CANDIDATE_BACKOFF, DEAD_BACKOFF } from "../../../base/core/timing/shared-timing.js";
 import type { LocalHealth } from "../detection/local-health.js";
 import type { Exchanges } from "../exchanges/exchanges.js";
 import type { LinkControl } from "../links/link-control.js";

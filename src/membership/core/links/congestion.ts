@@ -4,10 +4,10 @@
 // Only late answers count as evidence, so a member that has crashed, vanished or paused is never mistaken for
 // congestion. After a pause a member answers late once, and its next timely ack clears its slow mark.
 
-import { setLatest } from "../../../base/core/latest-entries.js";
-import { LATE_ACK_MS } from "../../../base/core/native-timing.js";
+import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import { backoffMs } from "../../../base/core/random.js";
-import type { BackoffRange } from "../../../base/core/shared-timing.js";
+import { LATE_ACK_MS } from "../../../base/core/timing/native-timing.js";
+import type { BackoffRange } from "../../../base/core/timing/shared-timing.js";
 import type { LinkState } from "./link-table.js";
 import type { ModuleContext } from "./module.js";
 

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { forged, GENERATION } from "../../../../test/support/lone-node.js";
 import { ALICE, framesOn, loneParts, readyLink } from "../../../../test/support/lone-parts.js";
 import { olderHello } from "../../../../test/support/older-hello.js";
-import { WARNING_SETTLES_MS } from "../../../base/core/native-timing.js";
+import { WARNING_SETTLES_MS } from "../../../base/core/timing/native-timing.js";
 
 test("a peer that dials itself as a seed replies with a hello, so that the dialling end detects the loop", () => {
   const parts = loneParts();

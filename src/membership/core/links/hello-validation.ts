@@ -1,6 +1,6 @@
 // Validates a hello, the first frame on a link: decides whether we link with its sender.
 
-import { parseAddress } from "../../../base/core/address.js";
+import { parseAddress } from "../../../base/core/members/address.js";
 import type { Hello } from "./frames.js";
 
 /** The protocol version that this peer speaks. */

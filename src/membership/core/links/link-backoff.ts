@@ -1,8 +1,8 @@
 // Backoff for dialling members to which a link could not be opened.
 
-import { setLatest } from "../../../base/core/latest-entries.js";
-import { LINK_BACKOFF } from "../../../base/core/native-timing.js";
+import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import { backoffMs, type Random } from "../../../base/core/random.js";
+import { LINK_BACKOFF } from "../../../base/core/timing/native-timing.js";
 
 /** Tracks failed dials and the resulting backoff for each member. */
 export class LinkBackoff {

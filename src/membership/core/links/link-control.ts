@@ -1,8 +1,8 @@
 // Opens, uses and closes a peer's links. Other modules decide what to send on them.
 
-import { parseAddress } from "../../../base/core/address.js";
 import { OWN_CAPABILITIES } from "../../../base/core/capabilities.js";
-import { HELLO_GRACE_MS } from "../../../base/core/native-timing.js";
+import { parseAddress } from "../../../base/core/members/address.js";
+import { HELLO_GRACE_MS } from "../../../base/core/timing/native-timing.js";
 import type { MemberRecord } from "../table/member-record.js";
 import type { TableChange } from "../table/membership-table.js";
 import { wholeRecord } from "../table/own-member.js";

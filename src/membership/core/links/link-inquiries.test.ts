@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { type ForgedPeer, forged, LoneNode } from "../../../../test/support/lone-node.js";
 import { addressOf } from "../../../../test/support/native-records.js";
-import { LINKS_ANSWER_INTERVAL_MS } from "../../../base/core/native-timing.js";
+import { LINKS_ANSWER_INTERVAL_MS } from "../../../base/core/timing/native-timing.js";
 import { MAX_LINK_INQUIRIES, MAX_LINKS_REPORTED } from "./link-inquiries.js";
 
 const TIMEOUT_MS = 5_000;

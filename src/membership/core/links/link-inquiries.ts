@@ -1,11 +1,11 @@
 // Asks other peers for their links, and reports ours. Inquiries run only on demand, a few at a time; a link
 // that was opened only for an inquiry is closed afterwards.
 
+import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
 import {
   LINKS_ANSWER_INTERVAL_MS,
   LINKS_REQUEST_INTERVAL_MS,
-} from "../../../base/core/native-timing.js";
-import { RateLimit } from "../../../base/core/rate-limit.js";
+} from "../../../base/core/timing/native-timing.js";
 import type { Links, LinksRequest } from "./frames.js";
 import type { LinkControl } from "./link-control.js";
 import { linkDetails } from "./link-details.js";

@@ -2,7 +2,11 @@
 
 import { describe, expect, test } from "vitest";
 import { addressOf } from "../../../../test/support/native-records.js";
-import { IDLE_LINK_MS, LINK_PATIENCE_MS, STALE_LINK_MS } from "../../../base/core/native-timing.js";
+import {
+  IDLE_LINK_MS,
+  LINK_PATIENCE_MS,
+  STALE_LINK_MS,
+} from "../../../base/core/timing/native-timing.js";
 import { lifetimeOf } from "./link-lifetime.js";
 import { type LinkState, LinkTable } from "./link-table.js";
 

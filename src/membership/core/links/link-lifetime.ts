@@ -7,7 +7,7 @@ import {
   MESSAGE_LINK_MS,
   STALE_LINK_MS,
   STALE_LINK_PERIODS,
-} from "../../../base/core/native-timing.js";
+} from "../../../base/core/timing/native-timing.js";
 import { isHung, type LinkState, type LinkTable } from "./link-table.js";
 
 /** Whether to keep, close or refuse a link. */

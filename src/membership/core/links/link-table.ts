@@ -1,7 +1,7 @@
 // A peer's inbound and outbound links, indexed by remote peer. Two peers need only one link. If they have two, both use
 // the link opened by the peer with the smaller address.
 
-import { bareIp, parseAddress } from "../../../base/core/address.js";
+import { bareIp, parseAddress } from "../../../base/core/members/address.js";
 
 /** Why a link was opened. */
 export type LinkPurpose =

@@ -2,12 +2,12 @@
 // module. To reach a higher module it reports a fact, which is queued and then delivered to every module that handles
 // it.
 
+import { LinkedQueue } from "../../../base/core/collections/linked-queue.js";
 import type { Limits } from "../../../base/core/limits.js";
-import { LinkedQueue } from "../../../base/core/linked-queue.js";
-import type { NativeTiming } from "../../../base/core/native-timing.js";
 import type { NodeCounters } from "../../../base/core/node-counters.js";
 import type { Random } from "../../../base/core/random.js";
 import type { RejectionCounter } from "../../../base/core/rejection.js";
+import type { NativeTiming } from "../../../base/core/timing/native-timing.js";
 import type { ClusterIds } from "../discovery/cluster-ids.js";
 import type { DialQueue } from "../discovery/dial-queue.js";
 import type { FormerMembers } from "../discovery/former-members.js";

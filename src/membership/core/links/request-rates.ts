@@ -1,7 +1,7 @@
 // Limits the requests per second on one link. A request costs its sender a few bytes, but costs us a check of a
 // member or a pass over the whole table.
 
-import { RateLimit } from "../../../base/core/rate-limit.js";
+import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
 
 /** A pass over this many records costs as much as one check of a member. */
 const RECORDS_EACH = 100;

@@ -3,7 +3,11 @@
 import { expect, test } from "vitest";
 import { forged, GENERATION } from "../../../../test/support/lone-node.js";
 import { ALICE, BOB, loneParts, readyLink } from "../../../../test/support/lone-parts.js";
-import { MASS_JOIN_MS, NEWCOMER_MS, RUMOR_FLUSH_MS } from "../../../base/core/native-timing.js";
+import {
+  MASS_JOIN_MS,
+  NEWCOMER_MS,
+  RUMOR_FLUSH_MS,
+} from "../../../base/core/timing/native-timing.js";
 import { maxBytesOf } from "../replication/frame-batches.js";
 import { MASS_JOIN_BURST_BYTES } from "./mass-join.js";
 

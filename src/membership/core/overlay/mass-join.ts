@@ -2,7 +2,8 @@
 // neighbours, so links to neighbours would be opened only to be closed again. Until the list stops growing, new members
 // are therefore announced in batches over the links to the seeds.
 
-import { hashText } from "../../../base/core/fingerprint.js";
+import { hashText } from "../../../base/core/members/fingerprint.js";
+import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
 import {
   BATCH_PAUSE_PER_MEMBER_MS,
   MASS_JOIN_MS,
@@ -10,8 +11,7 @@ import {
   NEWCOMER_MS,
   QUIET_PAUSES,
   RUMOR_FLUSH_MS,
-} from "../../../base/core/native-timing.js";
-import { RateLimit } from "../../../base/core/rate-limit.js";
+} from "../../../base/core/timing/native-timing.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import { maxBytesOf } from "../replication/frame-batches.js";
 import { MAX_DIRECT_MEMBERS } from "../table/member-capabilities.js";

@@ -6,7 +6,7 @@ import { ALICE, loneParts } from "../../../../test/support/lone-parts.js";
 import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
 import { seededRandom } from "../../../../test/support/seeded-random.js";
 import { DEFAULT_LIMITS } from "../../../base/core/limits.js";
-import { LINK_PATIENCE_MS, NEWCOMER_MS } from "../../../base/core/native-timing.js";
+import { LINK_PATIENCE_MS, NEWCOMER_MS } from "../../../base/core/timing/native-timing.js";
 import { LinkBackoff } from "../links/link-backoff.js";
 import { LinkTable } from "../links/link-table.js";
 import { MembershipTable } from "../table/membership-table.js";

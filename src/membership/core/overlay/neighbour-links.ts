@@ -1,12 +1,12 @@
 // Tracks which links to neighbours are missing, and when to open each. Links change lazily, a few at a time,
 // since a link costs far more to set up than to hold.
 
+import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
 import {
   LINK_PATIENCE_MS,
   NEWCOMER_MS,
   OVERLAY_LINKS_PER_SECOND,
-} from "../../../base/core/native-timing.js";
-import { RateLimit } from "../../../base/core/rate-limit.js";
+} from "../../../base/core/timing/native-timing.js";
 import type { LinkEnded } from "../links/facts.js";
 import type { LinkControl } from "../links/link-control.js";
 import { isHung } from "../links/link-table.js";

@@ -5,7 +5,7 @@
 // list it once it answers. A listed member that has not answered us displaces no neighbour (see
 // `MembershipTable.neighbours`).
 
-import { CANDIDATE_REDIAL_MS, NEWCOMER_MS } from "../../../base/core/native-timing.js";
+import { CANDIDATE_REDIAL_MS, NEWCOMER_MS } from "../../../base/core/timing/native-timing.js";
 import type { LinkControl } from "../links/link-control.js";
 import type { LinkState } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";

@@ -1,6 +1,6 @@
 // The frames of an exchange.
 
-import type { Fingerprint } from "../../../base/core/fingerprint.js";
+import type { Fingerprint } from "../../../base/core/members/fingerprint.js";
 import type { MemberRecord } from "../table/member-record.js";
 import type { CodedSymbol } from "../table/sketch.js";
 

@@ -2,8 +2,8 @@
 // the peer is idle, rumors are sent in the next event-loop iteration, and under load within two milliseconds. The delay
 // lets several rumors share a frame, and lets us skip a link on which the same rumor arrives in the meantime.
 
-import { setLatest } from "../../../base/core/latest-entries.js";
-import { RUMOR_FLUSH_MS, RUMOR_QUIET_MS } from "../../../base/core/native-timing.js";
+import { setLatest } from "../../../base/core/collections/latest-entries.js";
+import { RUMOR_FLUSH_MS, RUMOR_QUIET_MS } from "../../../base/core/timing/native-timing.js";
 import type { SentRecord } from "../table/member-record.js";
 
 /**

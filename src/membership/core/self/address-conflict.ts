@@ -6,13 +6,13 @@
 // If each process reaches itself, as can happen behind two gateways, each refutes the other at most twice a second.
 // They do not back off further, because the rival may be a malicious member.
 
+import { GENERATION_EPOCH_MS } from "../../../base/core/members/own-record.js";
 import {
   CONFLICT_SERIES_MS,
   FIRST_ADDRESS_CHECK_MS,
   LONGEST_ADDRESS_CHECK_MS,
   REFUTATION_INTERVAL_MS,
-} from "../../../base/core/native-timing.js";
-import { GENERATION_EPOCH_MS } from "../../../base/core/own-record.js";
+} from "../../../base/core/timing/native-timing.js";
 import type { MemberRecord } from "../table/member-record.js";
 
 /** Being superseded this many times in a row cannot be explained by a clock that was set back. */

@@ -3,8 +3,8 @@
 // peers, so its time counts only if the machine's clock agrees with it. If it disagrees, we dial more peers to compare
 // clocks.
 
-import { isOwnHost } from "../../../base/core/address.js";
-import { CLOCK_COMPARISON_MS, COMPARED_PERIODS } from "../../../base/core/native-timing.js";
+import { isOwnHost } from "../../../base/core/members/address.js";
+import { CLOCK_COMPARISON_MS, COMPARED_PERIODS } from "../../../base/core/timing/native-timing.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";
 import { FEWEST_CLOCKS, medianOf, type WallClock } from "../table/wall-clock.js";
 

@@ -1,6 +1,6 @@
 // Repairs this peer's state, and warns, when its clock turns out to be wrong.
 
-import { parseAddress } from "../../../base/core/address.js";
+import { parseAddress } from "../../../base/core/members/address.js";
 import type { LinkControl } from "../links/link-control.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MemberRecord } from "../table/member-record.js";

@@ -1,6 +1,6 @@
 // Tracks our own leave: which peers still have to acknowledge it, and when it is complete.
 
-import { LEFT_LATELY_MS } from "../../../base/core/native-timing.js";
+import { LEFT_LATELY_MS } from "../../../base/core/timing/native-timing.js";
 import type { MemberRecord } from "../table/member-record.js";
 
 /** How a leave ended: the numbers of peers that did and did not acknowledge it. */

@@ -2,7 +2,7 @@
 // declaration is refuted once most of this peer's watchers have been acking its probes for as long as the rejoin
 // back-off requires.
 
-import { TROUBLE_MEMORY_MS } from "../../../base/core/native-timing.js";
+import { TROUBLE_MEMORY_MS } from "../../../base/core/timing/native-timing.js";
 import type { LocalHealth } from "../detection/local-health.js";
 import type { Prober } from "../detection/prober.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";

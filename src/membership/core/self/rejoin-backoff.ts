@@ -5,13 +5,13 @@
 // A claim by a single watcher does not count as a failure, because one malicious watcher could otherwise keep the peer
 // out. Neither does a stall or a split, in which the peer's own network was healthy.
 
+import { backoffMs } from "../../../base/core/random.js";
 import {
   BAD_NETWORK_REJOIN_MS,
   MAX_REJOIN_BACKOFF_MS,
   REJOIN_BACKOFF_BASE_MS,
   REJOIN_BACKOFF_MEMORY_MS,
-} from "../../../base/core/native-timing.js";
-import { backoffMs } from "../../../base/core/random.js";
+} from "../../../base/core/timing/native-timing.js";
 
 /** One unhealthy round cancels the progress of this many healthy rounds. */
 const UNSOUND_COST = 2;

@@ -1,7 +1,7 @@
 // Handles the records that other peers hold for this peer's address. Such a record is a claim about this peer, a
 // leftover of an earlier process instance, or the record of a rival process.
 
-import { FUTURE_WARNING_MS } from "../../../base/core/native-timing.js";
+import { FUTURE_WARNING_MS } from "../../../base/core/timing/native-timing.js";
 import { type LinkControl, YIELDED_REASON } from "../links/link-control.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { RumorSender } from "../overlay/rumor-sender.js";

@@ -1,7 +1,7 @@
 // A member's phase and health, which determine whether it takes work. They are replicated as metadata, so that older
 // releases forward them, under reserved keys that applications cannot write.
 
-import type { MetadataValue } from "../../../base/core/record.js";
+import type { MetadataValue } from "../../../base/core/members/record.js";
 
 /**
  * The stage of a member's life cycle:

@@ -1,6 +1,6 @@
 // A bounded history of the steps between this peer and each member, for `peer.explain`.
 
-import { setLatest } from "../../../base/core/latest-entries.js";
+import { setLatest } from "../../../base/core/collections/latest-entries.js";
 
 /** The result of a watcher's probe of a member. */
 export type ProbeResult = "reachable" | "silent" | "refused";

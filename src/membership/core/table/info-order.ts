@@ -1,7 +1,7 @@
 // Breaks the tie when two processes at one address publish different info at the same version. Any total order works,
 // as long as all peers use it. The comparison does not serialize the metadata, which may be large.
 
-import type { MetadataValue } from "../../../base/core/record.js";
+import type { MetadataValue } from "../../../base/core/members/record.js";
 import type { MemberRecord, MetadataEntry } from "./member-record.js";
 
 type KeyAndEntry = readonly [string, MetadataEntry];

@@ -3,7 +3,7 @@
 
 import { CAPABILITIES, OWN_CAPABILITIES } from "../../../base/core/capabilities.js";
 import type { Limits } from "../../../base/core/limits.js";
-import type { MetadataValue, PeerInfo } from "../../../base/core/record.js";
+import type { MetadataValue, PeerInfo } from "../../../base/core/members/record.js";
 import { CAPABILITIES_KEY } from "./availability.js";
 import type { MemberRecord } from "./member-record.js";
 import type { MembershipTable, TableChange } from "./membership-table.js";

@@ -1,7 +1,7 @@
 // One peer's record, in the form that the native protocol sends and compares. Records are immutable, so every change
 // creates a new record.
 
-import type { MetadataValue } from "../../../base/core/record.js";
+import type { MetadataValue } from "../../../base/core/members/record.js";
 
 /** The status of a member in its record. */
 export type RecordStatus = "live" | "failed" | "left" | "forgotten";

@@ -1,7 +1,7 @@
 // Builds the application's view of members from the table and from this peer's local knowledge of each.
 
-import { GENERATION_EPOCH_MS } from "../../../base/core/own-record.js";
-import type { PeerInfo, PeerMetadata } from "../../../base/core/record.js";
+import { GENERATION_EPOCH_MS } from "../../../base/core/members/own-record.js";
+import type { PeerInfo, PeerMetadata } from "../../../base/core/members/record.js";
 import {
   AVAILABLE,
   type Availability,

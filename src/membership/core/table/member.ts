@@ -1,6 +1,6 @@
 // The public types for members and their events.
 
-import type { PeerInfo } from "../../../base/core/record.js";
+import type { PeerInfo } from "../../../base/core/members/record.js";
 import type { Availability } from "./availability.js";
 
 /**

@@ -1,8 +1,8 @@
 // The table of all members that a peer knows, including itself: live members, and tombstones of members that failed or
 // left. Every incoming record is merged here, and every resulting change is reported as a `TableChange`.
 
-import type { Fingerprint } from "../../../base/core/fingerprint.js";
 import type { Limits } from "../../../base/core/limits.js";
+import type { Fingerprint } from "../../../base/core/members/fingerprint.js";
 import type { MemberRecord } from "./member-record.js";
 import { mergeRecords, sameMemberRecord } from "./merge.js";
 import { hashOf } from "./record-hash.js";

@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
-import type { PeerInfo } from "../../../base/core/record.js";
+import type { PeerInfo } from "../../../base/core/members/record.js";
 import { deadRecord, type MemberRecord } from "./member-record.js";
 import { compareLiveness, mergeRecords } from "./merge.js";
 import {

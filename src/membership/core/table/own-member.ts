@@ -1,7 +1,7 @@
 // Functions on this peer's own record. Only this peer writes that record, and it supersedes any claim that other peers
 // make about it.
 
-import type { MetadataValue, PeerInfo } from "../../../base/core/record.js";
+import type { MetadataValue, PeerInfo } from "../../../base/core/members/record.js";
 import type { MemberRecord, MetadataEntry, SentRecord } from "./member-record.js";
 import { compareInfo, compareLiveness } from "./merge.js";
 

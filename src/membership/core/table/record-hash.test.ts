@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { addressOf, nativeRecord, recordsOfOne } from "../../../../test/support/native-records.js";
-import { hashLanes } from "../../../base/core/fingerprint.js";
+import { hashLanes } from "../../../base/core/members/fingerprint.js";
 import type { MemberRecord } from "./member-record.js";
 import { sameMemberRecord } from "./merge.js";
 import { hashOf, KEY_COST_BYTES } from "./record-hash.js";

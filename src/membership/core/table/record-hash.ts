@@ -1,6 +1,6 @@
 // The hash of a record. Fingerprints sum these hashes, and exchanges identify records by them.
 
-import { hashLanes, LaneHash } from "../../../base/core/fingerprint.js";
+import { hashLanes, LaneHash } from "../../../base/core/members/fingerprint.js";
 import { compareKeys } from "./info-order.js";
 import { agreedMetadata, type MemberRecord } from "./member-record.js";
 import { checkOf, type SketchItem } from "./sketch.js";

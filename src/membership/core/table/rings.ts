@@ -2,7 +2,7 @@
 // successor on every ring. The result is an expander graph: all paths are short, and every peer has several watchers.
 // Peers with the same list agree on who those watchers are.
 
-import { hashText } from "../../../base/core/fingerprint.js";
+import { hashText } from "../../../base/core/members/fingerprint.js";
 
 /** The number of rings. Each ring gives a member two neighbours. */
 export const RING_COUNT = 4;

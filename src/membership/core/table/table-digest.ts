@@ -1,7 +1,7 @@
 // The digests of all records that two peers compare: a fingerprint, and the first symbols of a sketch from which a
 // small difference can be decoded. Both are updated in constant time for each record.
 
-import type { Fingerprint } from "../../../base/core/fingerprint.js";
+import type { Fingerprint } from "../../../base/core/members/fingerprint.js";
 import type { MemberRecord } from "./member-record.js";
 import { hashOf } from "./record-hash.js";
 import { Sketch } from "./sketch.js";

@@ -3,9 +3,12 @@
 // peers' clocks. If ours is behind, all their records appear to come from the far future, and if ours is ahead, our
 // records appear that way to them.
 
-import { SAME_CLOCK_MS, UNPROVEN_RETENTION_MS } from "../../../base/core/native-timing.js";
-import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../../../base/core/own-record.js";
+import {
+  MAX_CLOCK_ERROR_MS,
+  MAX_GENERATION_LEAD_MS,
+} from "../../../base/core/members/own-record.js";
 import type { RejectionReason } from "../../../base/core/rejection.js";
+import { SAME_CLOCK_MS, UNPROVEN_RETENTION_MS } from "../../../base/core/timing/native-timing.js";
 import type { MemberRecord } from "./member-record.js";
 import { MAX_COUNTER } from "./own-member.js";
 

@@ -1,7 +1,7 @@
 // Tests that a warning is reported once, and stays visible while its cause lasts.
 
 import { expect, test } from "vitest";
-import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../../../base/core/native-timing.js";
+import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../../../base/core/timing/native-timing.js";
 import type { PeerWarning } from "./member.js";
 import { MAX_WARNINGS, Warnings } from "./warnings.js";
 

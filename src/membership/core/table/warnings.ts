@@ -1,8 +1,8 @@
 // Tracks problems in this peer's environment that need an operator. The peer reports each problem once, and shows it in
 // its health while it lasts.
 
-import { setLatest } from "../../../base/core/latest-entries.js";
-import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../../../base/core/native-timing.js";
+import { setLatest } from "../../../base/core/collections/latest-entries.js";
+import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../../../base/core/timing/native-timing.js";
 import type { PeerWarning } from "./member.js";
 
 /** Maximum number of warnings kept. The oldest is evicted first. */

@@ -1,8 +1,8 @@
 // Limits how fast a member may change large metadata, because every peer must hash and forward each change. Changes
 // above the rate are deferred, and only the latest is applied.
 
-import { setLatest } from "../../../base/core/latest-entries.js";
-import { RateLimit } from "../../../base/core/rate-limit.js";
+import { setLatest } from "../../../base/core/collections/latest-entries.js";
+import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
 import { maxBytesOf } from "../replication/frame-batches.js";
 import type { MemberRecord } from "../table/member-record.js";
 

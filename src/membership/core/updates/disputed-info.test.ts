@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { nativeRecord } from "../../../../test/support/native-records.js";
-import { DISPUTE_MS } from "../../../base/core/native-timing.js";
+import { DISPUTE_MS } from "../../../base/core/timing/native-timing.js";
 import { DisputedInfo } from "./disputed-info.js";
 
 const MEMBER = "10.0.0.2:7946";

@@ -1,9 +1,9 @@
 // Detects disputes over a member's name and metadata: another peer keeps claiming other values, and the member
 // keeps refuting them. Records are unsigned, so this pattern is how a lie shows.
 
-import { setLatest } from "../../../base/core/latest-entries.js";
-import { DISPUTE_MS, REVERT_WINDOW_MS } from "../../../base/core/native-timing.js";
-import { RecentCounts } from "../../../base/core/recent-counts.js";
+import { setLatest } from "../../../base/core/collections/latest-entries.js";
+import { RecentCounts } from "../../../base/core/collections/recent-counts.js";
+import { DISPUTE_MS, REVERT_WINDOW_MS } from "../../../base/core/timing/native-timing.js";
 import { compareContent } from "../table/info-order.js";
 import type { MemberRecord } from "../table/member-record.js";
 

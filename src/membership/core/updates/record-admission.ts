@@ -1,8 +1,8 @@
 // Decides whether another member's record may be merged. Its times must be plausible, and the table must have capacity
 // for it.
 
-import { OWN_WORD_SLACK_MS } from "../../../base/core/native-timing.js";
 import type { RejectionReason } from "../../../base/core/rejection.js";
+import { OWN_WORD_SLACK_MS } from "../../../base/core/timing/native-timing.js";
 import type { ModuleContext } from "../links/module.js";
 import type { Newcomers } from "../overlay/newcomers.js";
 import type { MemberRecord } from "../table/member-record.js";

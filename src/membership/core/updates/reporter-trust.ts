@@ -3,9 +3,12 @@
 // by how often its declarations were refuted. A late refutation does not count against the reporter: the member really
 // was unreachable, as in a split, and a grace period would have changed nothing.
 
-import { setLatest } from "../../../base/core/latest-entries.js";
-import { type NativeTiming, REPORTER_TRUST_MEMORY_MS } from "../../../base/core/native-timing.js";
-import { RecentCounts } from "../../../base/core/recent-counts.js";
+import { setLatest } from "../../../base/core/collections/latest-entries.js";
+import { RecentCounts } from "../../../base/core/collections/recent-counts.js";
+import {
+  type NativeTiming,
+  REPORTER_TRUST_MEMORY_MS,
+} from "../../../base/core/timing/native-timing.js";
 import type { MemberRecord } from "../table/member-record.js";
 
 /** The maximum number of applied declarations, and of mistaken reporters, to remember. */

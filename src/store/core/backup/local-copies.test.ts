@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { recordingChannel } from "../../../../test/support/store/channel.js";
 import { receipt, record, summary } from "../../../../test/support/store/items.js";
 import { emptyUsage } from "../../../../test/support/store/usage.js";
-import { GENERATION_EPOCH_MS } from "../../../base/core/own-record.js";
+import { GENERATION_EPOCH_MS } from "../../../base/core/members/own-record.js";
 import { Copy } from "../copy/copy.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import { ITEM_BYTES } from "../model/store-record.js";

@@ -4,7 +4,7 @@
 // before it serves. So a write from an earlier holder is either included in that merge, or refused and never
 // acknowledged.
 
-import { GENERATION_EPOCH_MS } from "../../../base/core/own-record.js";
+import { GENERATION_EPOCH_MS } from "../../../base/core/members/own-record.js";
 import { claimKey } from "../../../shards/core/shard-entries.js";
 import type { Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";

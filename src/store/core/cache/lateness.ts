@@ -1,7 +1,7 @@
 // Tracks how long a reader has delayed writes, and bars it from using its near cache if the delay is excessive.
 // Otherwise a busy reader would slow down every write to a key that it has cached.
 
-import { Relapses } from "../../../base/core/relapses.js";
+import { Relapses } from "../../../base/core/throttling/relapses.js";
 
 /** A reader may delay writes for the fraction `share` of the time, plus a burst allowance of `spareMs`. */
 const ALLOWED = { share: 0.01, spareMs: 150 };

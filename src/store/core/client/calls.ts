@@ -5,9 +5,9 @@
 // accepted. A read is answered from local memory only if this member has no pending write to its key.
 
 import { assert } from "../../../base/core/assert.js";
-import { BusyMap } from "../../../base/core/busy-map.js";
-import type { QueueNode } from "../../../base/core/linked-queue.js";
-import { LinkedQueue } from "../../../base/core/linked-queue.js";
+import { BusyMap } from "../../../base/core/collections/busy-map.js";
+import type { QueueNode } from "../../../base/core/collections/linked-queue.js";
+import { LinkedQueue } from "../../../base/core/collections/linked-queue.js";
 import type { GrantRequest, NearCache } from "../cache/near-cache.js";
 import type { Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";

@@ -4,7 +4,7 @@
 // Invariant: writes and the frames passed to `send` are sent in order, and each acknowledgement applies to the oldest
 // unacknowledged frame.
 
-import { LinkedQueue } from "../../../base/core/linked-queue.js";
+import { LinkedQueue } from "../../../base/core/collections/linked-queue.js";
 import { TransferWindow } from "../../../mesh/core/transfer-window.js";
 import type { Dialect } from "../compat/dialect.js";
 import { sizeOfReceipt } from "../copy/receipts.js";

@@ -1,6 +1,6 @@
 // The channels of one store: one for each link, and one to this member itself.
 
-import { LinkedQueue } from "../../../base/core/linked-queue.js";
+import { LinkedQueue } from "../../../base/core/collections/linked-queue.js";
 import type { ReadyLink } from "../../../membership/core/links/link-details.js";
 import { dialectOf, OWN_DIALECT } from "../compat/dialect.js";
 import type { FrameBody } from "../model/store-frames.js";

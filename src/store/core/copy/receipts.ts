@@ -5,7 +5,7 @@
 // applies backpressure to callers.
 
 import { assert } from "../../../base/core/assert.js";
-import { setLatest } from "../../../base/core/latest-entries.js";
+import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import type { Dialect } from "../compat/dialect.js";
 import type { Caller, Receipt } from "../model/store-frames.js";
 import { ITEM_BYTES } from "../model/store-record.js";

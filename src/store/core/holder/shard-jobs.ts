@@ -4,8 +4,8 @@
 // receipt. Until then it is kept in an overlay, which later calls see. Calls to the same key are answered in order.
 
 import { assert } from "../../../base/core/assert.js";
-import { BusyMap } from "../../../base/core/busy-map.js";
-import { LinkedQueue } from "../../../base/core/linked-queue.js";
+import { BusyMap } from "../../../base/core/collections/busy-map.js";
+import { LinkedQueue } from "../../../base/core/collections/linked-queue.js";
 import type { MemoryBudget } from "../capacity/memory-budget.js";
 import type { AckListener, Batch, Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";

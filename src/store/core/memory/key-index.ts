@@ -1,7 +1,7 @@
 // A hash table that finds a record's cell by its key. The chain pointers are stored in the cells. A `Map` would keep
 // every key on the heap, where each full garbage collection would visit it.
 
-import { hashText } from "../../../base/core/fingerprint.js";
+import { hashText } from "../../../base/core/members/fingerprint.js";
 import { BUCKET_HASH, hashKeyIn, hasKey, NEXT_IN_BUCKET } from "./record-cell.js";
 import type { Address, Slabs } from "./slabs.js";
 import { NOWHERE } from "./slabs.js";

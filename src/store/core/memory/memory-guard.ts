@@ -5,7 +5,7 @@
 // transfers are refused. A limit that is shared with other programs only shrinks evicting stores.
 
 import type { HeapUse, Memory, MemoryLimit } from "../../../base/core/memory.js";
-import { nextTickMs } from "../../../base/core/ticks.js";
+import { nextTickMs } from "../../../base/core/timing/ticks.js";
 
 const MIB = 1_024 * 1_024;
 /**

@@ -1,6 +1,6 @@
 // The layout of a record in a cell: eight integers, six floats, the key and the value.
 
-import { hashBytes } from "../../../base/core/fingerprint.js";
+import { hashBytes } from "../../../base/core/members/fingerprint.js";
 import type { RecordName } from "../model/store-frames.js";
 import type { RecordVersion, StoreRecord } from "../model/store-record.js";
 import { ITEM_BYTES, lastChangeOf } from "../model/store-record.js";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { PROCESS_MEMORY } from "../../../base/process-memory.js";
+import { PROCESS_MEMORY } from "../../../base/system/process-memory.js";
 import { sizeOf } from "../model/store-record.js";
 import { RecordTable } from "./record-table.js";
 import { Slabs } from "./slabs.js";

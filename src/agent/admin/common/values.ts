@@ -1,0 +1,74 @@
+// Converts the values and outcomes of requests and questions to and from admin messages.
+
+import { isUint8Array } from "node:util/types";
+import { fromJson, type JsonValue, type MessageInitShape, toJson } from "@bufbuild/protobuf";
+import { type Duration, ValueSchema as JsonSchema } from "@bufbuild/protobuf/wkt";
+import type { Peer } from "gossip";
+import type { AskedMember, QuestionReply, StandardSchema } from "gossip/internal/peer.js";
+import type {
+  AskAllRequest,
+  AskRequest,
+  ReplySchema,
+  Value,
+  ValueSchema,
+} from "../../gen/gossip/admin/v1/admin_pb.js";
+import { copiedBytes } from "./messages.js";
+
+/** Accepts any value: only the applications know their schemas. */
+export const ANY_VALUE: StandardSchema = {
+  "~standard": { version: 1, vendor: "gossip", validate: (value) => ({ value }) },
+};
+
+/** Converts an application's value to a message. */
+export function valueMessage(value: unknown): MessageInitShape<typeof ValueSchema> {
+  if (value === undefined) return {};
+  if (isUint8Array(value)) return { kind: { case: "data", value: copiedBytes(value) } };
+  try {
+    return { kind: { case: "json", value: fromJson(JsonSchema, value as JsonValue) } };
+  } catch {
+    // Too deeply nested for a message: send the JSON text instead.
+    const text = new TextEncoder().encode(JSON.stringify(value));
+    return { kind: { case: "data", value: copiedBytes(text) } };
+  }
+}
+
+/** The value in a message: bytes, a JSON value, or undefined. */
+export function sentValue(value: Value | undefined): unknown {
+  if (value?.kind.case === "json") return toJson(JsonSchema, value.kind.value);
+  return value?.kind.value;
+}
+
+/** Converts one member's reply or failure to a message. */
+export function replyMessage(reply: QuestionReply): MessageInitShape<typeof ReplySchema> {
+  const { from } = reply;
+  if (reply.type === "answered") {
+    return { from, outcome: { case: "answer", value: valueMessage(reply.value) } };
+  }
+  const { reason, message, code = "" } = reply;
+  return { from, outcome: { case: "failure", value: { reason, message, code } } };
+}
+
+/** The duration in milliseconds, if it is set. */
+export function timeoutMsOf(timeout: Duration | undefined): number | undefined {
+  if (timeout === undefined) return undefined;
+  return Number(timeout.seconds) * 1_000 + timeout.nanos / 1_000_000;
+}
+
+/**
+ * Returns a predicate for the members that a question addresses. A member must match the request's addresses (if any),
+ * all of its metadata, and its filter.
+ */
+export function isAskedBy(
+  request: AskRequest | AskAllRequest,
+  peer: Pick<Peer, "members">,
+): (member: AskedMember) => boolean {
+  const { addresses, metadata, where } = request;
+  const wanted = Object.entries(metadata);
+  const picked = peer.members({ where });
+  return (member) => {
+    const { address, info } = member;
+    if (addresses.length > 0 && !addresses.includes(address)) return false;
+    const held = new Map(Object.entries(info.metadata));
+    return picked.has(address) && wanted.every(([key, text]) => held.get(key) === text);
+  };
+}

@@ -1,0 +1,130 @@
+// Collects the members' self-reports for `gossip doctor`.
+
+import { create } from "@bufbuild/protobuf";
+import {
+  DIAGNOSIS_QUESTION,
+  GossipError,
+  type MemberDetail,
+  type Peer,
+  thrownText,
+} from "gossip/internal/peer.js";
+import * as v from "valibot";
+import {
+  type DiagnoseResponse,
+  DiagnoseResponseSchema,
+} from "../../gen/gossip/admin/v1/admin_pb.js";
+import { isWithoutHandler, MAX_EXAMINED, NUMBER } from "../cluster/member-reports.js";
+import { listStores } from "../stores/store-list.js";
+import { type Examination, findingsOf } from "./findings.js";
+import { capacityFindings, memoryLimitsOf, workFindings } from "./work-findings.js";
+
+const MAX_AT_ONCE = 128;
+const TIMEOUT_MS = 12_000;
+
+const TEXT = v.pipe(v.string(), v.maxLength(1_000));
+const TEXTS = v.pipe(v.array(TEXT), v.maxLength(1_000));
+const REPORT = v.object({
+  version: TEXT,
+  askedAt: NUMBER,
+  answeredAt: NUMBER,
+  blockedMs: NUMBER,
+  recentBlocks: v.optional(v.object({ count: NUMBER, totalMs: NUMBER, longestMs: NUMBER })),
+  crashLoops: v.optional(
+    v.pipe(
+      v.array(v.object({ address: TEXT, crashes: NUMBER, spanMs: NUMBER })),
+      v.maxLength(1_000),
+    ),
+  ),
+  unreachable: TEXTS,
+  exposedAt: v.optional(TEXT),
+  certificateExpiresAt: v.optional(NUMBER),
+  keyIds: v.optional(TEXTS),
+  sourceFaults: v.optional(TEXTS),
+  queues: v.record(TEXT, v.object({ length: v.number(), limit: v.number() })),
+  warnings: TEXTS,
+  losses: v.optional(v.pipe(v.array(v.object({ message: TEXT, at: NUMBER })), v.maxLength(100))),
+});
+
+/** Examines the cluster of one peer. Concurrent callers share one examination. */
+export class Diagnosis {
+  readonly #peer: Peer;
+  #running: Promise<DiagnoseResponse> | undefined;
+
+  constructor(peer: Peer) {
+    this.#peer = peer;
+  }
+
+  run(): Promise<DiagnoseResponse> {
+    this.#running ??= this.#examineAll().finally(() => {
+      this.#running = undefined;
+    });
+    return this.#running;
+  }
+
+  async #examineAll(): Promise<DiagnoseResponse> {
+    const live = this.#liveMembers();
+    const before = workFindings(this.#peer);
+    const examined = new Map<string, Examination>();
+    const [{ stores }] = await Promise.all([
+      listStores(this.#peer),
+      this.#examineEach(live.slice(0, MAX_EXAMINED), examined),
+    ]);
+    // Query members that have rejoined a second time. A blocked member is often declared failed during the examination
+    // and is back by its end, and only its own report shows the cause.
+    const incarnations = new Map(live.map(({ address, incarnation }) => [address, incarnation]));
+    const returned = this.#liveMembers().filter(
+      ({ address, incarnation }) =>
+        incarnation > (incarnations.get(address) ?? 0) &&
+        examined.get(address)?.type !== "reported",
+    );
+    await this.#examineEach(returned.slice(0, MAX_AT_ONCE), examined);
+    const notJoined = this.#peer.health().reason;
+    const findings = findingsOf(this.#peer.details(), examined, notJoined, {
+      holders: new Set(stores.flatMap(({ holders }) => holders)),
+      failureReasonOf: (address) => this.#failureReasonOf(address),
+    });
+    for (const [subject, finding] of workFindings(this.#peer))
+      if (before.has(subject)) findings.push(finding);
+    findings.push(...capacityFindings(this.#peer, stores));
+    findings.sort((a, b) => a.severity.localeCompare(b.severity));
+    return create(DiagnoseResponseSchema, {
+      findings,
+      members: new Set([...incarnations.keys(), ...examined.keys()]).size,
+      examined: examined.size,
+      memoryLimits: memoryLimitsOf(stores),
+    });
+  }
+
+  #liveMembers(): MemberDetail[] {
+    return this.#peer.details().filter(({ status }) => status === "live");
+  }
+
+  async #examineEach(members: MemberDetail[], examined: Map<string, Examination>): Promise<void> {
+    const waiting = members.values();
+    const work = async (): Promise<void> => {
+      for (const member of waiting) examined.set(member.address, await this.#examine(member));
+    };
+    await Promise.all(Array.from({ length: MAX_AT_ONCE }, work));
+  }
+
+  #failureReasonOf(address: string): string | undefined {
+    const decision = this.#peer
+      .explain(address)
+      .findLast((step) => step.type === "declared-failed" || step.type === "changed");
+    return decision?.reason;
+  }
+
+  async #examine({ address, dialect }: MemberDetail): Promise<Examination> {
+    if (dialect !== "native") return { type: "older" };
+    const sentAt = Date.now();
+    try {
+      const options = { answer: REPORT, timeoutMs: TIMEOUT_MS };
+      const report = await this.#peer.request(address, DIAGNOSIS_QUESTION, undefined, options);
+      return { type: "reported", report, sentAt, receivedAt: Date.now() };
+    } catch (error) {
+      const reason = error instanceof GossipError ? error.reason : undefined;
+      if (isWithoutHandler(reason)) return { type: "older" };
+      return { type: "silent", reason: thrownText(error) };
+    }
+  }
+}

@@ -1,0 +1,351 @@
+// Turns the members' self-reports into findings, each with its member and its remedy.
+
+import type { Timestamp } from "@bufbuild/protobuf/wkt";
+import {
+  BLOCKED_REASON,
+  crashLoopText,
+  dialPartners,
+  type MemberDetail,
+  NOTABLE_BLOCKS_MS,
+  RECENT_BLOCKS_MS,
+  type SelfReport,
+} from "gossip/internal/peer.js";
+import { timestampOf } from "../common/messages.js";
+
+const SKEW_MS = 1_000;
+/** Beyond this, the hybrid clock ignores a member's stamps. */
+const CRITICAL_SKEW_MS = 60_000;
+/** The default probe timeout. */
+const BLOCKED_MS = 500;
+const DAY_MS = 86_400_000;
+const EXPIRY_MS = 7 * DAY_MS;
+export const NEARLY_FULL = 0.8;
+const BLOCKED_REMEDY =
+  'move long work off the event loop, give it more CPU, or use detector: "worker"';
+
+/** The outcome of requesting one member's self-report. `sentAt` and `receivedAt` use the agent's clock. */
+export type Examination =
+  | {
+      readonly type: "reported";
+      readonly report: SelfReport;
+      readonly sentAt: number;
+      readonly receivedAt: number;
+    }
+  | { readonly type: "older" }
+  | { readonly type: "silent"; readonly reason: string };
+
+type Reported = Extract<Examination, { type: "reported" }>;
+type CrashLoop = NonNullable<SelfReport["crashLoops"]>[number];
+type Severity = "warning" | "critical";
+type Problem = readonly [
+  check: string,
+  severity: Severity,
+  problem: string,
+  remedy: string,
+  at?: number,
+];
+
+const OUTBOUND_ONLY: Problem = [
+  "one-way",
+  "warning",
+  "no member can connect to it, so it works only over the links that it opens",
+  "none for a caller on a platform such as Cloud Run; otherwise open its port, and check the address that it advertises",
+];
+
+/** One problem that `gossip doctor` reports, with the affected member and a remedy. */
+export interface Finding {
+  readonly severity: Severity;
+  readonly check: string;
+  readonly address: string;
+  readonly name: string;
+  readonly problem: string;
+  readonly remedy: string;
+  readonly at?: Timestamp;
+}
+
+/** Information from the agent's own peer that supplements the self-reports. */
+interface AgentView {
+  /** The members that hold a store. */
+  readonly holders: ReadonlySet<string>;
+  failureReasonOf(address: string): string | undefined;
+}
+
+/**
+ * Returns the findings for all members. `notJoined` is set if the agent's own peer has not joined a cluster, and gives
+ * the reason.
+ */
+export function findingsOf(
+  members: readonly MemberDetail[],
+  examined: ReadonlyMap<string, Examination>,
+  notJoined?: string,
+  { holders, failureReasonOf }: AgentView = {
+    holders: new Set(),
+    failureReasonOf: () => undefined,
+  },
+): Finding[] {
+  const reports = new Map<string, Reported>();
+  for (const [address, each] of examined) if (each.type === "reported") reports.set(address, each);
+  const live = new Map(
+    members.filter(({ status }) => status === "live").map((m) => [m.address, m]),
+  );
+  const clock = medianClock([...reports.values()]);
+  const version = commonest(Array.from(reports.values(), ({ report }) => report.version));
+  const keys = commonest(Array.from(reports.values(), ({ report }) => keysText(report)));
+  const loops = longestCrashLoops(reports);
+  const outboundOnly = outboundOnlyMembers(reports, [...live.keys()].sort(), holders);
+  const dialable = new Map([...live].filter(([address]) => !outboundOnly.has(address)));
+  return members.flatMap((member) => {
+    const { address, info, isSelf } = member;
+    const examination = live.has(address) ? examined.get(address) : undefined;
+    const problems = [
+      ...crashProblems(member, loops.get(address), failureReasonOf),
+      ...healthProblems(member),
+    ];
+    if (outboundOnly.has(address)) problems.push(OUTBOUND_ONLY);
+    if (isSelf && notJoined !== undefined) {
+      problems.push(["joined", "critical", notJoined, "see gossip members for each seed's answer"]);
+    }
+    if (examination?.type === "reported") {
+      problems.push(
+        ...reachProblems(address, reports, dialable),
+        ...clockProblems(examination, clock),
+        ...blockProblems(examination.report),
+        ...ownProblems(examination.report),
+        ...warningProblems(examination.report, outboundOnly),
+        ...settingProblems(examination.report, keys),
+      );
+    }
+    if (examination !== undefined) problems.push(...answerProblems(examination, version));
+    return problems.map(([check, severity, problem, remedy, at]) => {
+      const finding = { severity, check, address, name: info.name, problem, remedy };
+      return at === undefined ? finding : { ...finding, at: timestampOf(at) };
+    });
+  });
+}
+
+/**
+ * Returns the longest reported crash loop for each address. Reports differ, because a member that has run for longer
+ * has observed more crashes.
+ */
+function longestCrashLoops(reports: ReadonlyMap<string, Reported>): Map<string, CrashLoop> {
+  const loops = [...reports.values()].flatMap(({ report }) => report.crashLoops ?? []);
+  return new Map(loops.sort((a, b) => a.crashes - b.crashes).map((loop) => [loop.address, loop]));
+}
+
+function* crashProblems(
+  { address, status }: MemberDetail,
+  loop: CrashLoop | undefined,
+  failureReasonOf: AgentView["failureReasonOf"],
+): Generator<Problem> {
+  if (loop !== undefined) {
+    const remedy =
+      "see its log and its exit code for why it ends; this finding ends 15 minutes after the last crash";
+    yield ["crash-loop", "critical", `it ${crashLoopText(loop)}`, remedy];
+  } else if (status === "failed") {
+    const reason = failureReasonOf(address);
+    const problem = reason === undefined ? "it has failed" : `it has failed (${reason})`;
+    const restart = `start it again, or run gossip forget ${address}`;
+    const ifSilent =
+      "; if it still runs, see its log for a blocked event loop, and check its network";
+    yield ["failed", "warning", problem, reason?.includes("answer") ? restart + ifSilent : restart];
+  }
+}
+
+function* healthProblems({ status, health, reason }: MemberDetail): Generator<Problem> {
+  if (status !== "live" || health === "serving") return;
+  if (reason === BLOCKED_REASON)
+    yield ["event-loop", "critical", reason, "move long work off the event loop"];
+  else {
+    const problem = reason === undefined ? `it is ${health}` : `it is ${health}: ${reason}`;
+    yield ["health", "warning", problem, "repair its service; it gets no work until then"];
+  }
+}
+
+function* answerProblems(examination: Examination, usual: string | undefined): Generator<Problem> {
+  if (examination.type === "silent") {
+    const remedy = "check for a blocked event loop, and the network between it and this agent";
+    yield ["no-answer", "critical", `it gave no report: ${examination.reason}`, remedy];
+  } else if (examination.type === "older") {
+    const problem = "it runs an older release or the legacy protocol, and cannot be examined";
+    yield ["version", "warning", problem, "upgrade it"];
+  } else if (examination.report.version !== usual) {
+    const problem = `it runs ${examination.report.version}, and most members run ${usual}`;
+    yield ["version", "warning", problem, "finish the upgrade"];
+  }
+}
+
+/**
+ * Returns the members that can dial out but cannot be dialled, as on Cloud Run. Such members do not need to reach each
+ * other. Holders of a store do need to, so they are excluded.
+ */
+function outboundOnlyMembers(
+  reports: ReadonlyMap<string, Reported>,
+  sorted: readonly string[],
+  holders: ReadonlySet<string>,
+): Set<string> {
+  const fails = (from: string, to: string) => reports.get(from)?.report.unreachable.includes(to);
+  const isUndialable = (address: string): boolean => {
+    const results = dialPartners(address, sorted).map((from) => fails(from, address));
+    return results.includes(true) && !results.includes(false);
+  };
+  const undialable = new Set([...reports.keys()].filter(isUndialable));
+  const dialable = sorted.filter((address) => !undialable.has(address));
+  const dialsOut = (address: string): boolean => dialable.some((to) => !fails(address, to));
+  return new Set([...undialable].filter((address) => !holders.has(address) && dialsOut(address)));
+}
+
+/**
+ * Yields the connectivity problems of one member. If two members cannot reach each other in either direction, only the
+ * smaller address reports it.
+ */
+function* reachProblems(
+  address: string,
+  reports: ReadonlyMap<string, Reported>,
+  dialable: ReadonlyMap<string, MemberDetail>,
+): Generator<Problem> {
+  for (const other of reports.get(address)?.report.unreachable ?? []) {
+    const name = dialable.get(other)?.info.name;
+    if (name === undefined) continue;
+    const who = name === "" ? other : `${other} (${name})`;
+    const isMutual = reports.get(other)?.report.unreachable.includes(address);
+    const remedy = `open the firewall and the route, and check that ${other} is the right address to advertise`;
+    if (isMutual !== true) {
+      const back = isMutual === false ? ", which can connect to it" : "";
+      yield ["one-way", "warning", `it cannot connect to ${who}${back}`, remedy];
+    } else if (address < other || !dialable.has(address)) {
+      yield ["cut", "critical", `it and ${who} cannot connect to each other`, remedy];
+    }
+  }
+}
+
+interface ClockReading {
+  readonly offsetMs: number;
+  readonly errorMs: number;
+}
+
+/** Estimates a member's clock offset as NTP does. The transit time bounds the error. */
+function clockOf({ report, sentAt, receivedAt }: Reported): ClockReading {
+  const [there, back] = [report.askedAt - sentAt, receivedAt - report.answeredAt];
+  return { offsetMs: (there - back) / 2, errorMs: Math.abs(there + back) / 2 };
+}
+
+/**
+ * Returns the median clock reading. For an even count, it picks the middle reading that is closer to the agent's clock.
+ */
+function medianClock(reports: readonly Reported[]): ClockReading | undefined {
+  const clocks = reports.map(clockOf).sort((a, b) => a.offsetMs - b.offsetMs);
+  const middle = clocks.slice((clocks.length - 1) >> 1, (clocks.length >> 1) + 1);
+  return middle.sort((a, b) => Math.abs(a.offsetMs) - Math.abs(b.offsetMs))[0];
+}
+
+function* clockProblems(reported: Reported, median: ClockReading | undefined): Generator<Problem> {
+  if (median === undefined) return;
+  const { offsetMs, errorMs } = clockOf(reported);
+  const skewMs = offsetMs - median.offsetMs;
+  const certainMs = Math.abs(skewMs) - errorMs - median.errorMs;
+  if (certainMs < SKEW_MS) return;
+  const problem = `its clock is ${(Math.abs(skewMs) / 1_000).toFixed(1)} s ${skewMs > 0 ? "ahead of" : "behind"} the others`;
+  yield [
+    "clock",
+    certainMs < CRITICAL_SKEW_MS ? "warning" : "critical",
+    problem,
+    "run NTP on its machine",
+  ];
+}
+
+/** Reports a blocked event loop. Recent blocks count too, because a block rarely coincides with the examination. */
+function* blockProblems({ blockedMs, recentBlocks }: SelfReport): Generator<Problem> {
+  const { count = 0, totalMs = 0, longestMs = 0 } = recentBlocks ?? {};
+  if (totalMs >= NOTABLE_BLOCKS_MS) {
+    const blocks = count > 1 ? `, in ${count} blocks of up to ${longestMs} ms` : "";
+    const problem = `its event loop was blocked for ${totalMs} ms of the last ${RECENT_BLOCKS_MS / 60_000} minutes${blocks}`;
+    yield ["event-loop", "warning", problem, BLOCKED_REMEDY];
+  } else if (blockedMs >= BLOCKED_MS) {
+    yield [
+      "event-loop",
+      "warning",
+      `its event loop was blocked for ${blockedMs} ms`,
+      BLOCKED_REMEDY,
+    ];
+  }
+}
+
+function* ownProblems(report: SelfReport): Generator<Problem> {
+  const { certificateExpiresAt = Infinity, answeredAt, queues, exposedAt } = report;
+  const leftMs = certificateExpiresAt - answeredAt;
+  if (leftMs < EXPIRY_MS) {
+    const problem = `its certificate ${leftMs > 0 ? "expires" : "expired"} at ${new Date(certificateExpiresAt).toISOString()}`;
+    const remedy = "renew it (gossip certs renew), and reload with SIGHUP or reloadTls";
+    yield ["certificate", leftMs < DAY_MS ? "critical" : "warning", problem, remedy];
+  }
+  for (const [queue, { length, limit }] of Object.entries(queues)) {
+    // A full list only evicts the oldest dead members, which is harmless.
+    if (queue === "deadMembers" || limit === 0 || length < NEARLY_FULL * limit) continue;
+    const remedy = "raise that limit (option limits, or --limit), or find what fills it";
+    yield [
+      "limit",
+      length < limit ? "warning" : "critical",
+      `${queue} is at ${length} of ${limit}`,
+      remedy,
+    ];
+  }
+  if (exposedAt !== undefined) {
+    const problem = `its links are not encrypted, and ${exposedAt} is a public address`;
+    yield [
+      "encryption",
+      "critical",
+      problem,
+      "give all members keys (gossip keys generate) or tls",
+    ];
+  }
+  for (const { message, at } of report.losses ?? []) {
+    const remedy = "restore what the application cannot rebuild; this finding ends after an hour";
+    yield ["lost-state", "warning", message, remedy, at];
+  }
+}
+
+function* warningProblems(
+  report: SelfReport,
+  outboundOnly: ReadonlySet<string>,
+): Generator<Problem> {
+  for (const warning of report.warnings) {
+    // Skip warnings about an outbound-only member, which has its own finding.
+    const [, unreachable = ""] = /^\S+ cannot reach (\S+), though /.exec(warning) ?? [];
+    if (outboundOnly.has(unreachable)) continue;
+    // A peer's warning has the form "problem: remedy". Split it at the last colon.
+    const [, problem = warning, remedy = "see its log"] = /^(.*): (.*)$/s.exec(warning) ?? [];
+    yield ["warning", "warning", problem, remedy];
+  }
+}
+
+function* settingProblems(report: SelfReport, usualKeys: string | undefined): Generator<Problem> {
+  if (keysText(report) !== usualKeys) {
+    const problem = `its keys are ${keysText(report)}, and most members have ${usualKeys}`;
+    yield [
+      "keys",
+      "warning",
+      problem,
+      "finish this step of the rotation before you begin the next",
+    ];
+  }
+  for (const fault of report.sourceFaults ?? []) {
+    yield [
+      "seeds",
+      "warning",
+      `a seed source fails: ${fault}`,
+      "repair it, or the member may not join after a restart",
+    ];
+  }
+}
+
+function keysText({ keyIds = [] }: SelfReport): string {
+  return `[${keyIds.toSorted().join(", ")}]`;
+}
+
+function commonest(values: readonly string[]): string | undefined {
+  const counts = new Map<string, number>();
+  for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
+  return [...counts].sort(
+    ([a, m], [b, n]) => n - m || b.localeCompare(a, "en", { numeric: true }),
+  )[0]?.[0];
+}

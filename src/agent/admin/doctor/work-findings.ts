@@ -1,0 +1,88 @@
+// Produces findings for shards, singletons and stores that the registry shows as not running, and for stores that are
+// nearly full.
+
+import { type Peer, roomRemedy, stoppedShards } from "gossip/internal/peer.js";
+import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { type Finding, NEARLY_FULL } from "./findings.js";
+
+const NAMED_MEMBERS = 3;
+const SEE_LOG = "see the log of its members, and whether one of them is ready and not cordoned";
+
+/**
+ * Returns findings keyed by subject, so that comparing two calls can distinguish a lasting problem from a move in
+ * progress.
+ */
+export function workFindings(peer: Peer): Map<string, Finding> {
+  const findings = new Map<string, Finding>();
+  const add = (subject: string, { address, problem, ...rest }: Omit<Finding, "name">): void => {
+    const name = peer.detail(address)?.info.name ?? "";
+    findings.set(subject, { ...rest, address, name, problem: `${subject}: ${problem}` });
+  };
+  for (const group of peer.shardStats()) {
+    const { kind, name, count, holders, candidates } = group;
+    const stopped = stoppedShards(group);
+    if (stopped === 0) continue;
+    const { address = candidates[0] ?? peer.address, fault } = holders.find((h) => h.fault) ?? {};
+    const state = kind === "singleton" ? "it does not run" : `${stopped} of ${count} are not open`;
+    const problem = fault === undefined ? state : `${state}: ${fault}`;
+    const remedy = fault === undefined ? SEE_LOG : "repair that cause; the member keeps trying";
+    add(`${kind} "${name}"`, { severity: "critical", check: kind, address, problem, remedy });
+  }
+  for (const { name, holders, shards, closedShards, shardsWithoutBackup } of peer.storeStats()) {
+    const [subject, address = peer.address] = [`store "${name}"`, holders[0]];
+    if (closedShards > 0) {
+      const problem = `${closedShards} of ${shards} shards are not open`;
+      add(subject, { severity: "critical", check: "store", address, problem, remedy: SEE_LOG });
+    } else if (shardsWithoutBackup > 0) {
+      const problem = `${shardsWithoutBackup} of ${shards} shards have no backup`;
+      const remedy =
+        holders.length > 1
+          ? "stop no holder until gossip stores shows none; check the holders' network"
+          : "start a second holder, or a crash loses the store";
+      add(subject, { severity: "warning", check: "store", address, problem, remedy });
+    }
+  }
+  return findings;
+}
+
+/**
+ * Yields a finding for each member that is short of memory, and for the fullest holder of each nearly full store that
+ * does not evict.
+ */
+export function* capacityFindings(
+  peer: Pick<Peer, "detail">,
+  stores: readonly StoreSummary[],
+): Generator<Finding> {
+  const warning = (check: string, address: string, problem: string, remedy: string): Finding => {
+    const name = peer.detail(address)?.info.name ?? "";
+    return { severity: "warning", check, address, name, problem, remedy };
+  };
+  const short = stores.flatMap(({ shares }) => shares.filter((share) => share.shortOfMemory));
+  for (const [address, { memoryLimit }] of new Map(short.map((share) => [share.address, share]))) {
+    const limit = memoryLimit ? `; its limit is ${memoryLimit}` : "";
+    const problem = `it is short of memory, so its stores evict keys or refuse writes${limit}`;
+    const remedy =
+      "raise its memory limit (heap, container or memoryLimitBytes), or lower maxBytes";
+    // Adding a second holder does not help: it only takes the backups, so the first still holds every key.
+    const canSpread = stores.some(({ holders }) => holders.length > 1 && holders.includes(address));
+    yield warning("memory", address, problem, canSpread ? `${remedy}, or add holders` : remedy);
+  }
+  for (const { name, fullness = 0, evicting, shares, holders } of stores) {
+    const fullest = shares.find((share) => share.fullness === fullness);
+    if (fullest === undefined || evicting || fullness < NEARLY_FULL) continue;
+    const problem = `store "${name}": it is ${Math.floor(100 * fullness)}% full, and refuses writes at 100%`;
+    yield warning("store", fullest.address, problem, roomRemedy(holders.length));
+  }
+}
+
+/** Describes each memory limit that applies to a store, with the first few members that have this limit. */
+export function memoryLimitsOf(stores: readonly StoreSummary[]): string[] {
+  const members = new Map<string, Set<string>>();
+  for (const { memoryLimit, address } of stores.flatMap(({ shares }) => shares))
+    if (memoryLimit)
+      members.set(memoryLimit, (members.get(memoryLimit) ?? new Set<string>()).add(address));
+  return Array.from(members, ([limit, all]) => {
+    const rest = all.size > NAMED_MEMBERS ? ` and ${all.size - NAMED_MEMBERS} more` : "";
+    return `${limit} at ${[...all].slice(0, NAMED_MEMBERS).join(", ")}${rest}`;
+  });
+}

@@ -1,0 +1,89 @@
+// Scans a store to show what is in it: its usage by prefix, and sorted pages of its keys.
+
+import { isUint8Array } from "node:util/types";
+import type { Store } from "gossip";
+import { ITEM_BYTES, kept, monotonicMs, type Peer } from "gossip/internal/peer.js";
+import type {
+  GetStoreKeyPageRequest,
+  MeasureStoreUsageRequest,
+} from "../../gen/gossip/admin/v1/admin_pb.js";
+import { compareTexts, FirstItems } from "./first-items.js";
+import { keyPages, nextReadsAtOnce } from "./store-transfer.js";
+import { DEFAULT_USAGE_ROWS, MAX_USAGE_ROWS, type Usage, UsageTally } from "./usage-tally.js";
+
+const MAX_PAGE_KEYS = 1_000;
+/** Larger than an export's batch, because each value is discarded as soon as it is measured. */
+const MAX_BATCH_KEYS = 1_024;
+/** Batches overlap, so that the agent tallies while the holders read and scan. */
+const BATCHES_AT_ONCE = 4;
+const PROGRESS_PERIOD_MS = 200;
+/** A stored value begins with a byte that names its encoding. */
+const ENCODING_BYTES = 1;
+
+/**
+ * Measures a store's usage, and yields progress updates followed by the result. A scan returns only keys, so each value
+ * has to be read.
+ */
+export async function* measureUsage(
+  peer: Peer,
+  store: Store,
+  { prefix, limit }: MeasureStoreUsageRequest,
+  signal: AbortSignal,
+): AsyncGenerator<{ keys: number; usage?: Usage }> {
+  const tally = new UsageTally(prefix, Math.min(limit || DEFAULT_USAGE_ROWS, MAX_USAGE_ROWS));
+  const measure = async (key: string): Promise<number> => {
+    // Use `entry`, because `get` would fill the near cache.
+    const entry = await store.entry(key);
+    // The key has expired or was deleted since the scan listed it.
+    if (entry === undefined) return 0;
+    const bytes = entryBytes(key, entry.value);
+    tally.add(key, bytes);
+    return bytes;
+  };
+  const batches: Promise<number[]>[] = [];
+  let batchKeys = 1;
+  let progressAtMs = 0;
+  for await (const page of keyPages(peer, store, prefix, signal, MAX_BATCH_KEYS)) {
+    const isLastPage = page.length < MAX_BATCH_KEYS;
+    while (page.length > 0) {
+      batches.push(kept(Promise.all(page.splice(0, batchKeys).map(measure))));
+      const sizes = batches.length < BATCHES_AT_ONCE ? undefined : await batches.shift();
+      if (sizes === undefined) continue;
+      const meanBytes = sizes.reduce((sum, bytes) => sum + bytes) / sizes.length;
+      batchKeys = nextReadsAtOnce(batchKeys, meanBytes, MAX_BATCH_KEYS);
+      if (monotonicMs() < progressAtMs) continue;
+      yield { keys: tally.keys };
+      progressAtMs = monotonicMs() + PROGRESS_PERIOD_MS;
+    }
+    // Finish all reads first, because `keyPages` checks for lost keys after the last page.
+    if (isLastPage) await Promise.all(batches);
+  }
+  yield { keys: tally.keys, usage: tally.result() };
+}
+
+/** Returns the bytes that one copy of the entry counts towards `maxBytes`. */
+function entryBytes(key: string, value: unknown): number {
+  const valueBytes = isUint8Array(value) ? value.length : Buffer.byteLength(JSON.stringify(value));
+  return ITEM_BYTES + key.length + ENCODING_BYTES + valueBytes;
+}
+
+/**
+ * Returns one sorted page of keys. The agent keeps no state between pages and a scan is unordered, so each page
+ * requires a full scan.
+ */
+export async function keyPage(
+  peer: Peer,
+  store: Store,
+  { prefix, after, limit }: GetStoreKeyPageRequest,
+  signal: AbortSignal,
+): Promise<{ keys: string[]; remaining: number }> {
+  const first = new FirstItems(Math.min(limit || MAX_PAGE_KEYS, MAX_PAGE_KEYS), compareTexts);
+  let count = 0;
+  for await (const page of keyPages(peer, store, prefix, signal)) {
+    const later = page.filter((key) => key > after);
+    for (const key of later) first.add(key);
+    count += later.length;
+  }
+  const keys = first.sorted();
+  return { keys, remaining: count - keys.length };
+}

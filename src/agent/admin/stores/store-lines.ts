@@ -1,0 +1,129 @@
+// The format of a store export: a header line, one line per key, and a final line with the number of keys.
+
+import { isUint8Array } from "node:util/types";
+import type { StoreEntry } from "gossip";
+import { checkKey, GossipError, MAX_VALUE_BYTES } from "gossip/internal/peer.js";
+import { changedNumberIn } from "../http/json-numbers.js";
+
+const FORMAT = "gossip-store";
+const VERSION = 1;
+const ENTRY_FIELDS = ["key", "value", "base64", "expiresAt"];
+/**
+ * The earliest accepted expiry, a date in 1973. A smaller number is probably a duration or in seconds, and its key
+ * would be skipped as expired.
+ */
+const MIN_EXPIRY = 1e11;
+/**
+ * The latest accepted expiry. A larger number is probably in microseconds or nanoseconds, and its key would never
+ * expire.
+ */
+const MAX_EXPIRY = 1e15;
+
+/** Large enough for any value, because JSON escaping can turn one byte into six. */
+export const MAX_LINE_BYTES = 7 * MAX_VALUE_BYTES;
+/** The maximum number of lines in one `ImportStore` call, whose writes all run concurrently. */
+export const MAX_IMPORT_LINES = 2_000;
+
+export interface EntryLine {
+  readonly type: "entry";
+  readonly key: string;
+  readonly value: unknown;
+  readonly expiresAt: number | undefined;
+}
+
+export type StoreLine =
+  | EntryLine
+  | { readonly type: "header" }
+  | { readonly type: "end"; readonly keys: number };
+
+export function headerLine(store: string): string {
+  return lineOf({ format: FORMAT, version: VERSION, store });
+}
+
+export function entryLine(key: string, { value, expiresAt }: StoreEntry<unknown>): string {
+  if (!isUint8Array(value)) return lineOf({ key, value, expiresAt });
+  return lineOf({ key, base64: Buffer.from(value).toString("base64"), expiresAt });
+}
+
+export function endLine(keys: number): string {
+  return lineOf({ end: true, keys });
+}
+
+/**
+ * Serializes a line as printable ASCII, which is safe on a terminal and survives a shell that re-encodes redirected
+ * output.
+ */
+function lineOf(fields: object): string {
+  const escaped = (unit: string): string =>
+    `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return `${JSON.stringify(fields).replace(/[\u007f-\uffff]/g, escaped)}\n`;
+}
+
+/**
+ * Parses one line of an export.
+ *
+ * @throws GossipError INVALID_VALUE, with a message that reveals neither the key nor the value.
+ */
+export function parseLine(text: string): StoreLine {
+  const fields = fieldsOf(text);
+  const { format, version, end, keys } = fields;
+  if ("key" in fields) return entryOf(fields, text);
+  if (end === true && typeof keys === "number") return { type: "end", keys };
+  if (format !== FORMAT) throw invalid('it has no "key": write lines like {"key":"a","value":1}');
+  if (version === VERSION) return { type: "header" };
+  throw invalid(`the format's version is not ${VERSION}: import it with the release that wrote it`);
+}
+
+function fieldsOf(text: string): Readonly<Record<string, unknown>> {
+  let json: unknown;
+  try {
+    json = JSON.parse(text);
+  } catch (cause) {
+    const message = "it is not JSON, or was cut off: give one whole object on each line";
+    throw invalid(message, cause);
+  }
+  if (typeof json === "object" && json !== null && !Array.isArray(json))
+    return json as Record<string, unknown>;
+  throw invalid("it is not a JSON object: give one object on each line");
+}
+
+function entryOf(fields: Readonly<Record<string, unknown>>, text: string): EntryLine {
+  const { key, value, base64, expiresAt } = fields;
+  const other = Object.keys(fields).find((name) => !ENTRY_FIELDS.includes(name));
+  if (other !== undefined)
+    throw invalid(`the field "${other.slice(0, 40)}" is unknown: use ${ENTRY_FIELDS.join(", ")}`);
+  if (typeof key !== "string") throw invalid("the key is not text: put it in quotes");
+  checkKey(key);
+  if ((value === undefined) === (base64 === undefined))
+    throw invalid('it needs either "value" or "base64"');
+  const mayHaveLargeNumber = /[:,[]\s*-?\d(?:\d{15}|[\d.]*[eE])/.test(text);
+  if (mayHaveLargeNumber && changedNumberIn(text) !== undefined)
+    throw invalid("it has a number that is too large for JSON: put it in quotes");
+  const stored = base64 === undefined ? value : bytesOf(base64);
+  if (Buffer.byteLength(text) > MAX_VALUE_BYTES) checkSize(stored);
+  return { type: "entry", key, value: stored, expiresAt: expiryOf(expiresAt) };
+}
+
+function checkSize(value: unknown): void {
+  const bytes = isUint8Array(value) ? value.length : Buffer.byteLength(JSON.stringify(value));
+  if (bytes > MAX_VALUE_BYTES)
+    throw invalid(`the value has ${bytes} bytes, and a store takes ${MAX_VALUE_BYTES}: split it`);
+}
+
+function bytesOf(base64: unknown): Uint8Array {
+  // Validate by re-encoding, because Node silently skips invalid Base64 characters.
+  const bytes = Buffer.from(typeof base64 === "string" ? base64 : "", "base64");
+  if (bytes.toString("base64") === base64) return bytes;
+  throw invalid('"base64" is damaged: give standard Base64, with its padding');
+}
+
+function expiryOf(expiresAt: unknown): number | undefined {
+  if (expiresAt === undefined || expiresAt === null) return undefined;
+  if (typeof expiresAt === "number" && expiresAt >= MIN_EXPIRY && expiresAt <= MAX_EXPIRY)
+    return expiresAt;
+  throw invalid('"expiresAt" must be a number of milliseconds since 1970');
+}
+
+export function invalid(message: string, cause?: unknown): GossipError {
+  return new GossipError("INVALID_VALUE", message, { cause });
+}

@@ -1,0 +1,118 @@
+// Reads a whole store as lines, and writes such lines to a store.
+
+import { create } from "@bufbuild/protobuf";
+import type { Store } from "gossip";
+import { nextTurn, type Peer, thrownText } from "gossip/internal/peer.js";
+import {
+  ImportFailureSchema,
+  type ImportStoreResponse,
+  ImportStoreResponseSchema,
+} from "../../gen/gossip/admin/v1/admin_pb.js";
+import {
+  type EntryLine,
+  endLine,
+  entryLine,
+  headerLine,
+  invalid,
+  MAX_IMPORT_LINES,
+  parseLine,
+  type StoreLine,
+} from "./store-lines.js";
+import { watchLosses } from "./store-losses.js";
+
+const PAGE_KEYS = 256;
+const PIECE_BYTES = 1_048_576;
+
+/**
+ * Yields a store's keys in pages. Only the last page is short, and it may be empty. After the last page, it throws if
+ * the store lost keys during the scan.
+ */
+export async function* keyPages(
+  peer: Peer,
+  store: Store,
+  prefix: string,
+  signal: AbortSignal,
+  pageKeys = PAGE_KEYS,
+): AsyncGenerator<string[]> {
+  const checkLosses = await watchLosses(peer, store.name, signal);
+  let page: string[] = [];
+  for await (const key of store.keys({ prefix })) {
+    if (page.push(key) < pageKeys) continue;
+    yield page;
+    page = [];
+    // Yield to the event loop: local shards answer without I/O, so the scan would starve other callers.
+    await nextTurn();
+    signal.throwIfAborted();
+  }
+  yield page;
+  await checkLosses();
+}
+
+/** Yields an export in chunks of text. It reads further entries only after the previous chunk has been consumed. */
+export async function* exportStore(
+  peer: Peer,
+  store: Store,
+  prefix: string,
+  signal: AbortSignal,
+): AsyncGenerator<{ text: string; keys: number }> {
+  let keys = 0;
+  const lineOf = async (key: string): Promise<string> => {
+    const entry = await store.entry(key);
+    if (entry === undefined) return "";
+    keys += 1;
+    return entryLine(key, entry);
+  };
+  yield { text: headerLine(store.name), keys };
+  let readsAtOnce = 1;
+  for await (const page of keyPages(peer, store, prefix, signal)) {
+    while (page.length > 0) {
+      const lines = await Promise.all(page.splice(0, readsAtOnce).map(lineOf));
+      const text = lines.join("");
+      for (let at = 0; at < text.length; at += PIECE_BYTES)
+        yield { text: text.slice(at, at + PIECE_BYTES), keys };
+      readsAtOnce = nextReadsAtOnce(readsAtOnce, text.length / lines.length, PAGE_KEYS);
+    }
+  }
+  yield { text: endLine(keys), keys };
+}
+
+/** Returns the size of the next batch of reads. Large values are read a few at a time, to bound memory use. */
+export function nextReadsAtOnce(readsAtOnce: number, meanBytes: number, most: number): number {
+  return Math.min(2 * readsAtOnce, Math.ceil(PIECE_BYTES / meanBytes), most);
+}
+
+export async function importLines(
+  store: Store,
+  lines: readonly string[],
+  isOverwriting: boolean,
+): Promise<ImportStoreResponse> {
+  if (lines.length > MAX_IMPORT_LINES) {
+    const message = `there are ${lines.length} lines: send at most ${MAX_IMPORT_LINES} in one call`;
+    throw invalid(message);
+  }
+  const response = create(ImportStoreResponseSchema);
+  const ifVersion = isOverwriting ? undefined : 0;
+  const write = async ({ key, value, expiresAt = Infinity }: EntryLine): Promise<void> => {
+    const ttlMs = expiresAt - Date.now();
+    if (ttlMs <= 0) response.expired += 1;
+    else if (await store.set(key, value, { ttlMs, ifVersion })) response.imported += 1;
+    else response.existing += 1;
+  };
+  const writes = lines.map(parseAt).map((line) => line.type === "entry" && write(line));
+  for (const [index, result] of (await Promise.allSettled(writes)).entries()) {
+    if (result.status === "rejected")
+      response.failure ??= create(ImportFailureSchema, {
+        index,
+        message: thrownText(result.reason),
+      });
+  }
+  return response;
+}
+
+function parseAt(text: string, index: number): StoreLine {
+  try {
+    return parseLine(text);
+  } catch (cause) {
+    throw invalid(`lines[${index}]: ${thrownText(cause)}`, cause);
+  }
+}

@@ -1,0 +1,45 @@
+// Keeps a stream open: reopens it from the last cursor when it breaks, with exponential backoff
+// while the agent does not answer.
+
+import { RETRY_MAX_MS, RETRY_MIN_MS } from "../common/limits.js";
+
+/** An answer of a stream that can be resumed. */
+export interface Resumable {
+  readonly cursor: string;
+}
+
+/** A stream to follow, with its callbacks. */
+export interface Following<T extends Resumable> {
+  /** The position to resume from: empty at first, and updated by each answer. */
+  cursor: string;
+  /** Opens the stream; an empty cursor means from the start. */
+  open(cursor: string, signal: AbortSignal): AsyncIterable<T>;
+  onAnswer(answer: T): void;
+  /** Called each time the stream fails, before the retry delay. */
+  onBreak(error: unknown): void;
+  /** Waits before the stream is opened again. */
+  pause(forMs: number, signal: AbortSignal): Promise<void>;
+}
+
+/** Follows the stream until `signal` aborts. A later call resumes from the cursor. */
+export async function follow<T extends Resumable>(
+  following: Following<T>,
+  signal: AbortSignal,
+): Promise<void> {
+  let pauseMs = RETRY_MIN_MS;
+  while (!signal.aborted) {
+    try {
+      for await (const answer of following.open(following.cursor, signal)) {
+        if (signal.aborted) return;
+        following.cursor = answer.cursor;
+        pauseMs = RETRY_MIN_MS;
+        following.onAnswer(answer);
+      }
+    } catch (error) {
+      if (!signal.aborted) following.onBreak(error);
+    }
+    if (signal.aborted) return;
+    await following.pause(pauseMs, signal);
+    pauseMs = Math.min(pauseMs * 2, RETRY_MAX_MS);
+  }
+}

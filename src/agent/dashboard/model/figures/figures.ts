@@ -1,0 +1,119 @@
+// The agent's figures over time, and the values and counter rates that the charts draw.
+
+import { signal } from "@preact/signals";
+import {
+  FIGURES_BREAK_MS,
+  FIGURES_FINE_MS,
+  FIGURES_KEPT_MS,
+  FIGURES_STEP_MS,
+} from "../common/limits.js";
+
+/** The figures read at one time. A sample may lack some figures. */
+export interface Sample {
+  readonly atMs: number;
+  readonly figures: Readonly<Record<string, number>>;
+}
+
+/** A point of a line: null breaks the line, and undefined lets it continue across a missing value. */
+export type LineValue = number | null | undefined;
+
+/** The latest samples, oldest first. */
+export const samples = signal<readonly Sample[]>([]);
+
+/** Adds the samples of one response. */
+export function takeFigures(told: readonly Sample[]): void {
+  samples.value = mergeSamples(samples.peek(), told);
+}
+
+/**
+ * Merges the new samples `told` into `known`, replacing all known samples from the first new sample on. Drops samples
+ * that are too old.
+ */
+export function mergeSamples(known: readonly Sample[], told: readonly Sample[]): readonly Sample[] {
+  const [first, last] = [told[0], told.at(-1)];
+  if (first === undefined || last === undefined) return known;
+  const before = known.filter(({ atMs }) => atMs < first.atMs);
+  return [...before, ...told].filter(({ atMs }) => atMs >= last.atMs - FIGURES_KEPT_MS);
+}
+
+/** Marks a gap in which the agent took no samples: it was down, or its machine slept. */
+const NOTHING: Sample["figures"] = {};
+
+/** The samples of the latest `spanMs`, with a break at each gap. */
+export function spanOf(all: readonly Sample[], spanMs: number): readonly Sample[] {
+  const endMs = all.at(-1)?.atMs ?? 0;
+  const wanted = all.filter(({ atMs }) => atMs >= endMs - spanMs);
+  const isLong = endMs - (wanted[0]?.atMs ?? endMs) > FIGURES_FINE_MS;
+  const within = isLong ? inSteps(wanted) : wanted;
+  return within.flatMap((sample, index) => {
+    const pauseMs = sample.atMs - (within[index - 1]?.atMs ?? sample.atMs);
+    if (pauseMs <= FIGURES_BREAK_MS) return sample;
+    return [{ atMs: sample.atMs - pauseMs / 2, figures: NOTHING }, sample];
+  });
+}
+
+/**
+ * Keeps one sample per step, the one with the most figures. Otherwise the latest minutes would be
+ * drawn more finely than earlier ones, and the line would seem to become noisy.
+ */
+function inSteps(all: readonly Sample[]): readonly Sample[] {
+  const steps = new Map<number, Sample>();
+  for (const sample of all) {
+    const step = Math.floor(sample.atMs / FIGURES_STEP_MS);
+    const known = steps.get(step);
+    if (known === undefined || sizeOf(sample) > sizeOf(known)) steps.set(step, sample);
+  }
+  return [...steps.values()];
+}
+
+function sizeOf({ figures }: Sample): number {
+  return Object.keys(figures).length;
+}
+
+/** The figure at each sample. */
+export function values(of: readonly Sample[], name: string): LineValue[] {
+  return of.map(({ figures }) => (figures === NOTHING ? null : figures[name]));
+}
+
+/** A counter's rate per second. */
+export function rates(of: readonly Sample[], name: string): LineValue[] {
+  return between(of, name, (before, after) => {
+    const seconds = (after.atMs - before.atMs) / 1_000;
+    return seconds <= 0 ? undefined : rise(before, after, name) / seconds;
+  });
+}
+
+/** The increase of `sum` per increase of `count`, such as milliseconds per answer. */
+export function means(of: readonly Sample[], sum: string, count: string): LineValue[] {
+  return between(of, count, (before, after) => {
+    const events = rise(before, after, count);
+    return events === 0 ? undefined : rise(before, after, sum) / events;
+  });
+}
+
+/**
+ * Applies `measure` to consecutive samples that have the counter. A counter that fell means that
+ * the agent restarted, so the line breaks there.
+ */
+function between(
+  of: readonly Sample[],
+  counter: string,
+  measure: (before: Sample, after: Sample) => LineValue,
+): LineValue[] {
+  let before: Sample | undefined;
+  return of.map((sample) => {
+    if (sample.figures === NOTHING) {
+      before = undefined;
+      return null;
+    }
+    if (sample.figures[counter] === undefined) return undefined;
+    const value =
+      before === undefined || rise(before, sample, counter) < 0 ? null : measure(before, sample);
+    before = sample;
+    return value;
+  });
+}
+
+function rise(from: Sample, to: Sample, name: string): number {
+  return (to.figures[name] ?? 0) - (from.figures[name] ?? 0);
+}

@@ -1,0 +1,106 @@
+// The fields of a member, which the list uses for columns, sorting, filters and groups. Each
+// metadata key is a field too.
+
+import type { MemberView } from "../members/member-view.js";
+import { PHASE_NAMES, PHASES, STATUS_NAMES, STATUSES } from "../members/status.js";
+
+/** The field name of a metadata key. The prefix keeps keys from colliding with the built-in fields. */
+export type KeyField = `meta.${string}`;
+
+/** A field that can be a column beside the member's name. */
+export type ColumnField =
+  | "status"
+  | "phase"
+  | "metadata"
+  | "roundTrip"
+  | "known"
+  | "changed"
+  | KeyField;
+
+/** A field with few enough values to offer them as filters. */
+export type ChoiceField = "status" | "phase" | KeyField;
+
+/** The built-in columns, in display order. */
+export const COMMON_COLUMNS = [
+  "status",
+  "phase",
+  "metadata",
+  "roundTrip",
+  "known",
+  "changed",
+] as const satisfies readonly ColumnField[];
+
+/** The default columns; narrow windows omit some of them. */
+export const USUAL_COLUMNS: readonly ColumnField[] = [
+  "status",
+  "metadata",
+  "roundTrip",
+  "known",
+  "changed",
+];
+
+const PREFIX = "meta.";
+
+const COMMON_NAMES: Readonly<Record<(typeof COMMON_COLUMNS)[number], string>> = {
+  status: "Status",
+  phase: "Phase",
+  metadata: "Metadata",
+  roundTrip: "Round trip",
+  known: "Known for",
+  changed: "Changed",
+};
+
+/** The display names of statuses and phases. */
+const WORDS: ReadonlyMap<string, string> = new Map(
+  Object.entries({ ...STATUS_NAMES, ...PHASE_NAMES }),
+);
+
+/** The field of a metadata key. */
+export function keyField(key: string): KeyField {
+  return `${PREFIX}${key}`;
+}
+
+/** The metadata key of a field. */
+export function keyOf(field: KeyField): string {
+  return field.slice(PREFIX.length);
+}
+
+/** Whether the text names the field of a metadata key. */
+export function isKeyField(text: string): text is KeyField {
+  return text.startsWith(PREFIX) && text.length > PREFIX.length;
+}
+
+/** Whether the text names a column. */
+export function isColumnField(text: string): text is ColumnField {
+  return isKeyField(text) || COMMON_COLUMNS.some((column) => column === text);
+}
+
+/** Whether the text names a field that can be filtered by value. */
+export function isChoiceField(text: string): text is ChoiceField {
+  return text === "status" || text === "phase" || isKeyField(text);
+}
+
+/** The heading of a column. */
+export function fieldName(field: ColumnField): string {
+  return isKeyField(field) ? keyOf(field) : COMMON_NAMES[field];
+}
+
+/** A member's value of a field; empty if it has none. */
+export function valueIn(member: MemberView, field: ChoiceField): string {
+  if (field === "status") return member.status;
+  if (field === "phase") return member.phase ?? "";
+  const key = keyOf(field);
+  return member.metadata.find((entry) => entry.key === key)?.value ?? "";
+}
+
+/** The values that are always offered, even if no member has them. */
+export function fixedValues(field: ChoiceField): readonly string[] {
+  if (field === "status") return STATUSES;
+  return field === "phase" ? PHASES : [];
+}
+
+/** The display name of a value. */
+export function valueName(field: ChoiceField, value: string): string {
+  if (value === "") return "none";
+  return isKeyField(field) ? value : (WORDS.get(value) ?? value);
+}

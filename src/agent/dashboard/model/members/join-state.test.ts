@@ -1,0 +1,50 @@
+import { create } from "@bufbuild/protobuf";
+import { timestampFromMs } from "@bufbuild/protobuf/wkt";
+import { describe, expect, test } from "vitest";
+import {
+  GetHealthResponseSchema,
+  SeedAttemptSchema,
+} from "../../../gen/gossip/admin/v1/admin_pb.js";
+import { joinStateOf, nextTryWords, seedWords } from "./join-state.js";
+
+interface Said {
+  readonly joined?: boolean;
+  readonly counts?: { live?: number; suspected?: number; failed?: number };
+}
+
+function health(of: Said) {
+  return create(GetHealthResponseSchema, { joined: true, counts: { live: 3 }, ...of });
+}
+
+describe("the join state of an agent", () => {
+  test.each([
+    [{}, "among-others"],
+    [{ counts: { live: 1, suspected: 1 } }, "among-others"],
+    [{ counts: { live: 1 } }, "first"],
+    [{ counts: { live: 1, failed: 2 } }, "last"],
+    [{ joined: false, counts: { live: 1 } }, "not-joined"],
+  ])("for the health %o is %s", (of, type) => {
+    expect(joinStateOf(health(of))).toBe(type);
+  });
+});
+
+test("describes the outcome of a seed's latest attempt, and when it is retried", () => {
+  const endedAt = timestampFromMs(10_000);
+  const nextBy = timestampFromMs(15_000);
+  const first = create(SeedAttemptSchema, { seed: "a:1" });
+  const silent = create(SeedAttemptSchema, {
+    seed: "a:1",
+    endedAt,
+    nextBy,
+    reason: "a:1: connect ECONNREFUSED",
+  });
+  const answering = create(SeedAttemptSchema, { endedAt, answered: true });
+  expect([first, silent, answering].map(seedWords)).toEqual([
+    "is being tried",
+    "did not answer: nothing listens there",
+    "answered",
+  ]);
+  expect(nextTryWords(silent, 11_200)).toBe("tried again within 4 s");
+  expect(nextTryWords(silent, 15_000)).toBe("being tried again");
+  expect(nextTryWords(answering, 11_200)).toBeUndefined();
+});

@@ -1,0 +1,261 @@
+// Processes the message runs and heads of retained logs that neighbours send, and prunes links that deliver only
+// duplicates.
+
+import { type Batch, batchOf, compacted } from "../model/message-batch.js";
+import type { LogBase, LogId, Retention, TopicHead, TopicRun } from "../model/topic-frames.js";
+import {
+  ANSWER_TIMEOUT_MS,
+  BUSY_MS,
+  GRAFT_DELAY_MS,
+  HEAD_KEPT_MS,
+  MAX_LEAD,
+  OWN_GENERATION_SLACK_MS,
+  RUN_BYTES,
+} from "../model/topic-timing.js";
+import { knowsBatches } from "../model/topics-context.js";
+import type { HeldLog } from "../state/log-table.js";
+import type { PartsContext } from "../state/parts-context.js";
+import type { LogUpdate, TopicLog } from "../state/topic-log.js";
+import { bytesOf, lastIn } from "../state/topic-runs.js";
+import type { LogProgress, TopicLink } from "./topic-links.js";
+import { TopicRepair } from "./topic-repair.js";
+
+export interface IntakeContext extends PartsContext {
+  /** Delivers messages, or notices of lost messages, to this peer's subscribers. */
+  deliver(id: LogId, updates: readonly LogUpdate[], now: number): void;
+  /** Called when a neighbour has a log under our address, with messages up to sequence number `last`. */
+  onOwnLogSeen(id: LogId, last: number): void;
+}
+
+type OnGrown = (held: HeldLog, before: number, now: number) => void;
+
+/** The receiving side of the broadcast of retained logs. */
+export class TopicIntake {
+  readonly repair: TopicRepair;
+  readonly #context: IntakeContext;
+  readonly #links: ReadonlyMap<number, TopicLink>;
+  readonly #onGrown: OnGrown;
+
+  constructor(context: IntakeContext, links: ReadonlyMap<number, TopicLink>, onGrown: OnGrown) {
+    this.#context = context;
+    this.#links = links;
+    this.#onGrown = onGrown;
+    this.repair = new TopicRepair({
+      links,
+      membership: context.membership,
+      send: context.send,
+      lose: (held, end, lostAtMs, now) => {
+        const { head, byteLength } = held.log;
+        this.#onChanged(held, { head, byteLength }, held.log.loseBefore(end, lostAtMs), now);
+      },
+    });
+  }
+
+  onLinkClosed(link: TopicLink, now: number): void {
+    this.repair.onLinkClosed(link, now);
+    for (const publisher of this.#context.table.publishers()) {
+      if (publisher.parent !== link.id) continue;
+      publisher.parent = undefined;
+      publisher.burstAtMs = Number.NEGATIVE_INFINITY;
+      const { latest } = publisher;
+      if (latest === undefined || now - latest.activeAtMs >= BUSY_MS) continue;
+      // Request a new parent, unless the log's messages are being sent over all links anyway as spare copies.
+      if (latest.spareHead < latest.log.head) this.repair.graft(latest);
+    }
+  }
+
+  onHead(link: TopicLink, head: TopicHead, isUrgent: boolean, now: number): void {
+    const { table, isRead, deliver } = this.#context;
+    const isEmpty = head.base > head.head;
+    // Do not recreate an expired log. Release 070bc21 never forgets a live publisher's head, and announces it again on
+    // each new link.
+    const isExpired = isEmpty && head.lostAgeMs > HEAD_KEPT_MS && !isRead(head.topic);
+    if (!this.#isCredible(link, head, head.head, now)) return;
+    const held = isExpired ? table.find(head) : table.take(head, now);
+    if (held === undefined) {
+      const publishedAtMs = isEmpty ? now - head.lostAgeMs : now;
+      return deliver(
+        head,
+        [{ first: 1, count: head.head, publishedAtMs, bornAtMs: now - head.bornAgeMs }],
+        now,
+      );
+    }
+    if (held.isOwn) return;
+    const { log, publisher } = held;
+    if (head.base > 1) log.bornAtMs ??= now - head.bornAgeMs;
+    if (head.head <= log.head) return recordPositionNotAhead(link, held, head.head);
+    const progress = recordPositionAhead(link, held, head, head.head, now);
+    if (isEmpty && this.repair.askedAtMs(held, link) !== undefined) {
+      this.repair.onAnswer(held, progress, false, now);
+    }
+    const isComing =
+      !isUrgent || (publisher.parent !== undefined && publisher.parent !== link.id && !isEmpty);
+    this.repair.begin(held, isComing ? GRAFT_DELAY_MS : 0, now);
+  }
+
+  onRuns(link: TopicLink, runs: readonly TopicRun[], now: number): void {
+    const isBurst = runs.reduce((sum, run) => sum + bytesOf(run), 0) > RUN_BYTES / 8;
+    const pruned = runs.filter((run) => this.#onRun(link, run, isBurst, now));
+    if (pruned.length > 0) this.#context.send(link.id, { type: "topic-prune", logs: pruned });
+  }
+
+  /** Stores a run. Returns true if the link should be pruned. */
+  #onRun(link: TopicLink, run: TopicRun, isBurst: boolean, now: number): boolean {
+    const { table, deliver } = this.#context;
+    const last = lastIn(run);
+    if (!this.#isCredible(link, run, last, now)) return false;
+    const held = table.take(run, now);
+    // Even if the table has no space for the log, deliver its messages to local subscribers.
+    if (held === undefined) deliver(idOf(run), this.#batchesAfter(0, run, now), now);
+    if (held === undefined || held.isOwn) return false;
+    const { log, publisher } = held;
+    held.copies += last - run.first + 1;
+    const askedAtMs = this.repair.askedAtMs(held, link);
+    // For an answer, count the log's age from the time of our request. The answer was sent after that, so its network
+    // delay cannot make the log look younger.
+    if (run.base > 1) log.bornAtMs ??= (askedAtMs ?? now) - run.bornAgeMs;
+    log.retention = this.#retentionOf(held, link, run.retention);
+    const isNew = last > log.head;
+    const isFromOrigin = link.address === run.origin;
+    if (isNew) this.#add(link, held, run, askedAtMs !== undefined, now);
+    else recordPositionNotAhead(link, held, last);
+    if (!isNew && isFromOrigin) this.repair.onRepeated(held, link, last, now);
+    const branch = link.branchOf(held);
+    // A publisher pushes everything to its neighbours. So during its burst, a relay that delivers first does not become
+    // the parent: that would only double the traffic.
+    const isFirst = isNew && !this.#isFedByOrigin(held, now);
+    const isParent =
+      isFromOrigin || (isFirst && log.head >= last && branch.prunedAtMs === undefined);
+    if (isParent) publisher.parent = link.id;
+    if (isParent && isBurst) publisher.burstAtMs = now;
+    if (isFirst || run.isSpare || askedAtMs !== undefined) return false;
+    return publisher.parent !== undefined && publisher.parent !== link.id && prune(link, held, now);
+  }
+
+  #isFedByOrigin({ id, publisher }: HeldLog, now: number): boolean {
+    const parent = publisher.parent === undefined ? undefined : this.#links.get(publisher.parent);
+    return parent?.address === id.origin && now - publisher.burstAtMs < ANSWER_TIMEOUT_MS;
+  }
+
+  #add(link: TopicLink, held: HeldLog, run: TopicRun, isAnswer: boolean, now: number): void {
+    const { log } = held;
+    const { head, byteLength } = log;
+    const last = lastIn(run);
+    const progress = recordPositionAhead(link, held, run, last, now);
+    // If the log is new to us, treat the messages that the neighbour has already dropped as lost.
+    const updates =
+      log.isFresh && run.first === run.base ? log.loseBefore(run.first, progress.lostAtMs) : [];
+    for (const batch of this.#batchesAfter(log.head, run, now)) {
+      if (batch.first + batch.count > log.head + 1) updates.push(...log.add(batch));
+    }
+    if (isAnswer) this.repair.onAnswer(held, progress, log.head > head, now);
+    this.#onChanged(held, { head, byteLength }, updates, now);
+    if (log.head < last) this.repair.begin(held, log.isFresh ? 0 : GRAFT_DELAY_MS, now);
+    else this.repair.onProgress(held);
+  }
+
+  #onChanged(
+    held: HeldLog,
+    before: Pick<TopicLog, "head" | "byteLength">,
+    updates: readonly LogUpdate[],
+    now: number,
+  ): void {
+    this.#context.table.onChanged(held, before.byteLength, now);
+    if (held.log.head > before.head) this.#onGrown(held, before.head, now);
+    this.#context.deliver(held.id, updates, now);
+  }
+
+  /** Returns the run's batches that contain messages after sequence number `head`. */
+  #batchesAfter(head: number, run: TopicRun, now: number): Batch[] {
+    const batches: Batch[] = [];
+    const isStripping = !run.isPacked && this.#sendsHeaders(run);
+    let first = run.first;
+    for (const { entries, ageMs } of run.batches) {
+      if (first + entries.count > head + 1) {
+        const isStripped = isStripping || entries.isStripped;
+        batches.push(compacted(batchOf({ ...entries, isStripped }, first, now - ageMs, now)));
+      }
+      first += entries.count;
+    }
+    return batches;
+  }
+
+  /** Whether the log's publisher supports headers, and so marks messages that have them with an odd clock value. */
+  #sendsHeaders({ origin, generation }: LogId): boolean {
+    const { capabilitiesOf, generationOf } = this.#context.membership;
+    return knowsBatches(capabilitiesOf(origin)) && generationOf(origin) <= generation;
+  }
+
+  /**
+   * Chooses a log's retention from the value that a neighbour sent. Only the publisher can lower it, or any other peer
+   * could make us drop the publisher's messages.
+   */
+  #retentionOf({ id, log, publisher }: HeldLog, link: TopicLink, told: Retention): Retention {
+    const floor = log.isFresh || link.address === id.origin ? told : log.retention;
+    const messages = Math.max(told.messages, floor.messages);
+    const bytes = Math.min(
+      Math.max(told.bytes, floor.bytes),
+      this.#context.limits.maxRetainedBytes,
+    );
+    const forMs = Math.max(told.forMs, floor.forMs);
+    // Reuse the existing object if possible, since most of a publisher's logs have the same retention.
+    const usual = publisher.latest?.log.retention ?? log.retention;
+    const isUsual = usual.messages === messages && usual.bytes === bytes && usual.forMs === forMs;
+    return isUsual ? usual : { messages, bytes, forMs };
+  }
+
+  /** Whether a neighbour's claim that the log has messages up to `last` is plausible. */
+  #isCredible(link: TopicLink, id: LogId, last: number, now: number): boolean {
+    const { membership, table, reject, latestGeneration, onOwnLogSeen } = this.#context;
+    const { address } = membership;
+    // Be stricter about a log under our own address: we will continue with a higher generation, which other peers must
+    // still accept.
+    const slackMs = id.origin === address ? OWN_GENERATION_SLACK_MS : 0;
+    if (id.generation > latestGeneration(id.origin, now) - slackMs) {
+      reject("generation-out-of-range", id.origin);
+      return false;
+    }
+    if (id.origin === address) onOwnLogSeen(id, last);
+    if (last <= MAX_LEAD || link.address === id.origin) return true;
+    // Reject a relayed sequence number far beyond our head. If it were forged, all genuine later messages would be
+    // dropped as duplicates.
+    const head = table.find(id)?.log.head ?? 0;
+    if (head === 0 || last <= head + MAX_LEAD) return true;
+    reject("sequence-out-of-range", id.origin);
+    return false;
+  }
+}
+
+/** Marks a link as pruned. Returns false if it was pruned recently, in which case no further prune frame is needed. */
+function prune(link: TopicLink, held: HeldLog, now: number): boolean {
+  const branch = link.branchOf(held);
+  // Release 070bc21 has a tree for each log, so each needs its own prune.
+  if (link.takesBatches && now - (branch.prunedAtMs ?? -Infinity) < ANSWER_TIMEOUT_MS) return false;
+  branch.prunedAtMs = now;
+  return true;
+}
+
+function idOf({ topic, origin, generation }: LogId): LogId {
+  return { topic, origin, generation };
+}
+
+/** Records that a neighbour has the log up to `has`, which is at or below our head. */
+function recordPositionNotAhead(link: TopicLink, held: HeldLog, has: number): void {
+  const progress = link.logs.get(held);
+  if (progress !== undefined) progress.has = Math.max(progress.has, has);
+}
+
+/** Records that a neighbour has the log up to `has`, which is beyond our head. */
+function recordPositionAhead(
+  link: TopicLink,
+  held: HeldLog,
+  { base, lostAgeMs }: LogBase,
+  has: number,
+  now: number,
+): LogProgress {
+  const progress = link.progressOf(held, has);
+  progress.has = Math.max(progress.has, has);
+  progress.base = base;
+  progress.lostAtMs = base === 1 ? undefined : now - lostAgeMs;
+  return progress;
+}

@@ -1,0 +1,113 @@
+// The topic state for one neighbour: which publishers' messages it wants pushed, and its position in each log in which
+// it differs from us.
+
+import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
+import {
+  HASHES_PER_SECOND,
+  PUSH_TOKENS_BURST,
+  PUSH_TOKENS_PER_SECOND,
+} from "../model/topic-timing.js";
+import type { HeldLog, Publisher } from "../state/log-table.js";
+
+/** A link's role in the broadcast tree of one publisher. */
+export interface Branch {
+  /**
+   * An `eager` link is sent the messages, and a `lazy` link only announcements. A link is `untried` until we know
+   * whether the neighbour gets the messages sooner from another peer.
+   */
+  mode: "untried" | "eager" | "lazy";
+  /** When an unrequested message was first pushed or announced on this link. */
+  triedAtMs: number | undefined;
+  /** When we asked the neighbour to stop pushing this publisher's messages. Undefined while we want them. */
+  prunedAtMs: number | undefined;
+}
+
+/** A neighbour's position in a log. It is kept only while it differs from ours. */
+export interface LogProgress {
+  /** The highest sequence number that the neighbour has, or that we have sent to it. */
+  has: number;
+  /** The lowest sequence number that the neighbour can supply. */
+  base: number;
+  /** When the latest message below `base` was published, if the neighbour reported that. */
+  lostAtMs: number | undefined;
+  /** The neighbour has requested the messages up to this sequence number. */
+  askedTo: number;
+  /**
+   * The first sequence number offered to a neighbour that had nothing of the log. Earlier messages are not retained,
+   * and the neighbour does not need them.
+   */
+  givenFrom: number;
+  /** The number of our requests that the neighbour did not answer in time. */
+  unanswered: number;
+}
+
+export class TopicLink {
+  readonly id: number;
+  readonly address: string;
+  /** When the link was established. */
+  readonly sinceMs: number;
+  /** Whether the neighbour supports batches. Release 070bc21 does not. */
+  readonly takesBatches: boolean;
+  readonly logs = new Map<HeldLog, LogProgress>();
+  /** Logs with messages that the neighbour may lack. */
+  readonly toPush = new Set<HeldLog>();
+  readonly toAnnounce = new Set<HeldLog>();
+  /** The logs whose heads are still to be sent in the initial exchange. They are taken from the end of the array. */
+  toList: HeldLog[] = [];
+  readonly pushTokens: RateLimit;
+  nextPushAtMs = 0;
+  announceAtMs = Number.POSITIVE_INFINITY;
+  /** When the neighbour last delivered messages that we had requested. */
+  answeredAtMs = Number.NEGATIVE_INFINITY;
+  /** Whether the initial exchange, which sends the heads of all our logs, has been started on this link. */
+  hasOurHeads = false;
+  readonly #branches = new WeakMap<Publisher, Branch>();
+  #hashes: RateLimit | undefined;
+
+  constructor(id: number, address: string, sinceMs: number, takesBatches: boolean) {
+    this.id = id;
+    this.address = address;
+    this.sinceMs = sinceMs;
+    this.takesBatches = takesBatches;
+    this.pushTokens = new RateLimit(PUSH_TOKENS_PER_SECOND, sinceMs, PUSH_TOKENS_BURST);
+  }
+
+  branchOf({ publisher }: HeldLog): Branch {
+    let branch = this.#branches.get(publisher);
+    if (branch === undefined) {
+      branch = { mode: "untried", triedAtMs: undefined, prunedAtMs: undefined };
+      this.#branches.set(publisher, branch);
+    }
+    return branch;
+  }
+
+  /** Returns the neighbour's position in a log. If none is recorded, creates one at sequence number `has`. */
+  progressOf(held: HeldLog, has: number): LogProgress {
+    let progress = this.logs.get(held);
+    if (progress === undefined) {
+      progress = { has, base: 1, lostAtMs: undefined, askedTo: 0, givenFrom: 1, unanswered: 0 };
+      this.logs.set(held, progress);
+    }
+    return progress;
+  }
+
+  /** Drops the neighbour's position unless it is ahead of ours. */
+  settle(held: HeldLog): void {
+    if ((this.logs.get(held)?.has ?? 0) <= held.log.head) this.logs.delete(held);
+  }
+
+  /**
+   * Rate-limits the neighbour's hash frames, because comparing a hash costs a pass over all logs. Returns false above
+   * the limit.
+   */
+  takeHash(now: number): boolean {
+    this.#hashes ??= new RateLimit(HASHES_PER_SECOND, now);
+    return this.#hashes.take(now);
+  }
+
+  forget(held: HeldLog): void {
+    this.logs.delete(held);
+    this.toPush.delete(held);
+    this.toAnnounce.delete(held);
+  }
+}

@@ -1,0 +1,85 @@
+// Topic messages go to the neighbours that support topics, and to members that consider us their neighbour.
+
+import { expect, it } from "vitest";
+import { LoneMessagesCore, OTHER, runOf } from "../../../../test/support/lone-messages-core.js";
+import { DEFAULT_RETENTION } from "../state/topic-log.js";
+
+const VALUE = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
+
+/** Publishes a message, and returns the IDs of the links on which the peer then sends frames. */
+function linksUsed(lone: LoneMessagesCore): number[] {
+  lone.publish("t", VALUE, DEFAULT_RETENTION);
+  const used = lone.wait(100).flatMap((effect) => (effect.type === "send" ? [effect.linkId] : []));
+  return [...new Set(used)];
+}
+
+it("a peer sends messages only to neighbours that support topics", () => {
+  const lone = new LoneMessagesCore();
+  lone.link(1, OTHER, 3);
+  lone.link(2, "10.0.0.3:7946", 3);
+  expect(linksUsed(lone)).toEqual([1]);
+  const older = new LoneMessagesCore();
+  older.link(1, OTHER, 1);
+  expect(linksUsed(older)).toEqual([]);
+});
+
+it("a peer temporarily uses the link of a member that considers it a neighbour", () => {
+  const lone = new LoneMessagesCore();
+  lone.statuses.set("10.0.0.3:7946", "live");
+  lone.link(2, "10.0.0.3:7946");
+  lone.hear({ type: "topic-messages", runs: [runOf()] }, 2);
+  expect(linksUsed(lone)).toEqual([2]);
+  lone.wait(20_000);
+  lone.neighbours = new Set([OTHER]);
+  lone.core.topics.update(lone.now);
+  expect(linksUsed(lone)).toEqual([]);
+});
+
+it("a peer uses the newest link to a neighbour, and falls back to the older link when the newest closes", () => {
+  const lone = new LoneMessagesCore();
+  lone.link(1, OTHER, 3);
+  lone.link(2, OTHER, 3);
+  expect(linksUsed(lone)).toEqual([2]);
+  lone.core.onLinkOver(2, lone.now);
+  lone.core.topics.update(lone.now);
+  expect(new Set(linksUsed(lone))).toEqual(new Set([1]));
+});
+
+it("a peer sends the hash of its logs on a new link", () => {
+  const lone = new LoneMessagesCore();
+  expect(linksUsed(lone)).toEqual([]);
+  expect(lone.link()).toMatchObject([{ message: { type: "topics-hash" } }]);
+});
+
+it("a peer accepts only a few self-declared neighbours, and only if they are members", () => {
+  const lone = new LoneMessagesCore();
+  lone.link(1, "10.0.9.9:7946");
+  lone.hear({ type: "topic-messages", runs: [runOf()] }, 1);
+  expect(linksUsed(lone)).toEqual([]);
+  for (let index = 2; index < 100; index += 1) {
+    const address = `10.0.1.${index}:7946`;
+    lone.statuses.set(address, "live");
+    lone.link(index, address);
+    lone.hear({ type: "topic-prune", logs: [] }, index);
+  }
+  expect(new Set(linksUsed(lone)).size).toBe(16);
+});
+
+it("a peer whose neighbour does not support topics opens a link to a member that does, but only after its first publish", () => {
+  const lone = new LoneMessagesCore();
+  lone.liveMembers.set("10.0.0.3:7946", { generation: 1, capabilities: 0 });
+  lone.neighbours = new Set(["10.0.0.3:7946"]);
+  expect(lone.wait(100)).toEqual([]);
+  lone.publish("t", VALUE, DEFAULT_RETENTION);
+  expect(lone.wait(100)).toContainEqual({ type: "use-link", address: OTHER, isAwaited: false });
+});
+
+it("a peer does not resynchronise with a neighbour when an unused link to it ends", () => {
+  const lone = new LoneMessagesCore();
+  lone.link(1);
+  lone.link(2);
+  linksUsed(lone);
+  lone.core.onLinkOver(1, lone.now);
+  lone.core.topics.update(lone.now);
+  expect(lone.core.effects(lone.now)).toEqual([]);
+});

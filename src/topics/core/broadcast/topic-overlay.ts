@@ -1,0 +1,111 @@
+// Selects the links that carry retained topics: one to each overlay neighbour. No link is used before the first
+// publish, so a cluster that does not use topics has no overhead from them.
+
+import { CAPABILITIES } from "../../../base/core/capabilities.js";
+import type { ReadyLink } from "../../../membership/core/links/link-details.js";
+import { CapableMembers } from "../../../mesh/core/capable-members.js";
+import type { ServiceContext } from "../../../mesh/core/service.js";
+import type { SpreadFrame } from "../model/topic-frames.js";
+import { GUEST_MS } from "../model/topic-timing.js";
+import type { TopicSpread } from "./topic-spread.js";
+
+/**
+ * The limit on guests: members that treat us as their neighbour although they are not ours. Each guest receives
+ * everything that is published.
+ */
+const MAX_GUESTS = 16;
+
+/** Decides which links carry a peer's topics, and reports changes to `TopicSpread`. */
+export class TopicOverlay {
+  readonly #context: ServiceContext;
+  readonly #spread: TopicSpread;
+  /** The links to peers that support topics, and when each became ready. */
+  readonly #ready = new Map<number, ReadyLink & { readonly sinceMs: number }>();
+  /** The links in use, by address. */
+  readonly #used = new Map<string, number>();
+  /** Members that treat us as their neighbour although they are not ours, and the time until which we serve each. */
+  readonly #guests = new Map<string, number>();
+  readonly #members: CapableMembers;
+  #neighbours: ReadonlySet<string> | undefined;
+  #isActive = false;
+
+  constructor(context: ServiceContext, spread: TopicSpread) {
+    this.#context = context;
+    this.#spread = spread;
+    this.#members = new CapableMembers(context, CAPABILITIES.topics);
+  }
+
+  neighbours(now: number): ReadonlySet<string> {
+    this.#members.update(now);
+    return this.#members.neighbours;
+  }
+
+  onLinkReady(link: ReadyLink, now: number): void {
+    this.#ready.set(link.linkId, { ...link, sinceMs: now });
+    this.#neighbours = undefined;
+  }
+
+  onLinkOver(linkId: number, now: number): void {
+    const address = this.#ready.get(linkId)?.address;
+    this.#ready.delete(linkId);
+    if (address !== undefined) this.#guests.delete(address);
+    if (address === undefined || this.#used.get(address) !== linkId) return;
+    this.#close(address, linkId, now);
+    this.#neighbours = undefined;
+  }
+
+  onFrame(linkId: number, frame: SpreadFrame, now: number): void {
+    const address = this.#ready.get(linkId)?.address;
+    if (address === undefined) return;
+    this.#isActive = true;
+    const isNewGuest = !this.#used.has(address) && !this.#guests.has(address);
+    const isWelcome =
+      this.#guests.size < MAX_GUESTS && this.#context.membership.statusOf(address) === "live";
+    if (isNewGuest && isWelcome) {
+      this.#guests.set(address, now + GUEST_MS);
+      this.#neighbours = undefined;
+    }
+    this.update(now);
+    // Handle the frame as if it had arrived on the link that we use. If there are two links to a member, each side may
+    // have chosen a different one.
+    const used = this.#used.get(address);
+    if (used !== undefined) this.#spread.onFrame(used, frame, now);
+  }
+
+  /** Starts using links. Called before this peer publishes. */
+  activate(now: number): void {
+    if (this.#isActive) return;
+    this.#isActive = true;
+    this.update(now);
+  }
+
+  /** Call when members may have changed. */
+  update(now: number): void {
+    if (!this.#isActive) return;
+    const present = this.neighbours(now);
+    if (present === this.#neighbours) return;
+    this.#neighbours = present;
+    const isUsed = (address: string): boolean => {
+      return present.has(address) || (this.#guests.get(address) ?? 0) > now;
+    };
+    // Use the newest link to each member: if one hangs, a second is opened beside it.
+    const usable = [...this.#ready.values()].filter(({ address }) => isUsed(address));
+    const latest = new Map(usable.map((link) => [link.address, link]));
+    for (const [address, linkId] of this.#used) {
+      if (latest.get(address)?.linkId !== linkId) this.#close(address, linkId, now);
+    }
+    for (const [address, link] of latest) {
+      if (this.#used.has(address)) continue;
+      this.#used.set(address, link.linkId);
+      this.#spread.onLinkOpened(link, link.sinceMs);
+    }
+    for (const [address, untilMs] of this.#guests) {
+      if (present.has(address) || untilMs <= now) this.#guests.delete(address);
+    }
+  }
+
+  #close(address: string, linkId: number, now: number): void {
+    this.#used.delete(address);
+    this.#spread.onLinkClosed(linkId, now);
+  }
+}

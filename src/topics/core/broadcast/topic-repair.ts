@@ -1,0 +1,293 @@
+// Repairs holes in logs: decides which neighbour to ask for the missing messages, and when to declare them lost. Each
+// request covers a whole range.
+
+import { backoffMs } from "../../../base/core/random.js";
+import { inFrames, type LogId, type TopicRequest } from "../model/topic-frames.js";
+import {
+  ANSWER_TIMEOUT_MS,
+  BUSY_ANSWER_TIMEOUT_MS,
+  LATE_TIMER_MS,
+  LOSS_DELAY_MS,
+  MAX_UNANSWERED,
+  MAX_UNANSWERED_BY_PUBLISHER,
+  PUBLISHER_RELINK_MS,
+  RELINK_MS,
+} from "../model/topic-timing.js";
+import type { TopicsContext } from "../model/topics-context.js";
+import type { HeldLog } from "../state/log-table.js";
+import type { LogProgress, TopicLink } from "./topic-links.js";
+
+/**
+ * The pause between passes over the incomplete logs is this many milliseconds per log, so that the passes use little
+ * CPU time.
+ */
+const PASS_PAUSE_MS_PER_LOG = 0.005;
+
+export interface RepairContext extends Pick<TopicsContext, "membership"> {
+  readonly links: ReadonlyMap<number, TopicLink>;
+  send(linkId: number, request: TopicRequest): void;
+  /** Declares the missing messages below `end` lost. The last of them was published at `lostAtMs`. */
+  lose(held: HeldLog, end: number, lostAtMs: number | undefined, now: number): void;
+}
+
+/** A neighbour that claims to have more of a log than we have. */
+interface Claim {
+  readonly link: TopicLink;
+  readonly progress: LogProgress;
+}
+
+/** The repair of one log. */
+interface Repair {
+  /** When we noticed that messages are missing. */
+  sinceMs: number;
+  askAtMs: number;
+  /** No message is declared lost before this time. */
+  keptUntilMs: number;
+  /**
+   * The pending request: the neighbour that was asked, when it was asked or last made progress, and the last sequence
+   * number that it sent as a duplicate.
+   */
+  asked: { readonly link: TopicLink; atMs: number; repeated: number } | undefined;
+}
+
+/** Tracks the logs with missing messages, and requests those messages from neighbours. */
+export class TopicRepair {
+  readonly #context: RepairContext;
+  readonly #repairs = new Map<HeldLog, Repair>();
+  readonly #wanted = new Map<TopicLink, (LogId & { readonly from: number })[]>();
+  #dueAtMs = Number.POSITIVE_INFINITY;
+  #pausedUntilMs = Number.NEGATIVE_INFINITY;
+  /**
+   * Set when our own timer fires late. Until this time this peer counts as busy and uses a longer timeout, because
+   * answers may be waiting unread.
+   */
+  #busyUntilMs = Number.NEGATIVE_INFINITY;
+
+  constructor(context: RepairContext) {
+    this.#context = context;
+  }
+
+  /** When {@link onTimeout} next has work to do. */
+  get nextAtMs(): number {
+    return this.#repairs.size === 0
+      ? Number.POSITIVE_INFINITY
+      : Math.max(this.#dueAtMs, this.#pausedUntilMs);
+  }
+
+  /**
+   * When the pending request for the log was sent on this link, or last made progress. Undefined if there is no such
+   * request.
+   */
+  askedAtMs(held: HeldLog, link: TopicLink): number | undefined {
+    const asked = this.#repairs.get(held)?.asked;
+    return asked?.link === link ? asked.atMs : undefined;
+  }
+
+  /**
+   * Schedules a request for a log's missing messages after `delayMs`. Called when a neighbour is ahead of us, or the
+   * log has a hole.
+   */
+  begin(held: HeldLog, delayMs: number, now: number): void {
+    if (this.#repairs.size === 0) this.#dueAtMs = Number.POSITIVE_INFINITY;
+    const repair = this.#repairs.get(held) ?? {
+      sinceMs: now,
+      askAtMs: now + delayMs,
+      keptUntilMs: now,
+      asked: undefined,
+    };
+    this.#repairs.set(held, repair);
+    if (repair.asked === undefined) repair.askAtMs = Math.min(repair.askAtMs, now + delayMs);
+    if (repair.askAtMs <= now) this.#repair(held, repair, now);
+    this.#dueAtMs = Math.min(this.#dueAtMs, repair.askAtMs);
+  }
+
+  /**
+   * Handles an answer from the neighbour that we asked. It either supplied the next messages (`hasGiven`), or may have
+   * dropped them already.
+   */
+  onAnswer(held: HeldLog, progress: LogProgress, hasGiven: boolean, now: number): void {
+    const repair = this.#repairs.get(held);
+    if (repair?.asked === undefined) return;
+    if (hasGiven) repair.asked.link.answeredAtMs = now;
+    if (progress.base > held.log.head + 1) repair.asked = undefined;
+    else if (hasGiven) repair.asked.atMs = now;
+    else return;
+    progress.unanswered = 0;
+  }
+
+  /**
+   * Called when the publisher sends duplicates. If they advance, it is working through a repeated request and will
+   * reach the missing messages, so the timeout restarts.
+   */
+  onRepeated(held: HeldLog, link: TopicLink, last: number, now: number): void {
+    const asked = this.#repairs.get(held)?.asked;
+    if (asked?.link !== link) return;
+    if (last > asked.repeated) asked.atMs = now;
+    asked.repeated = last;
+  }
+
+  /** Ends the repair if the log is complete. */
+  onProgress(held: HeldLog): void {
+    if (!this.#repairs.has(held)) return;
+    if (held.log.firstEarly === undefined && this.#claims(held).length === 0) this.forget(held);
+  }
+
+  /** Asks another neighbour to push a publisher's messages, after the link that delivered them has closed. */
+  graft(held: HeldLog): void {
+    const links = [...this.#context.links.values()];
+    const link =
+      links.find(({ address }) => address === held.id.origin) ??
+      this.#claims(held)[0]?.link ??
+      links[0];
+    if (link !== undefined) this.#ask(held, link);
+  }
+
+  onLinkClosed(link: TopicLink, now: number): void {
+    this.#wanted.delete(link);
+    for (const [held, repair] of this.#repairs) {
+      // The neighbour's claim to have the messages is lost with the link. Allow time for it to be repeated on a new
+      // link.
+      if (link.logs.has(held)) {
+        repair.keptUntilMs = now + RELINK_MS;
+        if (link.address === held.id.origin) held.publisher.unlinkedAtMs = now;
+      }
+      if (repair.asked?.link !== link) continue;
+      repair.asked = undefined;
+      repair.askAtMs = now;
+      this.#dueAtMs = now;
+    }
+  }
+
+  onTimeout(now: number): void {
+    if (now < this.nextAtMs) return;
+    if (this.nextAtMs + LATE_TIMER_MS < now) this.#busyUntilMs = now + BUSY_ANSWER_TIMEOUT_MS;
+    this.#dueAtMs = Number.POSITIVE_INFINITY;
+    this.#pausedUntilMs = now + Math.floor(PASS_PAUSE_MS_PER_LOG * this.#repairs.size);
+    for (const [held, repair] of this.#repairs) {
+      if (repair.askAtMs <= now) this.#repair(held, repair, now);
+      if (this.#repairs.has(held)) this.#dueAtMs = Math.min(this.#dueAtMs, repair.askAtMs);
+    }
+  }
+
+  forget(held: HeldLog): void {
+    this.#repairs.delete(held);
+  }
+
+  /** Sends the pending requests, batched by neighbour. */
+  flush(): void {
+    if (this.#wanted.size === 0) return;
+    for (const [link, all] of this.#wanted) {
+      for (const wanted of inFrames(all))
+        this.#context.send(link.id, { type: "topic-request", wanted });
+    }
+    this.#wanted.clear();
+  }
+
+  #repair(held: HeldLog, repair: Repair, now: number): void {
+    const { log, publisher } = held;
+    const { asked } = repair;
+    // Allow more time while a neighbour is answering our requests or delivering a burst, because a second sender would
+    // double the load. But if the parent itself claims messages that we lack, there is a hole that its burst will not
+    // fill.
+    const isHole = this.#claims(held).some(({ link }) => link.id === publisher.parent);
+    const heardAtMs = Math.max(
+      asked === undefined
+        ? Number.NEGATIVE_INFINITY
+        : Math.max(asked.atMs, asked.link.answeredAtMs),
+      isHole ? Number.NEGATIVE_INFINITY : publisher.burstAtMs,
+    );
+    const silent = asked?.link.logs.get(held);
+    // Back off when asking the publisher. On a slow link the answer is queued behind earlier messages, and each new
+    // request makes the sender start over.
+    const doublings = asked?.link.address === held.id.origin ? (silent?.unanswered ?? 0) : 0;
+    const timeoutMs = Math.max(
+      backoffMs(1 + doublings, { baseMs: ANSWER_TIMEOUT_MS, maxMs: Infinity }),
+      now < this.#busyUntilMs ? BUSY_ANSWER_TIMEOUT_MS : 0,
+    );
+    if (now < heardAtMs + timeoutMs) {
+      repair.askAtMs = heardAtMs + timeoutMs;
+      return;
+    }
+    if (silent !== undefined) silent.unanswered += 1;
+    repair.asked = undefined;
+    const credible = this.#claims(held);
+    const giver = bestSourceOf(credible, held);
+    if (giver !== undefined) {
+      this.#ask(held, giver.link);
+      repair.asked = { link: giver.link, atMs: now, repeated: 0 };
+      repair.askAtMs = now + ANSWER_TIMEOUT_MS;
+    } else if (credible.length === 0 && log.firstEarly === undefined) this.forget(held);
+    else if (now < repair.keptUntilMs) repair.askAtMs = repair.keptUntilMs;
+    else if (this.#awaitsPublisher(held, credible, now)) repair.askAtMs = now + LOSS_DELAY_MS;
+    else if (!log.isFresh && now < repair.sinceMs + LOSS_DELAY_MS) {
+      repair.askAtMs = repair.sinceMs + LOSS_DELAY_MS;
+    } else {
+      repair.sinceMs = now;
+      repair.askAtMs = now;
+      this.#lose(held, credible, now);
+    }
+  }
+
+  /**
+   * Whether to wait for a live publisher to reconnect. It keeps the messages that we have not confirmed, and offers
+   * them again on its next link.
+   */
+  #awaitsPublisher({ id, publisher }: HeldLog, claims: readonly Claim[], now: number): boolean {
+    const { statusOf, generationOf } = this.#context.membership;
+    if (now >= publisher.unlinkedAtMs + PUBLISHER_RELINK_MS) return false;
+    const isRunning = statusOf(id.origin) === "live" && generationOf(id.origin) <= id.generation;
+    return isRunning && !claims.some(({ link }) => link.address === id.origin);
+  }
+
+  /**
+   * Declares messages lost because no neighbour has the next one. The log continues at the first message that is still
+   * available.
+   */
+  #lose(held: HeldLog, claims: readonly Claim[], now: number): void {
+    let end = held.log.firstEarly ?? Number.POSITIVE_INFINITY;
+    let lostAtMs: number | undefined;
+    for (const { progress } of claims) {
+      if (progress.base <= end) [end, lostAtMs] = [progress.base, progress.lostAtMs];
+    }
+    this.#context.lose(held, end, lostAtMs, now);
+    this.onProgress(held);
+  }
+
+  #claims(held: HeldLog): Claim[] {
+    const claims: Claim[] = [];
+    for (const link of this.#context.links.values()) {
+      const progress = link.logs.get(held);
+      if (progress === undefined || progress.has <= held.log.head) continue;
+      const most = link.address === held.id.origin ? MAX_UNANSWERED_BY_PUBLISHER : MAX_UNANSWERED;
+      if (progress.unanswered < most) claims.push({ link, progress });
+    }
+    return claims;
+  }
+
+  #ask(held: HeldLog, link: TopicLink): void {
+    const { topic, origin, generation } = held.id;
+    const { log } = held;
+    link.branchOf(held).prunedAtMs = undefined;
+    held.publisher.parent = link.id;
+    const wanted = { topic, origin, generation, from: log.isFresh ? 0 : log.head + 1 };
+    const others = this.#wanted.get(link);
+    if (others === undefined) this.#wanted.set(link, [wanted]);
+    else others.push(wanted);
+  }
+}
+
+/**
+ * Chooses the neighbour to ask: among those that have the next message, the one with the fewest unanswered requests.
+ * The parent wins a tie.
+ */
+function bestSourceOf(claims: readonly Claim[], { log, publisher }: HeldLog): Claim | undefined {
+  let giver: Claim | undefined;
+  let lowest = Number.POSITIVE_INFINITY;
+  for (const claim of claims) {
+    const { base, has, unanswered } = claim.progress;
+    const rank = 2 * unanswered + (claim.link.id === publisher.parent ? 0 : 1);
+    if (base <= (log.isFresh ? has : log.head + 1) && rank < lowest)
+      [giver, lowest] = [claim, rank];
+  }
+  return giver;
+}

@@ -1,0 +1,172 @@
+// Which links carry the messages of a log, and which carry only announcements.
+
+import { expect, test } from "vitest";
+import { LoneMessagesCore, OTHER, runOf } from "../../../../test/support/lone-messages-core.js";
+import { BOB } from "../../../../test/support/lone-parts.js";
+import type { TopicFrame } from "../model/topic-frames.js";
+import {
+  ANSWER_TIMEOUT_MS,
+  BUSY_ANSWER_TIMEOUT_MS,
+  GRAFT_DELAY_MS,
+  LATE_TIMER_MS,
+  SMALL_BYTES,
+} from "../model/topic-timing.js";
+import { DEFAULT_RETENTION } from "../state/topic-log.js";
+
+const LARGE = { encoding: "bytes", payload: new Uint8Array(SMALL_BYTES + 1) } as const;
+
+/** Creates a core with two neighbours, on links 1 and 2. */
+function linked(): LoneMessagesCore {
+  const lone = new LoneMessagesCore();
+  lone.statuses.set(BOB, "live");
+  lone.neighbours = new Set([OTHER, BOB]);
+  lone.link(1, OTHER);
+  lone.link(2, BOB);
+  return lone;
+}
+
+function linksWith(type: TopicFrame["type"], effects): number[] {
+  return effects.flatMap((effect) =>
+    effect.type === "send" && effect.message.type === type ? [effect.linkId] : [],
+  );
+}
+
+test("a peer requests an active log from another neighbour when the link that delivered it closes", () => {
+  const lone = linked();
+  lone.hear({
+    type: "topic-messages",
+    runs: [runOf({ messages: [{ clock: 1, ageMs: 0, ...LARGE }] })],
+  });
+  expect(linksWith("topic-request", lone.tell("onLinkOver", 1))).toEqual([2]);
+});
+
+test("a publisher pushes even a large message to all its neighbours at once", () => {
+  const lone = linked();
+  lone.publish("t", LARGE, DEFAULT_RETENTION);
+  expect(linksWith("topic-messages", lone.core.effects(lone.now))).toEqual([1, 2]);
+});
+
+const SMALL = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
+
+/** Adds `count` messages, `pauseMs` apart. Returns the number of message frames sent on link 2 for each. */
+function framesAfterEach(count, pauseMs, addMessage): number[] {
+  const lone = linked();
+  return Array.from({ length: count }, (_, index) => {
+    const effects = [...lone.wait(pauseMs), ...addMessage(lone, index + 1)];
+    return linksWith("topic-messages", effects).filter((linkId) => linkId === 2).length;
+  });
+}
+
+function publishSmall(lone) {
+  lone.publish("t", SMALL, DEFAULT_RETENTION);
+  return lone.core.effects(lone.now);
+}
+
+function relaySmall(lone, first) {
+  return lone.hear({ type: "topic-messages", runs: [runOf({ first })] });
+}
+
+test.each([
+  ["a publisher", 1, publishSmall],
+  ["a relay", 3, relaySmall],
+])("%s sends each message immediately when messages are %i ms apart", (_, pauseMs, addMessage) => {
+  expect(framesAfterEach(400, pauseMs, addMessage)).toEqual(Array(400).fill(1));
+});
+
+test.each([
+  ["a publisher", 0.1, publishSmall],
+  ["a relay", 0.6, relaySmall],
+])("%s batches messages when they are %d ms apart", (_, pauseMs, addMessage) => {
+  const steady = framesAfterEach(600, pauseMs, addMessage).slice(-300);
+  expect(steady.filter(Boolean).length).toBeGreaterThan(0);
+  expect(steady.filter(Boolean).length).toBeLessThan(steady.length / 4);
+});
+
+test("a message that arrives through a relay is not sent back to its publisher", () => {
+  const effects = linked().hear({ type: "topic-messages", runs: [runOf()] }, 2);
+  expect([linksWith("topic-messages", effects), linksWith("topic-heads", effects)]).toEqual([
+    [],
+    [],
+  ]);
+});
+
+test("a peer takes a log's age from an announced head only if the sender has dropped the log's first message", () => {
+  const births = [1, 2].map((base) => {
+    const lone = linked();
+    lone.hear({
+      type: "topic-heads",
+      heads: [{ ...runOf({ base, bornAgeMs: 400 }), head: 3 }],
+      isUrgent: false,
+      isAsking: false,
+    });
+    return lone.core.topics.table.find(runOf())?.log.bornAtMs;
+  });
+  expect(births).toEqual([undefined, linked().now - 400]);
+});
+
+test("a peer prunes a link that delivers a duplicate, unless that link is the one that delivered the original", () => {
+  const lone = linked();
+  const frame = { type: "topic-messages", runs: [runOf()] } as const;
+  lone.hear(frame, 1);
+  expect(linksWith("topic-prune", lone.hear(frame, 1))).toEqual([]);
+  expect(linksWith("topic-prune", lone.hear(frame, 2))).toEqual([2]);
+});
+
+test("a peer prunes a relay that delivers ahead of a burst that the publisher is sending directly", () => {
+  const lone = linked();
+  const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
+  const burst = (first: number) =>
+    ({ type: "topic-messages", runs: [runOf({ messages, first })] }) as const;
+  lone.hear(burst(1), 1);
+  expect(linksWith("topic-prune", lone.hear(burst(6), 2))).toEqual([2]);
+});
+
+test("a relay only announces a large message, and sends it when the neighbour requests it", () => {
+  const lone = linked();
+  const effects = lone.hear({
+    type: "topic-messages",
+    runs: [runOf({ messages: [{ clock: 1, ageMs: 0, ...LARGE }] })],
+  });
+  expect([linksWith("topic-messages", effects), linksWith("topic-heads", effects)]).toEqual([
+    [],
+    [2],
+  ]);
+  const asked = lone.hear({ type: "topic-request", wanted: [{ ...runOf(), from: 1 }] }, 2);
+  expect(linksWith("topic-messages", asked)).toEqual([2]);
+});
+
+function headAt(head: number): TopicFrame {
+  return { type: "topic-heads", heads: [{ ...runOf(), head }], isUrgent: true, isAsking: false };
+}
+
+test("a peer does not request messages from a second neighbour until the neighbour that is sending a burst falls silent", () => {
+  const lone = linked();
+  const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
+  lone.hear({ type: "topic-messages", runs: [runOf({ messages })] }, 1);
+  expect(linksWith("topic-request", lone.hear(headAt(100), 2))).toEqual([]);
+  expect(linksWith("topic-request", lone.wait(GRAFT_DELAY_MS))).toEqual([]);
+  expect(linksWith("topic-request", lone.wait(ANSWER_TIMEOUT_MS - GRAFT_DELAY_MS))).toEqual([2]);
+});
+
+test.each([
+  ["at once if its timer is on time", 0, [2]],
+  ["later if its timer is late, since the answer may wait unread", LATE_TIMER_MS + 1, []],
+])("a peer whose request is not answered asks another neighbour %s", (_, lateMs, asked) => {
+  const lone = linked();
+  expect(linksWith("topic-request", lone.hear(headAt(3), 1))).toEqual([1]);
+  lone.hear(headAt(3), 2);
+  expect(linksWith("topic-request", lone.wait(ANSWER_TIMEOUT_MS + lateMs))).toEqual(asked);
+  expect(linksWith("topic-request", lone.wait(BUSY_ANSWER_TIMEOUT_MS))).toHaveLength(1);
+});
+
+test("a log copies a small batch, so that it does not keep the whole received frame in memory", () => {
+  const lone = linked();
+  const run = runOf();
+  const batches = run.batches.map(({ entries, ageMs }) => {
+    const bytes = new Uint8Array(60_000).subarray(10, 10 + entries.bytes.length);
+    bytes.set(entries.bytes);
+    return { entries: { ...entries, bytes }, ageMs };
+  });
+  lone.hear({ type: "topic-messages", runs: [{ ...run, batches }] });
+  expect(lone.core.topics.table.find(run)?.log.batchAt(1)?.bytes.buffer.byteLength).toBe(3);
+});

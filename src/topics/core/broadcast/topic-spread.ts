@@ -1,0 +1,283 @@
+// Broadcasts retained logs to all peers, using Plumtree on logs instead of single messages. Each publisher has a tree
+// of the fastest links. The other links carry only announcements, and a peer requests any range of messages that it has
+// missed.
+
+import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
+import type { ReadyLink } from "../../../membership/core/links/link-details.js";
+import type { LogId, SpreadFrame, TopicRun } from "../model/topic-frames.js";
+import {
+  FULL_LINK_RETRY_MS,
+  PUSH_BYTES,
+  RELAY_PUSH_TOKENS,
+  RUN_BYTES,
+  SETTLED_MS,
+  SMALL_BYTES,
+  SPARE_BYTES_PER_SECOND,
+  SPARE_COPIES_PER_SECOND,
+} from "../model/topic-timing.js";
+import { knowsBatches } from "../model/topics-context.js";
+import type { HeldLog } from "../state/log-table.js";
+import { baseOf, bytesOf, lastIn, runOf } from "../state/topic-runs.js";
+import { TopicHeads } from "./topic-heads.js";
+import { type IntakeContext, TopicIntake } from "./topic-intake.js";
+import { type LogProgress, TopicLink } from "./topic-links.js";
+
+export interface SpreadContext extends IntakeContext {
+  /** Our own logs that contain unconfirmed messages published before this peer had joined. */
+  readonly unjoinedLogs: ReadonlySet<HeldLog>;
+}
+
+/** Pushes and announces the logs of a `LogTable` to the neighbours, and answers their requests. */
+export class TopicSpread {
+  readonly #context: SpreadContext;
+  readonly #links = new Map<number, TopicLink>();
+  readonly #heads: TopicHeads;
+  readonly #intake: TopicIntake;
+  readonly #spareCopies: RateLimit;
+  readonly #spareBytes: RateLimit;
+
+  constructor(context: SpreadContext, now: number) {
+    this.#context = context;
+    this.#heads = new TopicHeads(context);
+    this.#spareCopies = new RateLimit(SPARE_COPIES_PER_SECOND, now);
+    this.#spareBytes = new RateLimit(SPARE_BYTES_PER_SECOND, now);
+    this.#intake = new TopicIntake(context, this.#links, (held, before, at) =>
+      this.spread(held, before, at),
+    );
+  }
+
+  /** When {@link onTimeout} next has work to do. */
+  nextTimeoutAtMs(): number {
+    let atMs = this.#intake.repair.nextAtMs;
+    for (const link of this.#links.values()) {
+      if (link.toPush.size > 0) atMs = Math.min(atMs, link.nextPushAtMs);
+      atMs = Math.min(atMs, link.announceAtMs);
+    }
+    return atMs;
+  }
+
+  onTimeout(now: number): void {
+    this.#intake.repair.onTimeout(now);
+    this.flush(now);
+  }
+
+  /** Starts using a link to a neighbour. The link itself was established at `sinceMs`. */
+  onLinkOpened({ linkId, address, capabilities }: ReadyLink, sinceMs: number): void {
+    const { send, table, unjoinedLogs } = this.#context;
+    const link = new TopicLink(linkId, address, sinceMs, knowsBatches(capabilities));
+    this.#links.set(linkId, link);
+    // Send the hash even if our table is empty, because we ignored whatever the neighbour sent before we started using
+    // this link.
+    send(linkId, { type: "topics-hash", hash: table.hash });
+    for (const held of unjoinedLogs) {
+      const first = held.log.pinnedFrom ?? held.log.first;
+      link.progressOf(held, first - 1).givenFrom = first;
+      link.toPush.add(held);
+    }
+  }
+
+  onLinkClosed(linkId: number, now: number): void {
+    const link = this.#links.get(linkId);
+    if (link === undefined) return;
+    this.#links.delete(linkId);
+    this.#intake.onLinkClosed(link, now);
+    this.flush(now);
+  }
+
+  /** Resumes pushing when a full link has drained. */
+  onRoom(linkId: number, now: number): void {
+    const link = this.#links.get(linkId);
+    if (link !== undefined && link.toPush.size > 0) this.#push(link, now);
+  }
+
+  /** Called when the table has dropped a log. */
+  forget(held: HeldLog): void {
+    this.#intake.repair.forget(held);
+    for (const link of this.#links.values()) link.forget(held);
+  }
+
+  onFrame(linkId: number, frame: SpreadFrame, now: number): void {
+    const link = this.#links.get(linkId);
+    if (link === undefined) return;
+    const { table, reject } = this.#context;
+    switch (frame.type) {
+      case "topics-hash":
+        if (!link.takeHash(now)) return reject("frame-too-often", link.address);
+        link.hasOurHeads = false;
+        if (frame.hash !== table.hash) this.#heads.sendAll(link, true, now);
+        break;
+      case "topic-heads":
+        for (const head of frame.heads) this.#intake.onHead(link, head, frame.isUrgent, now);
+        if (frame.isAsking) this.#heads.sendAll(link, false, now);
+        break;
+      case "topic-request":
+        for (const wanted of frame.wanted) this.#onWanted(link, wanted, now);
+        break;
+      case "topic-prune":
+        for (const held of frame.logs.flatMap((id) => table.find(id) ?? []))
+          link.branchOf(held).mode = "lazy";
+        break;
+      case "topic-messages":
+        this.#intake.onRuns(link, frame.runs, now);
+        break;
+      default:
+        frame satisfies never;
+    }
+    this.flush(now);
+  }
+
+  /** Queues the messages after `before` for all neighbours that may lack them. */
+  spread(held: HeldLog, before: number, now: number): void {
+    const { log, isOwn } = held;
+    if (this.#isSpare(held, before, now)) held.spareHead = log.head;
+    for (const link of this.#links.values()) {
+      const { has } = link.progressOf(held, before);
+      if (has >= log.head) link.settle(held);
+      else link.toPush.add(held);
+      // Push a large amount of our own data immediately, since it gains nothing from batching.
+      if (isOwn && log.bytesAfter(has, SMALL_BYTES) > SMALL_BYTES) link.nextPushAtMs = now;
+    }
+  }
+
+  /** Whether the logs have been sent, up to the given heads, to the neighbours that do not support confirmations. */
+  hasSent(heads: ReadonlyMap<HeldLog, number>): boolean {
+    for (const link of this.#links.values()) {
+      if (link.takesBatches) continue;
+      for (const held of link.toPush) {
+        if ((link.logs.get(held)?.has ?? 0) < (heads.get(held) ?? 0)) return false;
+      }
+    }
+    return true;
+  }
+
+  /** Sends the requests, pushes and announcements that are due. */
+  flush(now: number): void {
+    this.#intake.repair.flush();
+    for (const link of this.#links.values()) {
+      if (link.toPush.size > 0 && link.nextPushAtMs <= now) this.#push(link, now);
+      if (link.announceAtMs <= now) this.#heads.announce(link, now);
+    }
+  }
+
+  /**
+   * Whether to send the new messages to all neighbours as spare copies. While messages are few and small, this
+   * redundancy masks packet loss.
+   */
+  #isSpare({ log }: HeldLog, before: number, now: number): boolean {
+    const bytes = log.bytesAfter(before, SMALL_BYTES);
+    if (bytes > SMALL_BYTES || log.first > log.head) return false;
+    const copies = this.#links.size;
+    const left = this.#spareCopies.left(now);
+    // Consume the remaining budget even if it is insufficient. Under steady load it then never accumulates, so all
+    // messages follow the tree.
+    this.#spareCopies.use(Math.min(copies, left), now);
+    if (left < copies || this.#spareBytes.left(now) < copies * bytes) return false;
+    this.#spareBytes.use(copies * bytes, now);
+    return true;
+  }
+
+  #push(link: TopicLink, now: number): void {
+    const { hasRoom, send } = this.#context;
+    let runs: TopicRun[] = [];
+    let room = RUN_BYTES;
+    let budget = hasRoom(link.id) ? PUSH_BYTES : 0;
+    let tokens = 0;
+    for (const held of link.toPush) {
+      if (budget <= 0) break;
+      // Finish one log before starting the next, so that a publisher's next generation does not overtake the rest of
+      // this generation.
+      while (budget > 0) {
+        const run = this.#nextRun(link, held, room, now);
+        if (run === undefined) {
+          link.toPush.delete(held);
+          break;
+        }
+        runs.push(run);
+        if (held.isOwn) tokens = 1;
+        else tokens ||= RELAY_PUSH_TOKENS;
+        room -= bytesOf(run);
+        if (room > 0 && lastIn(run) >= held.log.head) continue;
+        send(link.id, { type: "topic-messages", runs });
+        budget -= RUN_BYTES - room;
+        [runs, room] = [[], RUN_BYTES];
+      }
+      this.#moveToBack(link, held);
+    }
+    if (runs.length > 0) send(link.id, { type: "topic-messages", runs });
+    // Take tokens only if they are available. Requested and large pushes do not wait for a token, and must not leave a
+    // debt that delays later messages.
+    link.pushTokens.take(now, tokens);
+    const isFull = link.toPush.size > 0;
+    link.nextPushAtMs = isFull ? now + FULL_LINK_RETRY_MS : link.pushTokens.nextAtMs(now);
+  }
+
+  /** Moves an unfinished log to the back of the push queue, so that one busy topic does not starve the others. */
+  #moveToBack(link: TopicLink, held: HeldLog): void {
+    const isLatest = held.publisher.logs.get(held.id.topic) === held;
+    if (isLatest && link.toPush.delete(held)) link.toPush.add(held);
+  }
+
+  /**
+   * Returns the log's next run to push on the link. Returns undefined if nothing is left, or if the messages are
+   * announced instead.
+   */
+  #nextRun(link: TopicLink, held: HeldLog, room: number, now: number): TopicRun | undefined {
+    const { log, spareHead, isOwn } = held;
+    const progress = link.logs.get(held);
+    if (progress === undefined || progress.has >= log.head) return void link.settle(held);
+    const isAsked = progress.has < progress.askedTo;
+    // The publisher has its own messages, even if another relay has brought them here first.
+    const isSpare = !isAsked && spareHead >= log.head && link.address !== held.id.origin;
+    // A publisher always pushes to all its neighbours, because no path to them is shorter and it may be about to leave.
+    if (!isAsked && !isSpare && !isOwn && !isPushed(link, progress, held, now)) {
+      return void this.#heads.later(link, held, now);
+    }
+    const first = Math.max(progress.has + 1, log.first);
+    const base = Math.max(log.first, progress.givenFrom);
+    const run = runOf(held, { first, base, isSpare, isPacked: link.takesBatches }, room, now);
+    log.onSent(first, now);
+    progress.has = lastIn(run);
+    return run;
+  }
+
+  #onWanted(link: TopicLink, wanted: LogId & { readonly from: number }, now: number): void {
+    const { table, unjoinedLogs } = this.#context;
+    const held = table.find(wanted);
+    if (held === undefined) return;
+    const { log, id } = held;
+    table.trimLog(held, now);
+    link.branchOf(held).mode = "eager";
+    const sinceMs = unjoinedLogs.has(held) ? Number.NEGATIVE_INFINITY : link.sinceMs;
+    const from = wanted.from === 0 ? log.firstSince(sinceMs, now) : wanted.from;
+    if (from > log.head) {
+      // If the neighbour asked for all retained messages and there are none, send our head so that it stops waiting.
+      if (wanted.from === 0)
+        this.#heads.send(link, [{ ...id, ...baseOf(log, from, now), head: log.head }], true);
+      return;
+    }
+    const progress = link.progressOf(held, 0);
+    progress.givenFrom = wanted.from === 0 ? from : 1;
+    progress.has = from - 1;
+    progress.askedTo = log.head;
+    link.toPush.add(held);
+    link.nextPushAtMs = 0;
+  }
+}
+
+/**
+ * Whether unrequested messages are pushed on this link, rather than only announced. Also decides the mode of an untried
+ * link.
+ */
+function isPushed(link: TopicLink, { has }: LogProgress, held: HeldLog, now: number): boolean {
+  const branch = link.branchOf(held);
+  const { mode, triedAtMs } = branch;
+  if (link.address === held.id.origin) return false;
+  if (mode !== "untried") return mode === "eager";
+  branch.triedAtMs ??= now;
+  const isLarge = held.log.bytesAfter(has, SMALL_BYTES) > SMALL_BYTES;
+  if (triedAtMs === undefined || now - triedAtMs < SETTLED_MS) return !isLarge;
+  // The trial period is over, and the neighbour has neither pruned our pushes nor requested what we announced. Keep
+  // doing the same.
+  branch.mode = isLarge ? "lazy" : "eager";
+  return !isLarge;
+}

@@ -1,0 +1,26 @@
+// What the topics core needs from its peer.
+
+import { CAPABILITIES } from "../../../base/core/capabilities.js";
+import type { Join } from "../../../mesh/core/join.js";
+import type { ServiceContext } from "../../../mesh/core/service.js";
+import type { Registry } from "../../../registry/core/registry.js";
+
+export interface TopicsContext extends ServiceContext {
+  readonly registry: Pick<
+    Registry,
+    "set" | "delete" | "ownersOf" | "observe" | "confirm" | "sendAhead" | "hasCopyOf"
+  >;
+  readonly join: Pick<Join, "isLearning" | "mayBeFound">;
+  /** The time until which a peer without seeds expects to be found by its cluster. */
+  readonly aloneAtMs: number;
+  /** Called when space has been freed in the publish queue. It must not call back into the core. */
+  onRoom(): void;
+}
+
+/**
+ * Whether a peer with these capabilities supports batches, direct messages and checks. Release 070bc21 supports none of
+ * them.
+ */
+export function knowsBatches(capabilities: number): boolean {
+  return (capabilities & CAPABILITIES.topicBatches) !== 0;
+}

@@ -1,0 +1,176 @@
+// The logs that this peer publishes to. A log ID is never reused: a new log gets a higher generation if an earlier log
+// was forgotten, or if another peer has written a log under our address.
+
+import type { LogId } from "../model/topic-frames.js";
+import type { SelectorIndex } from "../model/topic-patterns.js";
+import { IDLE_LOG_MS, OWN_HEAD_KEPT_MS } from "../model/topic-timing.js";
+import type { TopicsContext } from "../model/topics-context.js";
+import { type HeldLog, LOG_BYTES, type LogTable } from "./log-table.js";
+
+/** A log without retention: only its head is kept. */
+export interface DirectLog {
+  readonly id: LogId;
+  head: number;
+  activeAtMs: number;
+  readonly bornAtMs: number;
+}
+
+/** The fraction of `limits.maxRetainedBytes` that the heads of logs without retention may use. */
+const DIRECT_SHARE = 1 / 2;
+
+/** The logs that this peer publishes to, with and without retention. */
+export class OwnLogs {
+  /**
+   * The number of logs that this peer writes. Added to the number of subscribed topics, it is an upper bound of
+   * {@link countInUse}.
+   */
+  size = 0;
+  readonly #context: TopicsContext;
+  readonly #table: LogTable;
+  readonly #direct = new Map<string, DirectLog>();
+  /**
+   * `#generation` is the generation for the next new log. It started from `#recordGeneration`, the generation of this
+   * peer's member record.
+   */
+  #generation: number;
+  #recordGeneration: number;
+
+  constructor(context: TopicsContext, table: LogTable) {
+    this.#context = context;
+    this.#table = table;
+    this.#recordGeneration = context.membership.generation();
+    this.#generation = this.#recordGeneration;
+  }
+
+  /** Whether {@link sweep} has work left. */
+  get hasDirect(): boolean {
+    return this.#direct.size > 0;
+  }
+
+  findRetained(topic: string): HeldLog | undefined {
+    let held = this.#table.latestOf(this.#context.membership.address, topic);
+    while (held?.isOwn === false) held = held.older;
+    return held;
+  }
+
+  findDirect(topic: string): DirectLog | undefined {
+    return this.#direct.get(topic);
+  }
+
+  directTopics(): Iterable<string> {
+    return this.#direct.keys();
+  }
+
+  retained(topic: string, now: number): HeldLog {
+    this.followRecord();
+    const origin = this.#context.membership.address;
+    for (let held = this.findRetained(topic); ; ) {
+      if (held !== undefined) return held;
+      this.#table.evictIdle(now);
+      // Use a generation above that of the latest log under our address. Subscribers would treat a lower generation as
+      // a late arrival from an earlier process.
+      this.#advanceGenerationPast(this.#table.latestOf(origin, topic)?.id.generation);
+      held = this.#table.create({ topic, origin, generation: this.#generation }, now);
+      if (held === undefined) continue;
+      held.isOwn = true;
+      this.size += 1;
+    }
+  }
+
+  direct(topic: string, now: number): DirectLog {
+    this.followRecord();
+    const { membership, limits } = this.#context;
+    let log = this.#direct.get(topic);
+    if (log === undefined) {
+      if (this.#direct.size * LOG_BYTES >= DIRECT_SHARE * limits.maxRetainedBytes)
+        this.#evictDirect(now);
+      const id = {
+        topic,
+        origin: membership.address,
+        generation: this.#generation,
+        isDirect: true,
+      } as const;
+      log = { id, head: 0, activeAtMs: now, bornAtMs: now };
+      this.#direct.set(topic, log);
+      this.size += 1;
+    }
+    log.activeAtMs = now;
+    return log;
+  }
+
+  /**
+   * Starts all logs afresh if the generation of this peer's member record has changed. That happens after our clock has
+   * been corrected, since other peers reject a generation far in the future.
+   */
+  followRecord(): void {
+    const generation = this.#context.membership.generation();
+    if (generation === this.#recordGeneration) return;
+    this.#recordGeneration = generation;
+    this.#generation = generation;
+    for (const held of this.#table.all()) held.isOwn = false;
+    this.#direct.clear();
+    this.size = 0;
+  }
+
+  /**
+   * Called when a neighbour has a log under our address. If that log has a later generation or more messages than ours,
+   * we continue in a new log with a higher generation.
+   */
+  onSeen({ topic, generation }: LogId, last: number): void {
+    const held = this.findRetained(topic);
+    if (held === undefined || held.id.generation > generation) return;
+    if (held.id.generation === generation && last <= held.log.head) return;
+    this.close(held);
+    this.#advanceGenerationPast(generation);
+  }
+
+  /** Stops writing a retained log. */
+  close(held: HeldLog): void {
+    held.isOwn = false;
+    this.size -= 1;
+    this.#advanceGenerationPast(held.id.generation);
+  }
+
+  /**
+   * Counts the topics in use: those with a local subscriber, and those with a log of ours that holds messages or was
+   * written recently.
+   */
+  countInUse(
+    subscribed: Pick<SelectorIndex<unknown>, "exactCount" | "hasExact">,
+    now: number,
+  ): number {
+    const isRecent = ({ activeAtMs }: HeldLog | DirectLog): boolean =>
+      now - activeAtMs < IDLE_LOG_MS;
+    const retained = this.#table
+      .all()
+      .filter((held) => held.isOwn && (isRecent(held) || held.log.byteLength > 0));
+    const names = new Set(
+      [...retained, ...[...this.#direct.values()].filter(isRecent)].map(({ id }) => id.topic),
+    );
+    return subscribed.exactCount + [...names].filter((name) => !subscribed.hasExact(name)).length;
+  }
+
+  /** Forgets idle logs without retention, unless a subscriber relies on their heads. */
+  sweep(isFollowed: (topic: string) => boolean, now: number): void {
+    for (const log of this.#direct.values()) {
+      if (now - log.activeAtMs > OWN_HEAD_KEPT_MS && !isFollowed(log.id.topic)) this.#forget(log);
+    }
+  }
+
+  /** Forgets the least recently used quarter of the logs without retention. */
+  #evictDirect(now: number): void {
+    const logs = [...this.#direct.values()].sort((a, b) => a.activeAtMs - b.activeAtMs);
+    for (const log of logs.slice(0, Math.ceil(logs.length / 4)))
+      if (log.activeAtMs < now) this.#forget(log);
+  }
+
+  #forget({ id }: DirectLog): void {
+    this.#direct.delete(id.topic);
+    this.size -= 1;
+    this.#advanceGenerationPast(id.generation);
+  }
+
+  #advanceGenerationPast(generation: number | undefined): void {
+    if (generation !== undefined) this.#generation = Math.max(this.#generation, generation + 1);
+  }
+}

@@ -1,0 +1,140 @@
+// Tracks the cursor of each event that a subscriber reads. A cursor is serialized only when that is cheap, or when the
+// application asks for it.
+
+import type { LogId } from "../model/topic-frames.js";
+import type { Position, TopicPositions } from "./topic-positions.js";
+
+/**
+ * A trail is compacted after at least this many moves. Compaction is needed because computing a cursor replays all
+ * moves recorded before it.
+ */
+const MIN_MOVES = 256;
+
+/** Cursors are serialized from a template after at least this many consecutive moves in one log. */
+const MIN_RUN = 32;
+const DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz";
+
+/** Serializes cursors that differ only in one log's sequence number, at the cost of one string concatenation each. */
+class CursorTemplate {
+  readonly #before: string;
+  /** For each possible last digit of the sequence number: that digit followed by the rest of the cursor text. */
+  readonly #ends: string[];
+  #high = -1;
+  #start = "";
+
+  constructor(before: string, after: string) {
+    this.#before = before;
+    this.#ends = Array.from(DIGITS, (digit) => digit + after);
+  }
+
+  textAt(next: number): string {
+    const high = Math.floor(next / DIGITS.length);
+    if (high !== this.#high) {
+      this.#high = high;
+      this.#start = `${this.#before}~${high === 0 ? "" : high.toString(36)}`;
+    }
+    return this.#start + this.#ends[next - high * DIGITS.length];
+  }
+}
+
+/** A part of a trail: the positions at its start, and the moves since. */
+interface Stretch {
+  readonly from: TopicPositions;
+  readonly moves: Position[];
+}
+
+/** A snapshot of a reader's positions. They cover every publisher, so they are computed only on demand. */
+export class Cursor {
+  readonly #stretch: Stretch;
+  readonly #count: number;
+  readonly #log: LogId | undefined;
+  readonly #next: number;
+
+  constructor(stretch: Stretch, log: LogId | undefined, next: number) {
+    this.#stretch = stretch;
+    this.#count = stretch.moves.length;
+    this.#log = log;
+    this.#next = next;
+  }
+
+  get positions(): TopicPositions {
+    const positions = this.#stretch.from.copy();
+    for (const move of this.#stretch.moves.slice(0, this.#count)) positions.moveTo(move);
+    if (this.#log !== undefined) positions.moveTo({ log: this.#log, next: this.#next });
+    return positions;
+  }
+
+  toString(): string {
+    return this.positions.toString();
+  }
+}
+
+/** Records how a reader's positions advance, so that the cursor of any earlier moment can be serialized later. */
+export class Trail {
+  #stretch: Stretch;
+  /** `#log` and `#next` hold the latest move. A further move in the same log overwrites it. */
+  #log: LogId | undefined;
+  #next = 0;
+  /** The number of consecutive moves in `#log`. */
+  #run = 0;
+  #template: CursorTemplate | undefined;
+
+  constructor(from: TopicPositions) {
+    this.#stretch = { from, moves: [] };
+  }
+
+  get cursor(): Cursor {
+    return new Cursor(this.#stretch, this.#log, this.#next);
+  }
+
+  /**
+   * The current cursor. It is returned as text once there have been enough consecutive moves in one log to make a
+   * template worthwhile, and as a lazy `Cursor` until then.
+   */
+  get place(): Cursor | string {
+    const { from, moves } = this.#stretch;
+    if (this.#log !== undefined && this.#run >= MIN_RUN + from.size + moves.length) {
+      const [before = "", after] = this.cursor.positions.textAround(this.#log);
+      if (after !== undefined) this.#template = new CursorTemplate(before, after);
+      this.#run = Number.NEGATIVE_INFINITY;
+    }
+    return this.#template?.textAt(this.#next) ?? this.cursor;
+  }
+
+  moveTo(log: LogId, next: number): void {
+    const isSameLog = log === this.#log || isEqual(log, this.#log);
+    if (!isSameLog || next === 0) this.#endRun();
+    this.#run += 1;
+    if (!isSameLog && this.#log !== undefined) {
+      const { from, moves } = this.#stretch;
+      if (moves.length < Math.max(MIN_MOVES, from.size))
+        moves.push({ log: this.#log, next: this.#next });
+      else this.compact();
+    }
+    this.#log = log;
+    this.#next = next;
+  }
+
+  /**
+   * Folds the recorded moves into new starting positions, which frees the memory of positions that the moves removed.
+   */
+  compact(): void {
+    this.#stretch = { from: this.cursor.positions, moves: [] };
+    this.#log = undefined;
+    this.#endRun();
+  }
+
+  #endRun(): void {
+    this.#run = 0;
+    this.#template = undefined;
+  }
+}
+
+function isEqual(a: LogId, b: LogId | undefined): boolean {
+  return (
+    a.generation === b?.generation &&
+    a.origin === b.origin &&
+    a.topic === b.topic &&
+    a.isDirect === b.isDirect
+  );
+}
