@@ -48,7 +48,7 @@ test("lines of different kinds and levels are counted separately", () => {
   expect(logger.lines).toHaveLength(3 * REPEATS_WRITTEN);
 });
 
-test("tellRepeats writes the summary of suppressed lines only once", () => {
+test("flushRepeats writes the summary of suppressed lines only once", () => {
   const { logger, clock, log } = started();
   for (let each = 0; each < REPEATS_WRITTEN + 2; each += 1) log.error({}, "broken");
   clock.nowMs += 7_000;

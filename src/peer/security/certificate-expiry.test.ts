@@ -48,7 +48,7 @@ test("the expiry callback does not fire for a certificate that had already expir
   expect(onEnd).not.toHaveBeenCalled();
 });
 
-test("endedText returns a message from the moment of expiry, and none before", () => {
+test("expiredMessage returns a message from the moment of expiry, and none before", () => {
   expect(expiredMessage(START_MS, START_MS - 1)).toBeUndefined();
   expect(expiredMessage(START_MS, START_MS)).toMatch(/expired \(2030-01-01T00:00:00.000Z\).*renew/);
 });

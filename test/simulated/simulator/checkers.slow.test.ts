@@ -421,7 +421,7 @@ catches("clock", "follows the clock that is furthest ahead", "clockAhead", () =>
   }),
 );
 catches("one-cluster", "ignores the cluster's name", "seedOfAnotherCluster", () =>
-  patch(hello, "helloFault", (sound, [frame]) => sound(frame, frame.cluster)),
+  patch(hello, "helloRejectionReason", (sound, [frame]) => sound(frame, frame.cluster)),
 );
 catches("original-lists", "tells legacy peers of no death", "crashBesideOriginals", () =>
   patch(DeadCorrections, "of", () => []),

@@ -16,7 +16,7 @@ const KEPT: Snapshot = {
   members: [{ address: "a:1", remainingMs: 1 }],
 };
 
-describe("beginningOf", () => {
+describe("initialStateOf", () => {
   test("uses only the clock if there is no snapshot", () => {
     const beginning = {
       generation: 1_000_000,

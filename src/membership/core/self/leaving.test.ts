@@ -101,7 +101,7 @@ describe("if all notified members leave too", () => {
     expect(ends).toEqual([{ told: 2, untold: 1 }]);
   });
 
-  test("at most MAX_TOLD_LATE further members are notified, and the leave completes when none of them answers", () => {
+  test("at most MAX_EXTRA_NOTIFIED further members are notified, and the leave completes when none of them answers", () => {
     const many = Array.from(
       { length: MAX_EXTRA_NOTIFIED + 5 },
       (_, index) => `10.0.1.${index}:7946`,
