@@ -68,7 +68,7 @@ export default defineConfig({
     hookTimeout: 90_000,
     expect: { poll: { timeout: 20_000 } },
     teardownTimeout: 10_000,
-    reporters: ["default", "./scripts/totals-reporter.ts"],
+    reporters: ["minimal", "./scripts/totals-reporter.ts"],
     projects: [
       // To load the library anew for each file would take as long as the tests.
       project("tests", 0, ["{src,test}/**/*.test.ts"], {

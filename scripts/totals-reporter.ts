@@ -1,27 +1,28 @@
-// A vitest reporter. At the start it says how much there is to do, and at the end how to run each file alone
-// that failed. The last line is for people and programs: "123 passed, 0 failed", with ", 4 skipped" after it if
-// any were.
-import { availableParallelism } from "node:os";
+// A vitest reporter. It prints the progress of a long run, and at the end the command that repeats each failed file.
+// Its last line is for people and programs: "123 passed, 0 failed", followed by ", 4 skipped" if any were skipped.
 import { relative } from "node:path";
 import type { Reporter, SerializedError, TestModule, TestSpecification } from "vitest/node";
 
-const QUICK_PROJECTS = ["tests", "isolated"];
-/** What a file takes on the average, of one core. */
-const QUICK_FILE_S = 1.2;
-const LONG_FILE_S = 20;
-/** Fewer are not worth a word. */
-const MANY_FILES = 50;
+/** Progress is printed each time that this many files have finished. */
+const FILES_PER_LINE = 25;
 
 export default class TotalsReporter implements Reporter {
+  #fileCount = 0;
+  #finishedCount = 0;
+  #startedAtMs = 0;
+
   onTestRunStart(files: readonly TestSpecification[]): void {
-    if (files.length < MANY_FILES) return;
-    const isQuick = ({ project }: TestSpecification) => QUICK_PROJECTS.includes(project.name);
-    const seconds = files.reduce(
-      (sum, file) => sum + (isQuick(file) ? QUICK_FILE_S : LONG_FILE_S),
-      0,
-    );
-    const minutes = Math.ceil(seconds / availableParallelism() / 60);
-    process.stdout.write(`${files.length} files of tests: some ${minutes} minutes\n`);
+    this.#fileCount = files.length;
+    this.#finishedCount = 0;
+    this.#startedAtMs = performance.now();
+    if (files.length >= FILES_PER_LINE) process.stdout.write(`${files.length} test files\n`);
+  }
+
+  onTestModuleEnd(): void {
+    this.#finishedCount += 1;
+    if (this.#finishedCount % FILES_PER_LINE !== 0) return;
+    const seconds = Math.round((performance.now() - this.#startedAtMs) / 1_000);
+    process.stdout.write(`${this.#finishedCount} of ${this.#fileCount} files after ${seconds} s\n`);
   }
 
   onTestRunEnd(
