@@ -68,17 +68,20 @@ export class PeerRuntime {
   readonly #values: ValuesContext;
   readonly #goingAlone: GoingAlone;
   readonly #startWarning: StartWarning = new StartWarning(this);
-  /** Set by a graceful shutdown of the application, but not by a plain leave. */
+  /** True if the application has begun a graceful shutdown. A call of `leave()` alone does not set it. */
   isShuttingDown = false;
   readonly #shutdown = new AbortController();
-  /** The info as the application set it. The info sent to other members also contains reserved metadata keys. */
+  /**
+   * This peer's name and metadata as the application set them. The copy sent to other members also contains reserved
+   * metadata keys.
+   */
   info: PeerInfo;
   /**
-   * False while the other members do not list this peer. It then returns no owner for any key, because the other
-   * members have taken over its keys.
+   * False while the other members do not have this peer in their member lists. This peer then returns no owner for any
+   * key, because the other members have taken over its keys.
    */
   #isListed = true;
-  /** False until all seeds of the options have been added. */
+  /** False until all seeds and seed sources given in the peer's options have been added. */
   #hasSeeds = false;
   #leaveStage: LeaveStage | undefined;
   #onLeaveEnded: () => void = () => {};
@@ -141,7 +144,8 @@ export class PeerRuntime {
   }
 
   /**
-   * Returns the features, after checking that the mesh can be used. It cannot with the legacy protocol.
+   * Returns the features (topics, requests, stores and so on), after checking that the peer can send their messages. A
+   * peer that uses the legacy protocol cannot.
    *
    * @throws GossipError INVALID_OPTION
    */
@@ -150,7 +154,9 @@ export class PeerRuntime {
     return this.features;
   }
 
-  /** Dials the seeds, and starts the engine, the snapshots and the readiness checks. */
+  /**
+   * Dials the seeds, and starts the membership engine, the saving of membership snapshots, and the readiness checks.
+   */
   begin(): void {
     const { options, keeper } = this.setup;
     options.logger.info({ address: this.engine.address, name: options.info.name }, "started");
@@ -228,7 +234,10 @@ export class PeerRuntime {
     return this.#shutdown.signal;
   }
 
-  /** Notifies the clients that watch the gRPC health check, before the peer starts to refuse work. */
+  /**
+   * Announces that a shutdown has begun, before the peer starts to refuse work. It flushes the adapters' buffers,
+   * aborts the `shutdown` signal, and notifies the clients that watch the gRPC health check.
+   */
   announceShutdown(): void {
     if (this.isStopping || this.shutdown.aborted) return;
     for (const send of this.beforeEnd) send();
@@ -236,7 +245,10 @@ export class PeerRuntime {
     this.setup.network.announceShutdown?.();
   }
 
-  /** Runs the stages of a leave, notifies the other members, and then stops. */
+  /**
+   * Leaves the cluster: hands over work, waits for running requests, flushes messages, notifies the other members, and
+   * then stops.
+   */
   leave(): Promise<void> {
     this.announceShutdown();
     this.#leaving ??= kept(this.#leave());
@@ -425,8 +437,8 @@ export class PeerRuntime {
   }
 
   /**
-   * Runs the stages in order, and then announces the leave. It uses callbacks instead of promises, so that a peer with
-   * nothing to hand over announces its leave synchronously.
+   * Runs the given stages of a leave in order, and then announces the leave to the other members. It uses callbacks
+   * instead of promises, so that a peer with nothing to hand over announces its leave synchronously.
    */
   #runLeaveStages([stage, ...later]: readonly LeaveStage[]): void {
     if (this.isStopping) return;

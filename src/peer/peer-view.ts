@@ -116,7 +116,7 @@ export class PeerView {
    * member's share of the keys.
    */
   owner(key: string, options?: OwnerOptions): Member | undefined {
-    // `keys.map(peer.owner, peer)` passes an index here.
+    // A call such as `keys.map(peer.owner, peer)` passes the array index as `options`, so a number is ignored.
     const isGiven = options !== undefined && typeof options !== "number";
     return this.#runtime.ownership.owner(
       key,
@@ -205,8 +205,8 @@ export class PeerView {
   }
 
   /**
-   * The steps that led to a member's status: probes, watchers' results and decisions, oldest first.
-   * The peer keeps the latest 32 steps of the 256 most recently changed members.
+   * Returns the history behind a member's status, oldest entry first: probes, the results reported by its watchers, and
+   * decisions. The peer keeps the latest 32 entries for each of the 256 most recently changed members.
    */
   explain(address: string): readonly ExplainedStep[] {
     return this.#watched.engine.explain(address).map(withDeprecatedFields);
@@ -230,7 +230,9 @@ export class PeerView {
     return this.#watched.features.shards.stats();
   }
 
-  /** Returns statistics for the cluster's stores, including this member's share of each, sorted by name. */
+  /**
+   * Returns statistics for the cluster's stores, sorted by name. They include how much of each store this member holds.
+   */
   storeStats(): readonly StoreStats[] {
     return this.#watched.features.stores.stats();
   }

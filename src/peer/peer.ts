@@ -104,7 +104,8 @@ export class Peer extends PeerView implements AsyncDisposable {
     warnOfRefusal(this.logger, "a request", error);
 
   private constructor(setup: PeerSetup) {
-    // JavaScript does not enforce `private`.
+    // JavaScript does not enforce `private`, so an application can call `new Peer()` by mistake. Throw a helpful error
+    // then.
     if (setup?.network === undefined) {
       const message = "new Peer() cannot start a peer: write await Peer.start(options)";
       throw new GossipError("INVALID_OPTION", message);
@@ -194,14 +195,18 @@ export class Peer extends PeerView implements AsyncDisposable {
     return kept(this.#runtime.readiness.ready(options));
   }
 
-  /** Marks the application as ready; see {@link PeerOptions.ready}. */
+  /**
+   * Marks the application as ready to take work. A peer started with `ready: "manual"` takes no work until this is
+   * called; see {@link PeerOptions.ready}.
+   */
   setReady(): void {
     this.#running.readiness.setReady();
   }
 
   /**
-   * Marks this peer as `not-serving`, with `fault` as the reason. Without an argument, it marks the peer as serving
-   * again. Other members are notified immediately. The option `health` does this automatically, from a periodic check.
+   * Sets this peer's health to `not-serving`, with the text `fault` as the reason. Without an argument, it sets the
+   * health back to `serving`. Other members are notified immediately. The option `health` does this automatically, from
+   * a periodic check.
    *
    * @throws {@link GossipError} INVALID_OPTION with `failureDetection: "immediate"`, which cannot announce health;
    * STOPPED.

@@ -1,22 +1,26 @@
-// Lets adapters wait for `Peer.start` without marking its promise as handled. A failed start thus remains an unhandled
-// rejection unless the application handles it.
+// Lets adapters wait for `Peer.start` without marking its promise as handled. If the start fails, the application
+// therefore still gets an unhandled rejection, unless it handles the error itself.
 
 import { GossipError } from "../base/core/errors.js";
 import { isThenable } from "../base/traces.js";
 
-/** The symbol is in the global registry, because a bundler may load a second copy of this package. */
+/**
+ * The key under which the promise returned by `Peer.start` stores the internal start promise. It uses `Symbol.for`,
+ * because a bundler may load a second copy of this package.
+ */
 const INNER = Symbol.for("gossip.start");
 
 /**
- * Derives the promise that the application receives from `start`. Adapters wait for the original promise, so they never
- * mark the derived one as handled.
+ * Returns a new promise that settles like `start`, for the application. Adapters await `start` itself, so they never
+ * mark a rejection of the application's promise as handled.
  */
 export function pendingStart<Started>(start: Promise<Started>): Promise<Started> {
   return Object.defineProperty(start.then(), INNER, { value: start });
 }
 
 /**
- * Returns the original promise from which {@link pendingStart} derived this one, or undefined for any other promise.
+ * If `promise` was returned by {@link pendingStart}, returns the promise that was passed to that function. Returns
+ * undefined for any other promise.
  */
 export function startBehind<Started>(promise: PromiseLike<Started>): Promise<Started> | undefined {
   return Reflect.get(promise, INNER);

@@ -27,7 +27,10 @@ export class ProjectPorts {
   readonly #sharedDir: string;
   readonly #ownDir: string;
 
-  /** `options.dataDir` is the folder that this process has locked. */
+  /**
+   * Chooses the addresses that this process may listen on. `options.dataDir` must be the folder that this process has
+   * locked for itself, and `sharedDir` is the data directory of the whole project.
+   */
   static async of(options: ResolvedOptions, sharedDir: string): Promise<ProjectPorts> {
     const ports = new ProjectPorts(options, sharedDir);
     // Remove the address file that a crashed process may have left behind.
@@ -47,13 +50,14 @@ export class ProjectPorts {
   }
 
   /**
-   * Publishes the port that this process has bound. If other processes are running, returns a seed source that lists
-   * them. The address is written before the others are read, so if two processes start at the same time, at least one
-   * finds the other.
+   * Writes this process's address, with the bound port, to its address file. If other processes of the project are
+   * running, returns a seed source that lists them. Each process writes its own file before it reads the other files,
+   * so if two processes start at the same time, at least one finds the other.
    */
   async occupy(port: number): Promise<SeedSource[]> {
     const address = advertisedAddress(this.#options, port);
-    // Ignore a write error here, because saving the snapshot reports an unwritable folder.
+    // Ignore a write error here. If the folder is not writable, the error is reported when the membership snapshot is
+    // saved there.
     await replaceRegularFile(join(this.#ownDir, ADDRESS_FILE), address, 0o600).catch(() => {});
     const others = (): Promise<string[]> => addressesIn(this.#sharedDir, this.#ownDir);
     return (await others()).length === 0 ? [] : [namedSource(PROJECT_SOURCE, others)];
@@ -64,7 +68,8 @@ export class ProjectPorts {
     try {
       rmSync(join(this.#ownDir, ADDRESS_FILE));
     } catch {
-      // A leftover file is harmless, because address files are read only in locked folders.
+      // A leftover address file is harmless, because such a file is read only while a running process holds the lock on
+      // its folder.
     }
   }
 }

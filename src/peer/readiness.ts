@@ -1,4 +1,5 @@
-// Whether this peer takes work: the phase and the health that it announces to all others.
+// Decides whether this peer takes work, and announces its phase (joining, ready or cordoned) and its health to all
+// other members.
 
 import { GossipError } from "../base/core/errors.js";
 import type { PeerInfo } from "../base/core/members/record.js";
@@ -45,7 +46,10 @@ export interface ReadinessContext {
   onWait(): void;
 }
 
-/** The time allowed for all members to learn that the preceding peer has become ready. */
+/**
+ * The time that a joining peer waits after the peer ahead of it has become ready, so that the change can reach all
+ * members.
+ */
 const PROPAGATION_MS = 20;
 /**
  * Each peer that becomes ready moves keys, and members disagree on the owners of those keys until all have received the
@@ -53,7 +57,7 @@ const PROPAGATION_MS = 20;
  * most this long for each peer that is ahead of it.
  */
 const STAGGER_MS = 100;
-/** The maximum length of an announced reason. */
+/** The maximum length of the reason text that is announced for a cordon or a failed health check. */
 const MAX_REASON_LENGTH = 200;
 
 /** Tracks a peer's phase (joining, ready or cordoned) and health, and announces them in reserved metadata keys. */
@@ -68,10 +72,14 @@ export class Readiness {
   #hasChecked = false;
   #hasAgreed = false;
   /**
-   * The deadline after which this peer stops waiting for the joining peers ahead of it. Undefined if there were none.
+   * Peers that join at the same time become ready in address order. This is the deadline after which this peer stops
+   * waiting for those with a lower address. Undefined if it never had to wait.
    */
   #staggerEndsAtMs: number | undefined;
-  /** The time by which all members should know that the last peer ahead of this one is ready. */
+  /**
+   * Peers that join at the same time become ready in address order. By this time, all members should know that the
+   * peers with a lower address are ready, so this peer may become ready too.
+   */
   #heardAtMs: number | undefined;
   #written: string;
   readonly #recheckTimer: WakeUpTimer;
@@ -112,7 +120,7 @@ export class Readiness {
     return this.#phase === "ready" && this.#healthFault === undefined;
   }
 
-  /** Whether the mode is manual, and the application has not called {@link setReady}. */
+  /** Whether the peer was started with `ready: "manual"`, and the application has not yet called {@link setReady}. */
   get awaitsApplication(): boolean {
     return !this.#isApplicationReady;
   }
@@ -133,7 +141,8 @@ export class Readiness {
   }
 
   /**
-   * With `ownsKeys: "auto"`, a peer stops being a mere observer when it registers a handler, and starts to own keys.
+   * Called when the application registers a request handler. With `ownsKeys: "auto"`, a peer owns no keys until then,
+   * and starts to own keys at its first handler.
    */
   onHandlerAdded(): void {
     if (this.#ownsKeys !== "auto") return;
@@ -154,7 +163,7 @@ export class Readiness {
     this.#announceChanges();
   }
 
-  /** Resolves once this peer is part of its cluster, agrees with the others, and takes work. */
+  /** Resolves when this peer has joined its cluster, its member list matches another member's, and it takes work. */
   ready(options: WaitOptions): Promise<void> {
     const isReached = (): boolean => {
       const isReady = this.#agrees() && this.#phase === "ready";
@@ -174,8 +183,8 @@ export class Readiness {
   }
 
   /**
-   * Call it on any activity of the peer. The activity may have cleared a condition that blocks readiness, and a timer
-   * may have failed to fire.
+   * Rechecks the pending `ready()` calls and any overdue timers. Call it on any activity of the peer, because the
+   * activity may have cleared a condition that blocks readiness, and a timer may have failed to fire.
    */
   checkWake(): void {
     this.#recheckTimer.check();
@@ -207,7 +216,8 @@ export class Readiness {
   }
 
   /**
-   * Sets this peer's reports on the members that it calls. They are announced together with its own phase and health.
+   * Sets the metadata entries in which this peer reports whether its calls to other members succeed or fail. They are
+   * announced together with its own phase and health.
    */
   setReports(entries: Readonly<Record<string, string>>): void {
     if (!this.#context.canAnnounce) return;
@@ -215,7 +225,10 @@ export class Readiness {
     this.#announceChanges();
   }
 
-  /** Sets the health that the application reports itself. */
+  /**
+   * Sets this peer's health as reported by the application. `fault` is the reason why it is not serving, or undefined
+   * if it is healthy.
+   */
   setHealth(fault: string | undefined): void {
     this.#checkCanAnnounce("a peer's health");
     this.onChecked(fault);
@@ -235,8 +248,8 @@ export class Readiness {
   }
 
   /**
-   * Checks whether the peer has joined and may become ready, and announces the change if so. The join stage `listening`
-   * is sufficient to take work. After the result has become true, it stays true.
+   * Checks whether the peer has joined far enough to become ready, and announces the change if so. The join need not be
+   * complete: `join.stage` only has to reach `listening`. After the result has become true, it stays true.
    */
   #agrees(): boolean {
     if (this.#hasAgreed) return true;
@@ -291,8 +304,8 @@ export class Readiness {
 }
 
 /**
- * Truncates a reason. If the cut splits a surrogate pair, the remaining half is replaced, because other members would
- * otherwise receive a different string.
+ * Truncates the reason text of a cordon or a failed health check. If the cut splits a surrogate pair, the remaining
+ * half is replaced with U+FFFD, because other members would otherwise receive a different string.
  */
 function shortened(reason: string): string {
   return reason.slice(0, MAX_REASON_LENGTH).toWellFormed();

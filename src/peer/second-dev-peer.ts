@@ -2,7 +2,10 @@
 
 import type { PeerView } from "./peer-view.js";
 
-/** The list is kept on `globalThis` under a registered symbol, because a hot reload may evaluate this module again. */
+/**
+ * The key of the list of development peers in this process. The list is kept on `globalThis` under a `Symbol.for` key,
+ * because a hot reload may evaluate this module again.
+ */
 const DEV_PEERS = Symbol.for("gossip.dev.peers");
 
 const SECOND_PEER =

@@ -1,5 +1,5 @@
-// Produces the report that a member sends to `gossip doctor`. Its measurements run only while a report is being
-// requested.
+// Produces the diagnostic report that a member sends to `gossip doctor`. The measurements for the report run only while
+// it is being requested.
 
 import { networkInterfaces } from "node:os";
 import { onAbort } from "../base/abort-listeners.js";
@@ -26,8 +26,8 @@ import { isPrivateIp } from "./options/own-address.js";
 const WATCH_MS = 3_000;
 const TICK_MS = 50;
 /**
- * With the members in a ring sorted by address, each member dials this many members before and after itself. Each pair
- * is thus tested in both directions.
+ * Limits the reachability test in a large cluster. With the members in a ring sorted by address, each member dials this
+ * many members before itself and this many after itself. Each tested pair is thus dialled in both directions.
  */
 const DIALLED_PER_SIDE = 32;
 const MAX_TEXT_LENGTH = 1_000;
@@ -36,14 +36,17 @@ const DIAL_TIMEOUT_MS = 1_500;
 const LOSS_REPORTED_MS = 3_600_000;
 const MAX_WORK_WARNINGS = 100;
 
-/** A member's report on itself. Timestamps are in milliseconds since 1970, by that member's clock. */
+/**
+ * The diagnostic report that a member produces about itself for `gossip doctor`. Timestamps are in milliseconds since
+ * 1970, by that member's clock.
+ */
 export interface SelfReport {
   readonly version: string;
   readonly askedAt: number;
   readonly answeredAt: number;
   /** The longest time for which the member's event loop was blocked during the measurement. */
   readonly blockedMs: number;
-  /** How the member's event loop has been blocked in the last few minutes. */
+  /** Statistics on the times that the member's event loop was blocked in the last few minutes. */
   readonly recentBlocks?: Blocks | undefined;
   /** The other members that this member has seen crash repeatedly. */
   readonly crashLoops?: readonly Pick<CrashLoop, "address" | "crashes" | "spanMs">[] | undefined;
@@ -73,8 +76,8 @@ interface Reporter {
 }
 
 /**
- * Registers the handler that produces the report. Only one measurement runs at a time, which limits the dials that
- * other members can trigger.
+ * Registers the request handler that produces this member's report for `gossip doctor`. Each report dials other
+ * members, so only one is produced at a time, which limits the dials that remote requests can trigger.
  */
 export function serveSelfReport(peer: Reporter, requests: Requests): void {
   requests.handlers.add(DIAGNOSIS_QUESTION, { concurrency: 1, maxWaiting: 2 }, (_, { signal }) =>
@@ -134,8 +137,8 @@ function workWarnings({ features: { maps, shards, stores } }: Reporter): string[
 }
 
 /**
- * Returns advice for a full store. Adding holders is suggested only above three: with up to three holders the store has
- * the capacity of one, and a fourth adds little.
+ * Returns advice for a full store. It suggests adding holders only if the store already has more than three. With up to
+ * three holders, a store has only the capacity of a single holder, and a fourth holder adds little.
  */
 export function roomRemedy(holders: number): string {
   const remedy = "raise maxBytes or the holders' memory, or give keys a shorter lifetime";
@@ -152,7 +155,10 @@ async function longestBlockMs(signal: AbortSignal): Promise<number> {
   return Math.round(longestMs);
 }
 
-/** Returns the members that the member at `address` dials for its report. The relation is symmetric. */
+/**
+ * Returns the members that the member at `address` dials to test reachability: those nearest to it in the ring of
+ * sorted addresses. If A dials B, then B also dials A.
+ */
 export function dialPartners(address: string, sorted: readonly string[]): string[] {
   const own = sorted.indexOf(address);
   return sorted.filter((_, index) => {
@@ -167,8 +173,8 @@ async function unreachableMembers(
   signal: AbortSignal,
 ): Promise<string[]> {
   const { allowedAddresses } = setup.options;
-  // Probe the ports without the transport. Its dial budget would count these probes as failed dials, and delay real
-  // dials.
+  // Probe the ports directly, bypassing the transport. The transport limits failed dials, so it would count these
+  // probes against that limit and delay real dials.
   const dial = { names, filter: allowedAddresses && new AddressFilter(allowedAddresses, () => {}) };
   const accepts = (address: string): Promise<boolean> =>
     untilAborted(signal, true, (resolve) => {

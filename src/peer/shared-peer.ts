@@ -8,15 +8,18 @@ import { Peer } from "./peer.js";
 import { pendingStart } from "./pending-start.js";
 import { SHARED } from "./shared-slot.js";
 
-/** Options that are not compared between calls, because each evaluation of a module creates new objects for them. */
+/**
+ * The options that `sharedPeer` skips when it checks whether a later call passed different options. Each evaluation of
+ * the calling module creates new objects for them.
+ */
 const UNCOMPARED_OPTIONS = ["logger", "signal"];
 
 interface Shared {
-  /** The promise that all callers get. */
+  /** The promise that every call of `sharedPeer` returns. */
   readonly promise: Promise<Peer>;
   /**
-   * Settles together with `promise`. Internal code waits for this one, so that a failed start still surfaces as an
-   * unhandled rejection of `promise`.
+   * The internal promise of the peer's start, which settles together with `promise`. Library code awaits `start` and
+   * never `promise`, so that a failed start still surfaces as an unhandled rejection of `promise`.
    */
   readonly start: Promise<Peer>;
   readonly optionTexts: ReadonlyMap<string, string>;
@@ -54,7 +57,8 @@ export function sharedPeer(options: PeerOptions): Promise<Peer> {
       return peer;
     },
     (error: unknown) => {
-      // Forget the failed start, because the next reload may bring corrected options.
+      // Forget the failed start, so that the next call of `sharedPeer` tries again. A hot reload may have corrected the
+      // options by then.
       Reflect.deleteProperty(globalThis, SHARED);
       throw error;
     },
@@ -65,8 +69,9 @@ export function sharedPeer(options: PeerOptions): Promise<Peer> {
 }
 
 /**
- * If the peer is stopping or leaving, returns a promise of its end. Returns undefined while the peer is in use, which
- * includes a graceful shutdown, because running requests still need the peer then.
+ * If the peer is stopping or leaving, returns a promise that resolves when it has stopped. Returns undefined while the
+ * peer is still in use. It counts as in use during the application's graceful shutdown, because running requests still
+ * need it.
  */
 function endOf(peer: Peer): Promise<void> | undefined {
   const { isStopping, isShuttingDown, shutdown } = peer.runtime;

@@ -30,8 +30,9 @@ export function mayMove({ listenRetryMs, advertiseAddress, isDev }: ResolvedOpti
 }
 
 /**
- * Returns the data directory and the possible worker folders under it, most recently used first. The order matters
- * because a rolling reload leaves one more folder than there are workers, and that folder is stale.
+ * Returns the data directory and the possible worker folders under it, most recently used first. A rolling reload of
+ * the workers leaves one folder more than there are workers. This order puts that unused folder, whose data is stale,
+ * after the others.
  */
 export async function workerDirs(dataDir: string): Promise<string[]> {
   const savedAtMs = new Map<string, number>();
@@ -62,8 +63,8 @@ export class WorkerPorts {
   #marker: HeldSocket | undefined;
 
   /**
-   * Returns undefined if the port is random. Also returns undefined without a cluster name, keys or TLS, because a peer
-   * on a neighbouring port could then belong to another cluster.
+   * Returns the port range for a worker, or undefined if the configured port is 0 (random). Also returns undefined
+   * without a cluster name, keys or TLS, because a peer on a neighbouring port could then belong to another cluster.
    */
   static of(options: ResolvedOptions): WorkerPorts | undefined {
     const { address, cluster, keys, tls } = options;
@@ -82,12 +83,16 @@ export class WorkerPorts {
     this.#prefix = `gossip-worker-${hash.slice(0, 16)}-`;
   }
 
-  /** Publishes the port that this worker has bound. Returns a seed source that lists its siblings, if it has any. */
+  /**
+   * Makes the port that this worker has bound discoverable for the other workers on this machine (its siblings).
+   * Returns a seed source that lists the siblings, if there are any.
+   */
   async occupy(port: number): Promise<SeedSource[]> {
     if (port === this.#first) {
       if ((await markedPorts(this.#prefix, this.#ports)).length === 0) return [];
     } else {
-      // If the marker cannot be created, siblings do not discover this worker, but it still dials them.
+      // The marker is a local socket that advertises this worker's port. If it cannot be created, the other workers do
+      // not discover this worker, but this worker still dials them.
       this.#marker = await markPort(this.#prefix, port).catch(() => undefined);
     }
     const name = `workers://${advertisedAddress(this.#options, this.#first)}`;
@@ -101,8 +106,8 @@ export class WorkerPorts {
   async #siblings(port: number): Promise<string[]> {
     const upToOwn = OFFSETS.slice(0, port - this.#first + 1).map((offset) => this.#first + offset);
     const here = [...upToOwn, ...(await markedPorts(this.#prefix, this.#ports))];
-    // Also dial our own port number on each seed's machine. The first port there may be unused, if its worker was
-    // removed by scaling down.
+    // On each seed's machine, also dial the port number that this worker uses. Nothing may be listening on the seed's
+    // configured port, if the worker that had that port was removed by scaling down.
     const seeds = port === this.#first ? [] : this.#options.seeds.map(parseAddress);
     return [
       ...here.map((each) => advertisedAddress(this.#options, each)),

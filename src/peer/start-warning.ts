@@ -1,5 +1,5 @@
-// Logs one warning that explains why a peer cannot start working. It monitors the join instead of individual calls,
-// because nearly every call may wait for the join.
+// Logs one warning that explains why a peer cannot start working. It monitors the peer's progress in joining its
+// cluster, instead of individual API calls, because nearly every call may wait for the join.
 
 import { warnOnce } from "../base/logger.js";
 import { printable } from "../base/printable-text.js";
@@ -9,8 +9,8 @@ import type { PeerSetup } from "./network/peer-setup.js";
 import type { Readiness } from "./readiness.js";
 
 /**
- * Seconds to wait before warning. They are counted with one timer each, so that a blocked event loop or a breakpoint
- * counts as a single second.
+ * How many seconds a peer may wait to start working before the warning is logged. Each second has its own timer, so
+ * that a long block of the event loop or a breakpoint counts as a single second.
  */
 const WARN_AFTER_SECONDS = 10;
 
@@ -30,7 +30,10 @@ export class StartWarning {
     this.#peer = peer;
   }
 
-  /** Starts the countdown to the warning. Call it whenever the peer may have begun to wait. */
+  /**
+   * Starts the countdown to the warning. Call it whenever the peer may have begun to wait for its join or for
+   * readiness.
+   */
   watch(): void {
     const isIdle = this.#cancel === undefined && !this.#isOver;
     if (isIdle && this.#peer.setup.warnsOfWaits) this.#check(0);
@@ -48,7 +51,8 @@ export class StartWarning {
     try {
       if (!shutdown.aborted) obstacle = obstacleOf(this.#peer);
     } catch {
-      // This throws only if the detector's worker thread has died, in which case the peer has stopped too.
+      // `obstacleOf` throws only if the worker thread of `detector: "worker"` has died. The peer has then stopped too,
+      // so there is nothing to warn about.
     }
     if (obstacle === undefined) return;
     if (seconds < WARN_AFTER_SECONDS || (join.isSeeking && seeds.seemLone)) {

@@ -35,7 +35,10 @@ import { WorkerNetwork } from "./worker/worker-network.js";
 
 /** The retry interval while the previous process still holds the port or the data directory. */
 const RETRY_PAUSE_MS = 50;
-/** How long to wait for a replaced worker thread to release its folder. Nitro terminates such a thread after 5 s. */
+/**
+ * How long to wait for a worker thread that a hot reload has replaced to unlock its data folder. The Nitro dev server
+ * terminates such a thread after 5 s.
+ */
 const EARLIER_THREAD_MS = 7_000;
 
 const UNNAMED =
@@ -74,8 +77,8 @@ export async function startListening<Started extends StartablePeer>(
 }
 
 /**
- * Validates the options and the files that they name, and rejects as a real start would. It does not bind a port or
- * lock a data directory.
+ * Validates the options and the files that they name, and rejects with the same errors as `Peer.start`. It does not
+ * bind a port or lock a data directory.
  */
 export async function checkStart(given: PeerOptions): Promise<void> {
   const options = await withOwnAddress(resolveOptions(given));
@@ -195,14 +198,17 @@ function storeFolderOf(
   });
 }
 
-/** The deadline until which a start retries while its port or data directory is in use. */
+/**
+ * What is needed to retry a start while its port or data directory is in use. `endAtMs` is the deadline for the
+ * retries.
+ */
 interface Retry extends Pick<PeerSetup, "options" | "environment"> {
   readonly endAtMs: number;
 }
 
 /**
- * Locks the data directory or, for a worker, a folder under it. `take` must reject with DATA_DIR_IN_USE if another peer
- * has locked the folder.
+ * Locks the data directory or, for one of several worker processes, a folder under it. `take` tries to lock one folder,
+ * and must reject with DATA_DIR_IN_USE if another peer has locked it.
  */
 async function takeDataDir(
   retry: Retry,
@@ -214,13 +220,15 @@ async function takeDataDir(
   const earlierDir =
     mayReplaceThread(options) && (await earlierThreadsDir(await existingWorkerDirs(sharedDir)));
   if (earlierDir) {
-    // Wait for the earlier thread's folder. With another folder this peer could lose the stores' keys, because the
-    // earlier thread may exit before it has handed them over.
+    // A hot reload has replaced an earlier worker thread, so wait for that thread to unlock its folder and reuse it.
+    // With a different folder this peer could lose the stores' keys, because the earlier thread may exit before it has
+    // handed them over.
     const patient = { ...retry, endAtMs: environment.now() + EARLIER_THREAD_MS };
     try {
       return await firstFree(patient, "DATA_DIR_IN_USE", [earlierDir], take);
     } catch (error) {
-      // The earlier thread is still running after the wait, so this peer joins it as a sibling.
+      // DATA_DIR_IN_USE means that the earlier worker thread still holds its folder after the wait. This peer then
+      // takes another folder below, and runs alongside that thread.
       if (!(error instanceof GossipError && error.code === "DATA_DIR_IN_USE")) throw error;
     }
   }
@@ -231,8 +239,8 @@ async function takeDataDir(
 
 /**
  * Whether this peer may be replacing the peer of an earlier worker thread after a hot reload, and so should wait for
- * its folder. Threads of a pool run peers side by side, and must not wait. A start with a `signal` does not wait
- * either, because the signal could abort it during the wait.
+ * that thread's data folder. Threads of a pool run peers side by side, and must not wait. A start with a `signal` does
+ * not wait either, because the signal could abort the start during the wait.
  */
 function mayReplaceThread({ isDev, signal }: ResolvedOptions): boolean {
   const isReloaded = process.env["NITRO_DEV_WORKER_ID"] !== undefined || hasSharedPeer();
@@ -240,8 +248,8 @@ function mayReplaceThread({ isDev, signal }: ResolvedOptions): boolean {
 }
 
 /**
- * Takes the first free port or folder in `places`. It retries until `endAtMs`, because an exiting process may still
- * hold one.
+ * Takes the first free port or folder in `places`. If all are in use, it retries until `endAtMs`, because an exiting
+ * process may release one soon.
  */
 async function firstFree<T>(
   { options, environment, endAtMs }: Retry,
@@ -265,7 +273,7 @@ async function firstFree<T>(
   }
 }
 
-/** Waits for the join, and stops the peer if the wait is cancelled. */
+/** Waits until the peer has joined its cluster. If the signal aborts first, it stops the peer and rejects. */
 async function joined(peer: StartablePeer, signal: AbortSignal | undefined): Promise<void> {
   try {
     await peer.waitFor(() => peer.health().isJoined, { signal });

@@ -1,10 +1,14 @@
-// A worker that has moved to another port holds a marker: a local socket named after that port. A worker that later
-// gets the first port uses the markers to distinguish its siblings from unrelated peers.
+// Lets worker processes on one machine find each other. A worker that finds the configured port in use listens on
+// another port, and holds a marker: a local socket named after that port. A worker that later gets the configured port
+// uses the markers to distinguish its sibling workers from unrelated peers.
 
 import { readFile, rm } from "node:fs/promises";
 import { type HeldSocket, holdSocket, PIPE_FOLDER, probeSocket } from "./storage/local-socket.js";
 
-/** Creates the marker for a port on which this process listens. Rejects on a system error. */
+/**
+ * Creates a marker, a local socket named after `port`, which shows sibling workers that this process listens on that
+ * port. Rejects on a system error.
+ */
 export async function markPort(prefix: string, port: number): Promise<HeldSocket | undefined> {
   const path = markerPath(prefix, port);
   // A socket file survives a crash, so remove any stale one.
@@ -12,7 +16,10 @@ export async function markPort(prefix: string, port: number): Promise<HeldSocket
   return await holdSocket(path);
 }
 
-/** Returns the ports for which a running process holds a marker. */
+/**
+ * Returns the ports on which sibling workers listen. Each such worker holds a marker: a local socket named after its
+ * port.
+ */
 export async function markedPorts(prefix: string, ports: readonly number[]): Promise<number[]> {
   // On Linux, read the socket list instead of connecting. Node.js versions pad abstract socket names differently, so
   // one version cannot connect to another's socket.

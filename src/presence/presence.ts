@@ -56,7 +56,7 @@ export interface PresenceParts extends FeatureContext {
   readonly values: ValuesContext;
   /** Whether the peer is leaving or has stopped, and so accepts no more writes. */
   isClosed(): boolean;
-  /** The open watchers; undefined once the peer has stopped. */
+  /** The open `watch()` iterators, which are closed when the peer stops. Undefined after the peer has stopped. */
   watchers(): Set<{ close(): void }> | undefined;
 }
 
@@ -114,7 +114,8 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   }
 
   /**
-   * Returns one entry for each member that has set the key, sorted by address. Invalid values are reported and omitted.
+   * Returns one entry for each member that has set the key, sorted by address. Values that cannot be decoded or do not
+   * match the schema are reported and omitted.
    */
   get(key: string): PresenceEntry<ReceivedValue<Schema, Value>>[];
   get(key: string, extra?: unknown): PresenceEntry<ReceivedValue<Schema, Value>>[] {
@@ -175,8 +176,8 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   }
 
   /**
-   * Resolves when this peer has joined, has received the entries of all live members, and they have received its
-   * entries.
+   * Resolves when this peer has joined its cluster, has received the entries of all live members, and all of those
+   * members have received this peer's entries.
    *
    * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. If the signal aborts, the call rejects with the
    * signal's reason.

@@ -10,16 +10,26 @@ const FAR = { ...SILENT, roundTripMs: 100, isLatestProbeTimely: true };
 const OTHER = { ...FAR, address: "b", silentForMs: 0 };
 
 test.each([
-  ["is silent", 200, [OTHER, SILENT], {}],
-  ["is only behind", 5_000, [HEARD], {}],
-  ["is blocked", 200, [{ ...HEARD, address: "blocked" }], {}],
-  ["is far", 600, [FAR], {}],
-  ["is far and has missed a probe", 200, [{ ...FAR, isLatestProbeTimely: false }], {}],
-  ["has no link, beside a far one", 600, [OTHER], {}],
-  ["may be behind a far one", 600, [OTHER, SILENT], { size: FULL_MESH_MEMBERS }],
-  ["is silent after a join of 120 ms", 300, [], { joinMs: 120 }],
+  ["has gone silent", 200, [OTHER, SILENT], {}],
+  ["still sends traffic but has not acknowledged", 5_000, [HEARD], {}],
+  ["is reported as blocked", 200, [{ ...HEARD, address: "blocked" }], {}],
+  ["is silent on a link with a 100 ms round trip", 600, [FAR], {}],
+  [
+    "is silent on a link with a 100 ms round trip, and has missed a probe",
+    200,
+    [{ ...FAR, isLatestProbeTimely: false }],
+    {},
+  ],
+  ["has no direct link, while another link has a 100 ms round trip", 600, [OTHER], {}],
+  [
+    "is silent, in a cluster too large for a full mesh where another link has a 100 ms round trip",
+    600,
+    [OTHER, SILENT],
+    { size: FULL_MESH_MEMBERS },
+  ],
+  ["is silent, after this peer took 120 ms to join", 300, [], { joinMs: 120 }],
 ])(
-  "waits for the acknowledgement of a member that %s for %i ms",
+  "if a member %s, confirmedByAnswering stops waiting for its acknowledgement after %i ms",
   async (_, ms, links, { size = 2, joinMs = 0 }) => {
     const peer = Object.assign(new ScriptedPeer(), { links: () => links, members: { size } });
     const { runtime, registry, environment } = peer;
@@ -33,7 +43,7 @@ test.each([
   },
 );
 
-test("leaves no timer running after all members have acknowledged", async () => {
+test("confirmedByAnswering leaves no timer running after all members have acknowledged", async () => {
   const peer = new ScriptedPeer();
   await confirmedByAnswering(peer.context);
   expect(peer.registry.confirmed.mock.lastCall[1].isJoined()).toBe(true);

@@ -16,7 +16,9 @@ import type { ResolvedOptions } from "./options.js";
 
 /** The timeout for querying the seed sources, and again for resolving host names. Both steps delay the start. */
 const TIMEOUT_MS = 3_000;
-/** How many addresses of each seed are examined. */
+/**
+ * The maximum number of addresses that are checked for a route, from each seed source and from each resolved host name.
+ */
 const MAX_TARGETS = 16;
 const PRIVATE_NETWORKS = [
   "10.0.0.0/8",
@@ -27,7 +29,7 @@ const PRIVATE_NETWORKS = [
 ];
 const LINK_LOCAL = /^(169\.254\.|fe[89ab].:)/i;
 
-/** An address of this machine. */
+/** An IP address of this machine, with the name of its network interface. */
 export interface OwnIp {
   readonly ip: string;
   readonly interfaceName: string;
@@ -48,7 +50,8 @@ export async function findOwnAddress(options: ResolvedOptions): Promise<string> 
     const isUsable = !isLoopback(ip) && !LINK_LOCAL.test(ip) && (takesIpv6 || !isIPv6(ip));
     return isUsable && filter?.allows(ip) !== false;
   });
-  // A typical container has a single private address. There is then no choice to make, so skip the lookup of the seeds.
+  // A typical container has a single private address. That address is then the only choice, so skip looking up the
+  // routes to the seeds.
   const isPlain = candidates.length === 1 && isPrivateIp(candidates[0]?.ip ?? "");
   const routes = isPlain ? [] : await routesToSeeds(options);
   return formatAddress(chooseOwnIp(address, candidates, routes), 0);
@@ -134,7 +137,7 @@ function ipsOf(address: string, names: NameResolver): Promise<readonly string[]>
 async function routeTo(ip: string): Promise<string | undefined> {
   const socket = createSocket(isIPv6(ip) ? "udp6" : "udp4");
   try {
-    // Exclusive, or a worker of node:cluster would share one socket with its siblings.
+    // Bind with `exclusive`, because otherwise the workers of node:cluster would all share one socket.
     await once(socket.bind({ exclusive: true }), "listening");
     socket.connect(DEFAULT_PORT, ip);
     await once(socket, "connect");

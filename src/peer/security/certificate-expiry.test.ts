@@ -32,7 +32,7 @@ test("the certificate expiry callback fires exactly once, at the time of expiry"
   expect(onEnd).toHaveBeenCalledTimes(1);
 });
 
-test("the expiry callback does not fire for a certificate that was replaced, or after close", () => {
+test("the certificate expiry callback does not fire for a certificate that was replaced, nor after close() is called", () => {
   const { end, onEnd } = followed(START_MS + HOUR_MS);
   end.follow(START_MS + 3 * HOUR_MS);
   vi.advanceTimersByTime(2 * HOUR_MS);
@@ -48,7 +48,7 @@ test("the expiry callback does not fire for a certificate that had already expir
   expect(onEnd).not.toHaveBeenCalled();
 });
 
-test("expiredMessage returns a message from the moment of expiry, and none before", () => {
+test("expiredMessage returns an error message from the moment a certificate expires, and undefined before that", () => {
   expect(expiredMessage(START_MS, START_MS - 1)).toBeUndefined();
   expect(expiredMessage(START_MS, START_MS)).toMatch(/expired \(2030-01-01T00:00:00.000Z\).*renew/);
 });

@@ -1,4 +1,4 @@
-// Reports the expiry of this peer's certificate, since others refuse the peer from then on.
+// Reports when this peer's certificate expires, because other peers refuse its connections from then on.
 
 import { setAlarm } from "../../base/time/alarm.js";
 

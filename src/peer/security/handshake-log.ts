@@ -34,7 +34,7 @@ export const NO_TLS: TlsFigures = {
 
 /** Counts and logs the failed handshakes of one port. */
 export class HandshakeLog {
-  /** The advertised address, once it is known. */
+  /** This peer's advertised address, for log lines. Undefined until the address is known. */
   address: string | undefined;
   readonly #logger: KindLogger;
   readonly #refused = { ...NO_TLS.tlsRefused };

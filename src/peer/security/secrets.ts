@@ -7,8 +7,8 @@ import { readRegularFile } from "../../base/system/regular-file.js";
 
 const HIDDEN = "[hidden]";
 /**
- * Matches the options and settings that hold a secret, or may be given one by mistake. The name `options` stands for
- * the whole options object.
+ * Matches the names of options and settings that hold a secret, or that a user may set to a secret by mistake. The name
+ * `options` stands for the whole options object.
  */
 const SECRET_OPTION = /^(?:options$|tls|token|keys?\b|keysFile|adminToken|checkHttp)/;
 const PRIVATE_KEY = /-*BEGIN [A-Z ]*PRIVATE KEY[\s\S]*/;
@@ -18,7 +18,10 @@ const SHARED_KEY = /[\w+/-]{43}=/g;
  * or an absolute path that is shorter than any token.
  */
 const PATH = /^(?:.{1,255}\.[a-z]{2,5}|\/.{0,14})$/;
-/** A generous limit: files of certificates, keys and tokens are only a few kilobytes long. */
+/**
+ * The size limit for a file that holds certificates, keys or a token. It is generous, since such files are only a few
+ * kilobytes long.
+ */
 const MAX_FILE_BYTES = 1_048_576;
 
 /** Returns `text`, the printed value of `option`, with anything that may be a secret replaced by "[hidden]". */
@@ -50,8 +53,8 @@ export function shownUrl(url: string): string {
 }
 
 /**
- * The contents of a file, or the reason why it could not be read. `fault` is an error message that begins with the
- * path. Neither `fault` nor `cause` contains a secret.
+ * The contents of a file that holds a secret, or the reason why it could not be read. `fault` is an error message that
+ * begins with the path. Neither `fault` nor `cause` contains a secret.
  */
 export type SecretFile =
   | { readonly type: "read"; readonly bytes: Buffer }
@@ -69,7 +72,7 @@ export async function readSecretFile(path: string): Promise<SecretFile> {
     if (shownPath(path) === path) {
       return { type: "unreadable", fault: `${path} cannot be read (${thrownText(cause)})`, cause };
     }
-    // The system's error repeats the path, so only its code is kept.
+    // The operating system's error message contains the path, which may be a secret, so only the error code is kept.
     const reason = `${thrownCode(cause)}; the value does not look like a path, and may be a secret`;
     return { type: "unreadable", fault: `${HIDDEN} cannot be read (${reason})` };
   }

@@ -77,7 +77,7 @@ export class PeerKeys {
     this.#logger = logger;
   }
 
-  /** `keys` is either a list of validated keys, or the path of a key file. */
+  /** Loads a peer's shared keys. `keys` is either a list of validated keys, or the path of a key file. */
   static async open(keys: readonly Uint8Array[] | string, logger: KindLogger): Promise<PeerKeys> {
     if (RUNTIME_FAULT !== undefined) process.emitWarning(RUNTIME_FAULT, "GossipWarning");
     if (typeof keys !== "string") return new PeerKeys(keys, undefined, logger);

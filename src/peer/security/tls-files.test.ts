@@ -10,7 +10,7 @@ import { readTls } from "./tls-files.js";
 const MAX_PEM_BYTES = 1_048_576;
 
 describe("a PEM file", () => {
-  test("is read up to the size limit, and refused one byte above it", async () => {
+  test("readTls reads a PEM file of exactly 1 MiB, and rejects a file that is one byte larger", async () => {
     const material = await (await TestAuthority.make()).issue();
     const ca = join(testFolder(), "ca.pem");
     writeFileSync(ca, material.ca.padEnd(MAX_PEM_BYTES, "\n"));
@@ -25,15 +25,18 @@ describe("a PEM file", () => {
     ["a byte-order mark", (pem) => Buffer.from(`\ufeff${pem}`)],
     ["UTF-16", (pem) => Buffer.from(`\ufeff${pem}`, "utf16le")],
     ["indented CRLF lines", (pem) => Buffer.from(pem.replaceAll("\n", "\r\n  "))],
-    ["one line", (pem) => Buffer.from(pem.replaceAll("\n", " "))],
-    ["escaped line ends", (pem) => Buffer.from(JSON.stringify(pem))],
-  ])("saved with %s is read the same as the original file", async (_, saved) => {
-    const clean = await (await TestAuthority.make()).issue();
-    const material = { ca: saved(clean.ca), cert: saved(clean.cert), key: saved(clean.key) };
-    expect(await readTls(material)).toEqual(await readTls(clean));
-  });
+    ["spaces in place of line breaks", (pem) => Buffer.from(pem.replaceAll("\n", " "))],
+    ["JSON quotes and escaped line breaks", (pem) => Buffer.from(JSON.stringify(pem))],
+  ])(
+    "readTls gives the same result for a PEM file saved with %s as for the unmodified file",
+    async (_, saved) => {
+      const clean = await (await TestAuthority.make()).issue();
+      const material = { ca: saved(clean.ca), cert: saved(clean.cert), key: saved(clean.key) };
+      expect(await readTls(material)).toEqual(await readTls(clean));
+    },
+  );
 
-  test("that is an endless device is refused without being read", async () => {
+  test("readTls rejects /dev/zero as a key file, because it is a device and not a regular file", async () => {
     needsPosix("/dev/zero");
     const material = await (await TestAuthority.make()).issue();
     const error = await errorOf(readTls({ ...material, key: "/dev/zero" }));

@@ -25,7 +25,7 @@ export interface TlsOptions {
   readonly key: TlsSource;
 }
 
-/** The default option name in error messages. */
+/** The name by which error messages refer to the TLS option, unless the caller passes another name. */
 const OPTION = "tls";
 const BEGIN = "-----BEGIN ";
 
@@ -51,7 +51,7 @@ export function givenTls(options: TlsOptions, option = OPTION) {
   });
 }
 
-/** Whether `value` is one source, and not a list of them. */
+/** Whether `value` is a single PEM source (a path, text or bytes), and not a list of sources. */
 export function isSource(value: unknown): value is TlsSource {
   return typeof value === "string" || isUint8Array(value);
 }

@@ -12,12 +12,12 @@ import { readTls, type TlsOptions, tlsWarning } from "./tls-files.js";
 export class PeerTls {
   readonly transport: TransportTls;
   readonly #logger: KindLogger;
-  /** The option name to use in messages. */
+  /** The name by which error messages refer to the option that supplied the certificates. Undefined means `tls`. */
   readonly #option: string | undefined;
   readonly #handshakes: HandshakeLog;
   #options: TlsOptions;
   readonly #end = new CertificateExpiry(() => this.#onEnd());
-  /** The advertised address, once it is known. */
+  /** This peer's advertised address, which its certificate must cover. Undefined until the address is known. */
   #address: string | undefined;
 
   private constructor(

@@ -1,6 +1,9 @@
 // Deprecated config keys and environment variables that are still accepted.
 
-/** The deprecated names, keyed by the setting's current key. If both variables are set, the current one wins. */
+/**
+ * The deprecated config key and environment variable of each renamed setting, indexed by the setting's current key. If
+ * both the current and the deprecated variable are set, the current variable wins.
+ */
 export const DEPRECATED_SETTINGS: ReadonlyMap<
   string,
   { readonly key: string; readonly variable: string }

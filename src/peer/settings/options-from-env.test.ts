@@ -36,11 +36,11 @@ test.each([
   ["MIN_MEMBERS", " 3", { minMembers: 3 }],
   ["LIMITS", "maxMembers=2_000 maxSeeds=3", { limits: { maxMembers: 2_000, maxSeeds: 3 } }],
   ["KEYS", `${KEY}, ${KEY}\n`, { keys: [KEY, KEY] }],
-])("parses GOSSIP_%s=%j into the corresponding option", (name, text, options) => {
+])("optionsFromEnv parses GOSSIP_%s=%j into the corresponding option", (name, text, options) => {
   expect(optionsFromEnv({ [`GOSSIP_${name}`]: text })).toMatchObject(options);
 });
 
-test("does not split a Kubernetes selector in GOSSIP_SEEDS at its commas", () => {
+test("optionsFromEnv does not split a Kubernetes selector in GOSSIP_SEEDS at the selector's commas", () => {
   const GOSSIP_SEEDS = "a,k8s://app=shop,tier!=db?port=7000,srv://_gossip._tcp.shop";
   const { seeds = [] } = optionsFromEnv({ GOSSIP_SEEDS });
   expect(seeds.map((seed) => (typeof seed === "string" ? seed : seed.name))).toEqual([
@@ -62,13 +62,16 @@ test.each([
   ["NAME", "M\ufffdller", /UTF-8/],
   ["KEYS", "", /is empty/],
   ["KEYS", KEY.slice(4), /32 random bytes.*\(it is \[hidden]\)$/],
-])("rejects GOSSIP_%s=%j with an error that names the variable", (name, text, cause) => {
-  const read = () => optionsFromEnv({ [`GOSSIP_${name}`]: text });
-  expect(read).toThrow(cause);
-  expect(read).toThrow(`GOSSIP_${name} `);
-});
+])(
+  "optionsFromEnv rejects GOSSIP_%s=%j with an error that names the variable",
+  (name, text, cause) => {
+    const read = () => optionsFromEnv({ [`GOSSIP_${name}`]: text });
+    expect(read).toThrow(cause);
+    expect(read).toThrow(`GOSSIP_${name} `);
+  },
+);
 
-describe("a probable mistake causes a warning", () => {
+describe("probable mistakes in environment variables", () => {
   test.each([
     [{ GOSSIP_METADATA: "zone=eu role=web" }, /all after zone= is one value/],
     [{ GOSSIP_METADATA: "zone=eu;role=web" }, /all after zone= is one value/],
@@ -94,12 +97,15 @@ describe("a probable mistake causes a warning", () => {
     [{ "GOSSIP-KEYS": KEY }, /GOSSIP_KEYS is ignored.*U\+002D/],
     [{ [`GOSSIP_KEYS: ${KEY.slice(0, -1)}`]: "" }, /^(?!.*BwcH).*GOSSIP_KEYS is ignored/],
     [{ "\ufeffGOSSIP_NAME": "a", "\ufeffPORT": "1", "MY_GOSSIP_KEYS ": KEY }, /GOSSIP_NAME is/],
-  ])("for a misspelt variable name or malformed metadata, case %#", (variables, text) => {
-    const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-    onTestFinished(() => warn.mockRestore());
-    optionsFromEnv(variables);
-    expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringMatching(text), "GossipWarning");
-  });
+  ])(
+    "optionsFromEnv emits one warning for a misspelt variable name or malformed GOSSIP_METADATA (case %#)",
+    (variables, text) => {
+      const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+      onTestFinished(() => warn.mockRestore());
+      optionsFromEnv(variables);
+      expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringMatching(text), "GossipWarning");
+    },
+  );
 });
 
 test("formatting a duration and parsing the text returns the same value", () => {

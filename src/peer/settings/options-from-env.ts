@@ -57,7 +57,8 @@ export function optionsFromEnv(
   const hints = metadataHints((settings["metadata"] ?? {}) as Record<string, string>);
   for (const hint of hints) process.emitWarning(`GOSSIP_METADATA: ${hint}`, "GossipWarning");
   for (const [name, value] of Object.entries(variables)) {
-    // Kubernetes sets this for a service named gossip.
+    // Kubernetes sets GOSSIP_PORT to a URL if there is a service named "gossip". That is not a user's mistake, so do
+    // not warn.
     if (name === "GOSSIP_PORT" && value?.includes("://")) continue;
     const key =
       value && /^GOSSIP_/i.test(name) && !hasStrayCharacters(name) ? meantBy(name) : undefined;

@@ -51,7 +51,7 @@ const NETWORK: TextCheck = {
   message: "must be an IP address or a network, like 10.0.0.0/8",
 };
 
-/** Each setting, by its key in the agent's config file. */
+/** The definition of each peer setting, indexed by its key in the agent's config file. */
 export const PEER_SETTINGS = {
   listen: text(
     {
@@ -217,7 +217,8 @@ export function givenVariable(
     const typed = variables[name];
     if (typed === undefined) continue;
     if (typed.trim() !== "") return { name, text: typed };
-    // A secret that failed to load must not turn encryption off.
+    // Reject an empty key variable instead of treating it as unset. Otherwise a secret that failed to load would
+    // silently turn encryption off.
     if (key === "keys" || key === "keysFile") {
       throw new GossipError("INVALID_OPTION", `${name} is empty: fill it, or unset it`);
     }
@@ -257,7 +258,10 @@ export function optionsOfSettings(settings: PeerSettings): PeerOptions {
   return { address: settings.listen ?? DEFAULT_LISTEN, ...Object.fromEntries(given) };
 }
 
-/** Returns the TLS options, or undefined if no TLS setting is given. Throws if only some of the three are given. */
+/**
+ * Returns the TLS options, or undefined if no TLS setting is given. Throws if only some of `tlsCa`, `tlsCert` and
+ * `tlsKey` are given.
+ */
 export function tlsOf({
   tlsCa: ca,
   tlsCert: cert,

@@ -15,7 +15,7 @@ import {
 import { printable } from "../../base/printable-text.js";
 import { shownValue } from "../security/secrets.js";
 
-/** One setting: its flag, its purpose and its type. */
+/** The definition of one setting: its command-line flag, its description, and how its value is parsed and displayed. */
 export interface Setting<T> {
   /** The flag in commander's syntax: `--name <value>`. */
   readonly flag: string;
@@ -155,7 +155,7 @@ export function list(basics: Basics, check: TextCheck): Setting<readonly string[
       v.transform((input) => (typeof input === "string" ? itemsOf(input) : input)),
       v.array(textSchema(check), "must be a list"),
     ),
-    // An empty flag is an error, not an empty list.
+    // Keep an empty flag value as an item, so that validation rejects it instead of accepting an empty list.
     ofFlags: (texts) => texts.flatMap((each) => (each.trim() === "" ? each : itemsOf(each))),
     show: (values) => (basics.isSecret ? "[hidden]" : values.map(printable).join(" ")),
   };
@@ -192,8 +192,8 @@ export function pairs<T>(
 }
 
 /**
- * A schema for an object of key-value pairs. It replaces `v.record`, which drops keys such as `constructor` that every
- * object inherits.
+ * A schema for an object of key-value pairs. Use it instead of `v.record`, which drops keys that have the name of an
+ * inherited property, such as `constructor`.
  */
 export function record<T>(
   value: v.GenericSchema<unknown, T>,
@@ -236,7 +236,10 @@ export function variableOf(key: string): string {
   return `GOSSIP_${key.replace(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase()}`;
 }
 
-/** Reads a setting from its flags or its variable; throws an error that names `origin`. */
+/**
+ * Parses a setting from the values of its command-line flags, or from the text of its environment variable. If the
+ * value is invalid, throws an error that names `origin`, the flag or variable.
+ */
 export function parseSetting<T>(
   key: string,
   setting: Setting<T>,

@@ -9,8 +9,8 @@ const UNCONFIGURED =
   "this peer runs in production on loopback, with neither seeds nor a dataDir, so it shares nothing with replicas on other machines or in other containers, and a restart of all its processes empties the stores: set GOSSIP_LISTEN and GOSSIP_SEEDS, or GOSSIP_DATA_DIR for a single process";
 
 /**
- * The addresses are tracked here instead of by a marker on the options object, because programs copy and compare that
- * object.
+ * The listen addresses that `optionsFromEnv` has returned in production. They are recorded here instead of as a marker
+ * on the options object, because applications copy and compare that object.
  */
 const productionAddresses = new Set<string>();
 
@@ -20,8 +20,8 @@ export function noteProductionAddress(address: string): void {
 }
 
 /**
- * Warns if a production peer listens on loopback and has neither seeds nor a `dataDir`. The check runs at start, not in
- * `optionsFromEnv`, because the program may add those options in between.
+ * Warns if a production peer listens on loopback and has neither seeds nor a `dataDir`. The check runs when the peer
+ * starts, because the application may add seeds or a `dataDir` to the options that `optionsFromEnv` returned.
  */
 export function warnIfUnconfigured(options: ResolvedOptions): void {
   const { address, seeds, seedSources, dataDir, logger } = options;

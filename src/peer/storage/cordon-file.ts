@@ -29,7 +29,8 @@ export class CordonFile {
       if (found.type === "read") this.reason = found.bytes.toString("utf8").trimEnd();
       else this.#warn(found.fault);
     } catch (error) {
-      // A missing directory also means that there is no file. The code that creates the directory reports that problem.
+      // ENOENT and ENOTDIR mean that there is no cordon file, which is normal. If the data directory itself is missing
+      // or unusable, the code that creates it reports that.
       const isMissing = ["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "");
       if (!isMissing) this.#warn(`cannot be read: ${thrownText(error)}`);
     }

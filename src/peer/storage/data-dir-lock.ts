@@ -1,5 +1,6 @@
-// Locks a data directory against a second peer: the holder listens on a socket in it, or on Windows on a pipe that is
-// named after it. The system closes either when the process ends, so a crash leaves no lock behind.
+// Locks a data directory against use by a second peer. The peer that has the lock listens on a Unix socket in the
+// directory, or on Windows on a named pipe derived from its path. The operating system closes the socket or pipe when
+// the process ends, so a crash does not leave the directory locked.
 
 import { createHash } from "node:crypto";
 import { lstat, realpath, rm } from "node:fs/promises";
@@ -25,7 +26,7 @@ const TAKEOVER_LOCK_NAME = "lock.turn";
 const STALE_AFTER_MS = 75;
 const POLL_PERIOD_MS = 25;
 
-/** Takes the lock; undefined if another peer holds it. Rejects on a system error. */
+/** Locks the data directory. Resolves with undefined if another peer holds the lock, and rejects on a system error. */
 export async function lockDataDir(dir: string): Promise<HeldSocket | undefined> {
   if (process.platform === "win32") return await lockByPipe(dir);
   const folder = await openSocketFolder(dir, TAKEOVER_LOCK_NAME);
@@ -42,7 +43,7 @@ export async function lockDataDir(dir: string): Promise<HeldSocket | undefined> 
   return { release: () => release().then(folder.close) };
 }
 
-/** Whether a peer uses the directory now. */
+/** Whether a running peer holds the lock on the data directory. */
 export async function isLocked(dir: string): Promise<boolean> {
   if (process.platform === "win32") return (await probeSocket(await pipeOf(dir))) === "held";
   const folder = await openSocketFolder(dir, LOCK_NAME).catch(() => undefined);
@@ -53,8 +54,8 @@ export async function isLocked(dir: string): Promise<boolean> {
 }
 
 async function pipeOf(dir: string): Promise<string> {
-  // Resolve the path, because links, short names and letter case give one directory many paths. On some virtual drives
-  // `realpath` fails.
+  // Resolve the real path, because symbolic links, Windows short names and letter case give one directory many paths.
+  // On some virtual drives `realpath` fails, and the given path is used instead.
   const realDir = await realpath(dir).catch(() => dir);
   const hash = createHash("sha256").update(realDir.toLowerCase()).digest("hex");
   return `${PIPE_FOLDER}gossip-lock-${hash}`;
@@ -62,13 +63,13 @@ async function pipeOf(dir: string): Promise<string> {
 
 async function lockByPipe(dir: string): Promise<HeldSocket | undefined> {
   const path = await pipeOf(dir);
-  // Windows refuses a second listener, but Wine does not.
+  // Probe the pipe before listening on it. Windows refuses a second listener on a pipe, but Wine does not.
   return (await probeSocket(path)) === "held" ? undefined : await holdSocket(path);
 }
 
 /**
- * Replaces the lock if it is stale. A second lock at `turnPath` serialises this. Otherwise two peers could both find
- * the lock stale, and one would remove the other's new lock.
+ * Replaces the lock socket at `path` if a dead process left it behind. A second lock at `turnPath` lets only one peer
+ * do this at a time. Otherwise two peers could both find the lock stale, and one would remove the other's new lock.
  */
 async function takeOver(path: string, turnPath: string): Promise<HeldSocket | undefined> {
   const turn = (await holdSocket(turnPath)) ?? (await listenUnlessHeld(turnPath));

@@ -29,8 +29,8 @@ async function openDir(path: string): Promise<DataDir> {
   return dir;
 }
 
-describe("the snapshot", () => {
-  test("is absent at first, and then holds the last write", async () => {
+describe("the snapshot file in a data directory", () => {
+  test("a new data directory has no snapshot, and after two writes a read returns the second", async () => {
     const dir = await openDir(join(testFolder(), "made", "as needed"));
     expect(await dir.read()).toEqual({ type: "none" });
     await dir.write("one");
@@ -38,7 +38,7 @@ describe("the snapshot", () => {
     expect(await dir.read()).toEqual({ type: "text", text: "two" });
   });
 
-  test("is accessible only to its owner, and so is its directory", async () => {
+  test("the snapshot file has mode 0600, and a newly created data directory has mode 0700", async () => {
     needsPosix("file modes");
     const path = join(testFolder(), "data");
     const dir = await openDir(path);
@@ -47,7 +47,7 @@ describe("the snapshot", () => {
     expect(statSync(dir.file).mode & 0o777).toBe(0o600);
   });
 
-  test("is read up to the size limit, and refused above it", async () => {
+  test("a snapshot file is read if it has exactly the maximum size, and rejected if it is one byte larger", async () => {
     const dir = await openDir(testFolder());
     await dir.write("x");
     truncateSync(dir.file, MAX_BYTES);
@@ -65,7 +65,7 @@ describe("a snapshot path that is not a regular file", () => {
   };
 
   test.each(Object.entries(MAKERS))(
-    "is neither read nor written, and is set aside unchanged: %s",
+    "if the snapshot path is %s, it is neither read nor written, and keepAside renames it so that a new snapshot can be saved",
     async (kind, make) => {
       needsPosix("symbolic links");
       const folder = testFolder();
@@ -86,7 +86,7 @@ describe("a snapshot path that is not a regular file", () => {
 });
 
 describe("unusable snapshots that are moved aside", () => {
-  test("are limited in number, and the oldest is deleted first", async () => {
+  test("a data directory keeps at most five unusable snapshot files for inspection, and discards the oldest first", async () => {
     const folder = testFolder();
     const dir = await openDir(folder);
     for (let number = 1; number <= MAX_KEPT_ASIDE + 1; number += 1) {
@@ -104,7 +104,7 @@ describe("unusable snapshots that are moved aside", () => {
 });
 
 describe("opening a data directory", () => {
-  test("removes the temporary files that a crash left, and nothing else", async () => {
+  test("opening a data directory removes the temporary files that a crash left, and keeps the other files", async () => {
     const folder = testFolder();
     const halves = ["maps", "store-0123456789abcdef"].map((name) => `${name}.bin.0123456789ab`);
     for (const name of [...halves, "snapshot.json.123", "snapshot.json.aside-1", "notes"]) {
@@ -115,7 +115,7 @@ describe("opening a data directory", () => {
     expect(left.sort()).toEqual(["notes", "snapshot.json.aside-1"]);
   });
 
-  test("fails with DATA_DIR_IN_USE until the previous owner has closed it", async () => {
+  test("opening a data directory fails with DATA_DIR_IN_USE until its previous user has closed it", async () => {
     const folder = testFolder();
     const first = await openDir(folder);
     expect(await errorCodeOf(new DataDir(folder, MAX_BYTES).open())).toBe("DATA_DIR_IN_USE");
@@ -123,7 +123,7 @@ describe("opening a data directory", () => {
     await openDir(folder);
   });
 
-  test("uses a named pipe as the lock on Windows, which also covers other paths to the same directory", async () => {
+  test("on Windows a data directory is locked with a named pipe, and the lock also applies through a symbolic link to the directory", async () => {
     needsLinux("abstract sockets, which stand in for the pipes");
     const [folder, link] = [testFolder(), join(testFolder(), "link")];
     symlinkSync(folder, link);
@@ -139,20 +139,20 @@ describe("opening a data directory", () => {
     expect(await errorCodeOf(openDir(link))).toBe("DATA_DIR_IN_USE");
   });
 
-  test("succeeds for exactly one of many concurrent callers", async () => {
+  test("when eight callers open the same data directory concurrently, exactly one succeeds", async () => {
     const folder = testFolder();
     const opened = await Promise.allSettled(Array.from({ length: 8 }, () => openDir(folder)));
     expect(opened.filter(({ status }) => status === "fulfilled")).toHaveLength(1);
   });
 
-  test("takes over the lock socket of a dead process", async () => {
+  test("opening a data directory takes over the lock socket that a dead process left behind", async () => {
     const folder = testFolder();
     await leaveSocket(join(folder, "lock"));
     await openDir(folder);
     expect(await errorCodeOf(new DataDir(folder, MAX_BYTES).open())).toBe("DATA_DIR_IN_USE");
   });
 
-  test("takes over the lock even if another process was killed while taking it over", async () => {
+  test("opening a data directory takes over a stale lock, even if another process was killed in the middle of its own takeover", async () => {
     const folder = testFolder();
     await leaveSocket(join(folder, "lock"));
     await leaveSocket(join(folder, "lock.turn"));
@@ -160,7 +160,7 @@ describe("opening a data directory", () => {
     expect(readdirSync(folder)).toEqual(["lock"]);
   });
 
-  test("succeeds for exactly one of many concurrent callers when a dead process has left its lock", async () => {
+  test("when eight callers concurrently open a data directory in which a dead process left its lock, exactly one succeeds", async () => {
     const folder = testFolder();
     await leaveSocket(join(folder, "lock"));
     const opened = await Promise.allSettled(Array.from({ length: 8 }, () => openDir(folder)));
@@ -168,7 +168,7 @@ describe("opening a data directory", () => {
     expect(readdirSync(folder)).toEqual(["lock"]);
   });
 
-  test("takes over a lock socket only after it has had no listener for 75 ms", async () => {
+  test("a data directory's lock socket is taken over after 75 ms without a listener, but not if a listener appears before then", async () => {
     const folder = testFolder();
     const lock = join(folder, "lock");
     useFakeTimers();
@@ -192,7 +192,7 @@ describe("opening a data directory", () => {
     }
   });
 
-  test("fails with advice if the lock's path holds a file that is not a socket, and does not touch that file", async () => {
+  test("opening a data directory fails with advice if the lock's path is not a socket, and leaves the file at that path unchanged", async () => {
     needsPosix("symbolic links");
     const folder = testFolder();
     const elsewhere = testFolder();
@@ -207,7 +207,7 @@ describe("opening a data directory", () => {
     expect(readFileSync(path, "utf8")).toBe("of somebody else");
   });
 
-  test("fails with the system's error if the directory cannot be created", async () => {
+  test("opening a data directory fails with the system's error if the directory cannot be created", async () => {
     const path = join(testFolder(), "file");
     writeFileSync(path, "");
     await expect(new DataDir(path, MAX_BYTES).open()).rejects.toMatchObject({ code: "EEXIST" });

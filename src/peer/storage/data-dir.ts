@@ -1,5 +1,5 @@
-// The files of a peer's data directory: the snapshot, which is replaced atomically, and any unusable file that
-// was found in its place.
+// Manages the files of a peer's data directory: the membership snapshot, which is replaced atomically, and unusable
+// snapshot files, which are renamed and kept for inspection.
 
 import { lstat, mkdir, readdir, unlink } from "node:fs/promises";
 import { join } from "node:path";
@@ -22,7 +22,10 @@ const [FILE_MODE, DIR_MODE] = [0o600, 0o700];
 export type SnapshotFile =
   | { readonly type: "none" }
   | { readonly type: "text"; readonly text: string }
-  /** `fault` describes the problem, worded to follow the file name in a message. */
+  /**
+   * The file exists but is unusable. `fault` gives the reason as a phrase that follows the file name in a message, such
+   * as "is larger than 1000 bytes".
+   */
   | { readonly type: "unfit"; readonly fault: string };
 
 /** The data directory of one peer. Symbolic links in it are not followed. */
@@ -57,7 +60,7 @@ export class DataDir {
     for (const name of await readdir(this.#dir)) {
       const isSnapshot = name.startsWith(`${SNAPSHOT_NAME}.`) && !name.startsWith(ASIDE_PREFIX);
       const isTemporary = (isSnapshot && !isKeptByStores(name)) || TEMPORARY_NAME.test(name);
-      // A file that cannot be removed does no harm.
+      // Ignore errors, because a leftover temporary file does no harm.
       if (isTemporary) await unlink(join(this.#dir, name)).catch(() => {});
     }
   }
@@ -83,7 +86,9 @@ export class DataDir {
     return await replaceRegularFile(this.file, text, FILE_MODE, () => this.#checkWanted());
   }
 
-  /** Abandons any running write, because another peer may use the directory by the time it finishes. */
+  /**
+   * Abandons any snapshot write in progress, because another peer may own the directory by the time the write finishes.
+   */
   giveUp(): void {
     this.#isGivenUp = true;
   }

@@ -28,7 +28,7 @@ export function holdSocket(path: string): Promise<HeldSocket | undefined> {
     // Without `exclusive`, node:cluster workers would all share their primary's socket.
     server.listen({ path, exclusive: true }, () => {
       server.removeAllListeners("error");
-      // A failed accept must not end the process.
+      // Ignore later server errors, so that a failure to accept a connection does not crash the process.
       server.on("error", () => {});
       server.unref();
       resolve({ release: () => released(server) });

@@ -6,7 +6,10 @@ import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isMainThread, threadId } from "node:worker_threads";
 
-/** The data is kept under `node_modules`, because file watchers ignore that folder. */
+/**
+ * The data directory in development mode, relative to the project. It is under `node_modules`, so that writes to it do
+ * not trigger file watchers.
+ */
 const DATA_FOLDER = join("node_modules", ".cache", "gossip");
 /** The file that records which worker thread last used a folder. */
 const THREAD_FILE = "thread";
@@ -23,8 +26,9 @@ export function projectDataDir(workingDir: string): string {
 }
 
 /**
- * Reorders `dirs` to prefer folders that contain every store of the folder that this program used last. A folder last
- * used by a script may lack some of them, such as the session store.
+ * Reorders the data folders in `dirs` by preference. It looks up the folder that this program used last, and prefers
+ * folders that contain all of that folder's stores. A folder last used by another program of the project, such as a
+ * script, may lack some of those stores, such as the session store.
  */
 export async function suitedFirst(sharedDir: string, dirs: readonly string[]): Promise<string[]> {
   const last = await readFile(programFile(sharedDir), "utf8").catch(() => "");
@@ -49,8 +53,8 @@ export async function noteFolder(sharedDir: string, ownDir: string): Promise<voi
 }
 
 /**
- * Returns the folder used by an earlier worker thread of the same process and program. Nitro starts a new worker thread
- * whenever a file is saved.
+ * Returns the data folder that an earlier worker thread of the same process and program used, if any. The Nitro dev
+ * server starts a new worker thread whenever a source file is saved.
  */
 export async function earlierThreadsDir(dirs: readonly string[]): Promise<string | undefined> {
   if (isMainThread) return undefined;

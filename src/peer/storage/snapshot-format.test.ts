@@ -22,7 +22,7 @@ function faultOf(text: string, cluster = "blue"): string {
   return reading.type === "fault" ? reading.fault : expect.fail("no fault was found");
 }
 
-test("a snapshot survives a round trip", () => {
+test("readSnapshot returns the snapshot that writeSnapshot serialised", () => {
   expect(readSnapshot(TEXT, "blue")).toMatchObject({ type: "snapshot", snapshot: SNAPSHOT });
 });
 
@@ -35,7 +35,7 @@ test("a snapshot's times are rounded to whole milliseconds", () => {
 });
 
 describe("a snapshot", () => {
-  test("has a size limit that grows with maxFormerMembers, within bounds", () => {
+  test("the size limit of a snapshot file grows with maxFormerMembers, from a minimum of 1 MiB to a maximum of 4 MiB", () => {
     const most = (maxFormerMembers: number) => maxSnapshotBytes({ maxFormerMembers });
     expect(most(1)).toBe(1_048_576);
     expect(most(3_244)).toBe(1_048_576);
@@ -45,7 +45,7 @@ describe("a snapshot", () => {
     expect(most(Number.MAX_SAFE_INTEGER)).toBe(4_194_304);
   });
 
-  test("fits the maximum number of members with the longest addresses", () => {
+  test("a snapshot with maxFormerMembers members that all have the longest valid address fits within the size limit", () => {
     const maxFormerMembers = 4_000;
     const name = `${"abc.".repeat(62)}abcde`;
     const members = Array.from({ length: maxFormerMembers }, (_, index) => {
@@ -60,7 +60,7 @@ describe("a snapshot", () => {
     expect(readSnapshot(text, owner.cluster)).toMatchObject({ snapshot: { members } });
   });
 
-  test("keeps only the first members if the whole list exceeds the size limit", () => {
+  test("writeSnapshot keeps only the first members of the list if the whole list would exceed the size limit", () => {
     const members = Array.from({ length: 1_000 }, (_, index) => {
       return { address: `10.0.0.1:${index + 1}`, remainingMs: 1_000 };
     });
@@ -74,15 +74,15 @@ describe("a snapshot", () => {
   });
 });
 
-describe("reading a snapshot reports an error for", () => {
-  test("every truncation of a file", () => {
+describe("reading an invalid snapshot", () => {
+  test("readSnapshot reports a snapshot file as damaged wherever its JSON is truncated", () => {
     // The last byte is a newline, so at least two bytes must be cut to make the JSON invalid.
     for (let length = 0; length <= TEXT.length - 2; length += 1) {
       expect(faultOf(TEXT.slice(0, length))).toContain("is damaged");
     }
   });
 
-  test("a flipped bit anywhere in the content", () => {
+  test("readSnapshot reports a snapshot file as damaged if a bit is flipped in any byte of its content", () => {
     const bytes = Buffer.from(TEXT);
     for (let index = TEXT.indexOf('"content"'); index < bytes.length - 1; index += 1) {
       const changed = Buffer.from(bytes);
@@ -93,26 +93,29 @@ describe("reading a snapshot reports an error for", () => {
 
   test.each([
     ["an empty file", ""],
-    ["a file full of zeros", "\0".repeat(TEXT.length)],
+    ["readSnapshot reports a file full of zeros as damaged", "\0".repeat(TEXT.length)],
     ["another program's JSON", '{"name":"other","version":"1.0.0"}'],
     ["a list", "[]"],
     ["a string", '"gossip-snapshot"'],
     ["format version 0", TEXT.replace('"version":1', '"version":0')],
-    ["a fractional format version", TEXT.replace('"version":1', '"version":0.5')],
+    [
+      "readSnapshot reports a file with a fractional format version as damaged",
+      TEXT.replace('"version":1', '"version":0.5'),
+    ],
   ])("%s", (_, text) => {
     expect(faultOf(text)).toContain("is damaged");
   });
 
-  test("a file in a later format, whatever it contains", () => {
+  test("readSnapshot reports that a file with a higher format version was written by a later release", () => {
     const text = JSON.stringify({ format: "gossip-snapshot", version: 2, peers: [] });
     expect(faultOf(text)).toBe("was written by a later version of gossip (format 2)");
   });
 
-  test("a snapshot of another cluster", () => {
+  test("readSnapshot rejects a snapshot that belongs to another cluster, and names that cluster", () => {
     expect(faultOf(TEXT, "green")).toBe('belongs to the cluster "blue", not to this one');
   });
 
-  test("an address that cannot be dialled", () => {
+  test("readSnapshot reports a snapshot as damaged if a member's address is malformed", () => {
     const members = [{ address: "nowhere", remainingMs: 1 }];
     expect(faultOf(writeSnapshot({ ...SNAPSHOT, members }, OWNER, MAX_BYTES))).toBe("is damaged");
   });

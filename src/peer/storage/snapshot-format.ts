@@ -34,17 +34,23 @@ const ENVELOPE = v.object({ format: v.literal(FORMAT), version: v.number() });
 const FILE = v.strictObject({ ...ENVELOPE.entries, checksum: v.string(), content: CONTENT });
 
 /**
- * The maximum size of everything except the members. This is mostly the cluster's name (six bytes for each escaped
- * byte) and its ids.
+ * The maximum size of a snapshot file without its member list. Most of it is the cluster's name, where JSON escaping
+ * can turn one byte into six, and the cluster IDs.
  */
 const HEAD_BYTES = 10_240;
-/** The maximum size of one member's entry: the longest valid address, and its remaining time. */
+/**
+ * The maximum size of one member's entry in the snapshot file: the longest valid address, and the time for which the
+ * member is still remembered.
+ */
 const MEMBER_BYTES = 320;
-/** The lower bound of the size limit, because an earlier run may have been configured to save more members. */
+/**
+ * The size limit for a snapshot file is never lower than this, because the file may come from an earlier run that was
+ * configured to save more members.
+ */
 const LEAST_SNAPSHOT_BYTES = 1_048_576;
 /**
- * The upper bound of the size limit, because parsing a forged file uses about forty times its size in memory before the
- * file is rejected.
+ * The size limit for a snapshot file is never higher than this, because parsing a forged file uses about forty times
+ * its size in memory before the file is rejected.
  */
 const MOST_SNAPSHOT_BYTES = 4_194_304;
 
@@ -62,7 +68,10 @@ export interface SnapshotOwner {
 /** The result of parsing a snapshot. */
 export type SnapshotReading =
   | { readonly type: "snapshot"; readonly snapshot: Snapshot }
-  /** `fault` describes the problem, worded to follow the file name in a message. */
+  /**
+   * The file is invalid. `fault` gives the reason as a phrase that follows the file name in a message, such as "is
+   * damaged".
+   */
   | { readonly type: "fault"; readonly fault: string };
 
 /** Serialises a snapshot. Members at the end of the list are omitted if the text would exceed `maxBytes`. */

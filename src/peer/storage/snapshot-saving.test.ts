@@ -41,7 +41,7 @@ async function openKeeper(dataDir: string, wallClockMs = WALL_CLOCK_MS) {
   return { keeper, beginning, logger, timers };
 }
 
-test("a snapshot is written one second after a change, and otherwise once a minute", async () => {
+test("the membership snapshot is written one second after a change, and otherwise once a minute", async () => {
   const { keeper, beginning, timers } = await openKeeper(testFolder());
   const { generation, version } = beginning;
   await keeper.begin(OWN, beginning);
@@ -57,7 +57,7 @@ test("a snapshot is written one second after a change, and otherwise once a minu
   await eventually(() => expect(keeper.figures.snapshotsWritten).toBe(2));
 });
 
-test("the final write on close times out if the application occupies the thread pool", async () => {
+test("the final snapshot write at shutdown times out with a warning if the application occupies the whole thread pool", async () => {
   const dataDir = testFolder();
   const { keeper, beginning, timers, logger } = await openKeeper(dataDir);
   const { generation, version } = beginning;
@@ -71,13 +71,13 @@ test("the final write on close times out if the application occupies the thread 
   await closing;
   expect(logger.messages).toEqual([expect.stringContaining("lacks the latest changes")]);
   await release();
-  // The abandoned write cleans up after itself, and another peer may use the directory.
+  // The write that timed out removes its temporary file, and another peer can then open the directory.
   await eventually(() => expect(readdirSync(dataDir)).toEqual(["snapshot.json"]));
   const next = await openKeeper(dataDir);
   expect(next.beginning.generation).toBe(generation + 1);
 });
 
-test("on a file system without fsync, snapshots are still written, and the limitation is logged once", async () => {
+test("on a file system without fsync, snapshots are still written, and the lack of fsync is logged once", async () => {
   vi.spyOn(DataDir.prototype, "write").mockResolvedValue(false);
   onTestFinished(() => void vi.restoreAllMocks());
   const { keeper, beginning, logger } = await openKeeper(testFolder());
@@ -88,9 +88,9 @@ test("on a file system without fsync, snapshots are still written, and the limit
 });
 
 test.each([
-  ["behind by exactly the limit is not", CLOCK_WARNING_MS, 0],
-  ["a millisecond further behind is", CLOCK_WARNING_MS + 1, 1],
-])("a clock that is %s worth a warning", async (_, behindMs, warnings) => {
+  ["exactly 60 s behind the snapshot's time logs no warning", CLOCK_WARNING_MS, 0],
+  ["more than 60 s behind the snapshot's time logs a warning", CLOCK_WARNING_MS + 1, 1],
+])("a peer that starts with its clock %s", async (_, behindMs, warnings) => {
   const dataDir = testFolder();
   const before = await openKeeper(dataDir);
   await before.keeper.begin(OWN, before.beginning);

@@ -1,5 +1,5 @@
-// Keeps a peer's snapshot up to date: reads it at the start, and writes it soon after a change, periodically,
-// and at the stop. Errors are logged and counted, and do not stop the peer.
+// Keeps a peer's membership snapshot on disk up to date. It reads the snapshot at start, and writes it soon after a
+// change, periodically, and when the peer stops. Errors are logged and counted, and do not stop the peer.
 
 import { GossipError } from "../../base/core/errors.js";
 import type { Limits } from "../../base/core/limits.js";
@@ -20,7 +20,10 @@ import {
   writeSnapshot,
 } from "./snapshot-format.js";
 
-/** Changes come in bursts, so one write covers all changes within this time. */
+/**
+ * The delay between a membership change and the snapshot write. Changes come in bursts, so one write covers all changes
+ * within this time.
+ */
 const SAVE_DELAY_MS = 1_000;
 /** The snapshot is written at least this often, so that it has a recent timestamp in case the clock is set back. */
 const SAVE_PERIOD_MS = 60_000;
@@ -114,7 +117,10 @@ export class SnapshotKeeper {
     return beginning;
   }
 
-  /** Saves the initial state of this run. Call it before the peer announces that state to any other peer. */
+  /**
+   * Writes the first snapshot of this process, with its new generation and version. Call it before the peer announces
+   * them to any other peer.
+   */
   async begin(address: string, beginning: InitialState): Promise<void> {
     this.#address = address;
     const { generation, wallMs, version, formerMembers: members, clusterIds } = beginning;
@@ -135,9 +141,9 @@ export class SnapshotKeeper {
   }
 
   /**
-   * Writes the final snapshot, and then releases the data directory. It waits at most `LAST_WRITE_MS` for that write
-   * and for the writes in `others`. It waits for `longSave` without a limit, because that operation has its own
-   * deadline.
+   * Writes the final snapshot, and then unlocks the data directory. It waits at most `LAST_WRITE_MS` for that write and
+   * for `others`, the caller's other pending writes to the directory. It waits for `longSave`, the saving of maps and
+   * stores, without a limit, because that operation has its own deadline.
    */
   async close(others?: Promise<unknown>, longSave?: Promise<unknown>): Promise<void> {
     this.#isClosed = true;
@@ -159,7 +165,7 @@ export class SnapshotKeeper {
   #giveUp(): void {
     this.#dir.giveUp();
     this.#failed += 1;
-    // Suppress the warning about the abandoned write's failure.
+    // The abandoned write will fail later. Setting this flag suppresses a second warning for that failure.
     this.#hasJustFailed = true;
     const { file } = this.#dir;
     const message = `${file} lacks the latest changes: the write did not finish within ${LAST_WRITE_MS} ms`;
@@ -230,7 +236,7 @@ export class SnapshotKeeper {
     this.#logger.info({ file }, message);
   }
 
-  /** Counts a failure. Of consecutive failures, only the first is logged. */
+  /** Counts a failure to read or write the snapshot. Of consecutive failures, only the first is logged. */
   #onFailed(error: unknown, what: string): void {
     this.#failed += 1;
     if (this.#hasJustFailed) return;

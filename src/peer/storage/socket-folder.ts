@@ -6,13 +6,16 @@ import { mkdtemp, open, rm, stat, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** The limit on macOS and the BSDs. Linux allows a few more bytes. */
+/** The maximum length of a Unix socket path on macOS and the BSDs. Linux allows a few more bytes. */
 const MAX_SOCKET_PATH_BYTES = 103;
 
-/** A short path to a directory. */
+/** A path to a directory that is short enough to hold Unix sockets. It may be a temporary alias of the real path. */
 export interface SocketFolder {
   readonly path: string;
-  /** Removes the alias. Close the sockets first, because they delete their files through this path. */
+  /**
+   * Removes the alias, if there is one. Close the sockets in the directory first, because closing a socket deletes its
+   * file through this path.
+   */
   close(): Promise<void>;
 }
 
@@ -29,8 +32,8 @@ export async function openSocketFolder(dir: string, longestName: string): Promis
 }
 
 /**
- * Creates the alias through /proc/self/fd. This needs no writable temporary folder, and leaves nothing behind after a
- * crash. Returns undefined if /proc is unavailable.
+ * Creates a short alias of the directory, as a path under /proc/self/fd. This needs no writable temporary folder, and
+ * leaves nothing behind after a crash. Returns undefined if /proc is unavailable.
  */
 async function byDescriptor(dir: string): Promise<SocketFolder | undefined> {
   const handle = await open(dir);

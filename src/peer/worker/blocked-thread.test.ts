@@ -3,7 +3,7 @@ import { BlockedThread } from "./blocked-thread.js";
 
 test.each([
   [
-    "a thread counts as blocked after 1.5 s without a heartbeat",
+    "the application's thread counts as blocked after 1.5 s without a heartbeat",
     [1_000, 1_499, 1_500],
     [false, false, true],
   ],
@@ -20,7 +20,7 @@ test.each([
   expect(thread.check(70_000)).toBe(false);
 });
 
-test("a thread that blocks again soon after a block counts as blocked until it has run for ten seconds without one", () => {
+test("a thread that blocks twice in quick succession is reported as blocked until it has run for ten seconds without blocking", () => {
   const heartbeats = new Int32Array(1);
   const thread = new BlockedThread(heartbeats, 0);
   const seen = [..."..b..b..bbbbbbbbbbb..b"].map((beat, second) => {

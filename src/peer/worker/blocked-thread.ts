@@ -6,12 +6,15 @@ export const HEARTBEAT_MS = 1_000;
 /** The thread counts as blocked after this long without a heartbeat. */
 const BLOCKED_MS = 1_500;
 /**
- * Prevents flapping. If the thread blocks again within this time of the previous block, it counts as blocked until it
- * has run this long without blocking.
+ * Prevents the blocked state from flapping. If the thread blocks twice within this time, it keeps counting as blocked
+ * until it has run this long without blocking.
  */
 const RECOVERY_MS = 10_000;
 
-/** Tracks the heartbeats. Call `check` at least once per heartbeat period. */
+/**
+ * Decides from its heartbeats whether the application's thread is blocked. Call `check` at least once per heartbeat
+ * period.
+ */
 export class BlockedThread {
   readonly #heartbeats: Int32Array;
   #count = 0;
@@ -26,8 +29,8 @@ export class BlockedThread {
   }
 
   /**
-   * Returns whether the thread currently counts as blocked. Each change of the result moves keys between members, so it
-   * must not flap for a busy thread.
+   * Returns whether the application's thread currently counts as blocked. Each change of the result moves keys between
+   * members, so the result must not flap while the thread is repeatedly busy.
    */
   check(now: number): boolean {
     const count = Atomics.load(this.#heartbeats, 0);

@@ -1,5 +1,5 @@
-// Forwards calls of the engine from the application's thread to the worker. Both sides are generated from the table
-// `OPERATIONS`.
+// Forwards calls on the membership engine from the application's thread to the worker thread that runs the engine. The
+// code for both threads is driven by the table `OPERATIONS`.
 
 import { type EngineApi, OPERATIONS, type OperationName } from "../engine/engine.js";
 
@@ -14,8 +14,8 @@ export function access<T>(target: T, name: keyof T, argv: readonly unknown[]): u
 }
 
 /**
- * Runs in the worker. Collects the result of every read operation, so that reads still work after the worker has
- * exited.
+ * Runs in the worker thread. Collects the result of every read operation of the engine, so that the application's
+ * thread can still answer those reads after the worker has exited.
  */
 export function finalAnswers(engine: Operations): ReadonlyMap<string, unknown> {
   const answers = new Map<string, unknown>();
@@ -51,6 +51,7 @@ export function engineProxy({ call, cached, final }: ProxySource): Operations {
     const field = "isProperty" in operation ? { get: run } : { value: run, writable: true };
     Object.defineProperty(proxy, name, field);
   }
-  // The type and the loop come from the same table, so no operation can be missing.
+  // The cast is safe: both the type `Operations` and the loop above are derived from `OPERATIONS`, so no operation can
+  // be missing.
   return proxy as Operations;
 }

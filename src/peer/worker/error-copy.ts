@@ -35,12 +35,15 @@ export function errorOf({ message, code, fields, cause }: ErrorCopy): Error {
   return Object.assign(error, fields);
 }
 
-/** Prepares a notice's arguments for sending, by copying each `cause`. */
+/**
+ * Prepares the arguments of a notification for posting to another thread. The error in each argument's `cause` property
+ * is replaced by a plain-data copy.
+ */
 export function withCausesCopied(argv: readonly unknown[]): readonly unknown[] {
   return withCauses(argv, copyOf);
 }
 
-/** Restores each `cause` in a notice's arguments. */
+/** Reverses `withCausesCopied` in the receiving thread: turns each argument's `cause` property back into an error. */
 export function withCausesRestored(argv: readonly unknown[]): readonly unknown[] {
   return withCauses(argv, (cause) => errorOf(cause as ErrorCopy));
 }

@@ -25,7 +25,7 @@ function newChannel(onNumber: (number: number) => unknown = () => {}) {
   return { application, worker, wait, takeOrders };
 }
 
-test("the worker pauses when the application's backlog exceeds the limit, and no notification is lost", async () => {
+test("the worker thread pauses when its unhandled notifications exceed the backlog limit, and the application still receives all of them", async () => {
   const heard: number[] = [];
   const { application, worker, wait } = newChannel((number) => heard.push(number));
   wait.mockImplementation(() => {
@@ -41,7 +41,7 @@ test("the worker pauses when the application's backlog exceeds the limit, and no
   expect(heard).toEqual([1, 2, 3]);
 });
 
-test("synchronous calls from a blocked application do not shrink its backlog of notifications", async () => {
+test("unhandled notifications still count towards the worker's backlog limit while a blocked application thread makes synchronous calls to the worker", async () => {
   const { application, worker, wait } = newChannel();
   for (const number of [1, 2, 3]) {
     worker.notify("onNumber", number);
@@ -57,7 +57,7 @@ test("synchronous calls from a blocked application do not shrink its backlog of 
   expect(wait).toHaveBeenCalled();
 });
 
-test("a worker that is paused by the backlog limit still answers the application's calls", async () => {
+test("a worker thread that is paused because too many of its notifications are unhandled still answers the application's calls", async () => {
   const { application, worker, wait } = newChannel();
   worker.notify("onNumber", 1);
   worker.charge(MAX_BACKLOG_BYTES);
@@ -73,7 +73,7 @@ test("a worker that is paused by the backlog limit still answers the application
   expect(await answer).toBe(0);
 });
 
-test("a late answer to a timed-out call is not taken as the next call's answer", () => {
+test("a worker thread's late answer to a timed-out call is not mistaken for the answer to the next call", () => {
   const { application, wait, takeOrders } = newChannel();
   wait.mockReturnValue("timed-out");
   expect(() => application.call("echo", "first")).toThrow("does not answer");
@@ -81,7 +81,7 @@ test("a late answer to a timed-out call is not taken as the next call's answer",
   expect(application.call("echo", "second")).toBe("second");
 });
 
-test("notification handlers run in order and never nest, even if a handler calls catchUp", async () => {
+test("handlers of the worker thread's notifications run in order and do not nest, even if a handler calls catchUp", async () => {
   const heard: number[] = [];
   const { application, worker } = newChannel((number) => {
     application.catchUp();
@@ -93,7 +93,7 @@ test("notification handlers run in order and never nest, even if a handler calls
   expect(heard).toEqual([1, 2, 3]);
 });
 
-test("a call to the worker fails with INVALID_OPTION if its argument cannot be cloned, and with STOPPED after close", async () => {
+test("a call to the worker thread fails with INVALID_OPTION if its argument cannot be cloned, and with STOPPED after the channel is closed", async () => {
   const { application } = newChannel();
   await expect(application.ask("echo", () => {})).rejects.toMatchObject({ code: "INVALID_OPTION" });
   application.close();

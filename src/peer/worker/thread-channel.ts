@@ -1,6 +1,6 @@
-// A channel for calls between the application's thread and the worker. The application may block on a call, because the
-// worker answers immediately. The worker sends one-way notices, and blocks only when too many of them are still
-// unhandled.
+// A channel for calls between the application's thread and the worker thread. The application may block on a call,
+// because the worker answers immediately. The worker sends only one-way notifications ("notices"), and blocks only when
+// too many of them are still unhandled.
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from "node:worker_threads";
 import { GossipError } from "../../base/core/errors.js";
@@ -15,16 +15,22 @@ import {
 } from "./error-copy.js";
 
 /**
- * The maximum size of the notices that a blocked application has not handled yet. Above it the worker pauses too, just
- * as a peer without a worker would.
+ * The maximum total size of the worker's notifications that a blocked application thread has not handled yet. Above
+ * this limit the worker pauses too, just as a peer without a worker thread would.
  */
 export const MAX_BACKLOG_BYTES = 64 * 1_024 * 1_024;
-/** The fixed number of bytes that each notice adds to the backlog, in addition to its payload. */
+/**
+ * The fixed overhead that each notification from the worker adds to the size of the unhandled backlog, in addition to
+ * its payload.
+ */
 const NOTICE_BYTES = 512;
 /** A blocking call fails with STOPPED if the worker has not answered after this many waits of `ANSWER_WAIT_MS`. */
 const ANSWER_WAITS = 300;
 const ANSWER_WAIT_MS = 100;
-/** Indexes in the shared memory: the answer count, the backlog in bytes, and a counter that wakes a paused worker. */
+/**
+ * Indexes into the memory that both threads share: the number of answers that the worker has sent, the bytes of
+ * unhandled notifications, and a counter that is incremented to wake a paused worker.
+ */
 const [ANSWERS, BACKLOG, BELL] = [0, 1, 2];
 const STOPPED = "the peer's worker thread does not answer: start a new peer";
 
@@ -48,7 +54,10 @@ type Report =
   | { readonly type: "notices"; readonly calls: readonly Call[]; readonly bytes: number }
   | Answer;
 
-/** The handles for the worker's end. The ports must be transferred. */
+/**
+ * The message ports and shared memory that the worker thread needs for its end of the channel. The ports must be in the
+ * worker's `transferList`.
+ */
 export interface ChannelHandles {
   readonly port: MessagePort;
   readonly answers: MessagePort;
@@ -79,7 +88,8 @@ export class ApplicationChannel<Calls extends Offer<Calls>> {
       this.#take(report);
       this.#run();
     });
-    // The port must not keep the process alive. The worker does that, provided that it starts.
+    // This port must not keep the process alive, in case the worker thread fails to start. A running worker keeps the
+    // process alive itself.
     this.#port.unref();
   }
 
@@ -94,7 +104,8 @@ export class ApplicationChannel<Calls extends Offer<Calls>> {
     ...argv: Parameters<Calls[Name]>
   ): ReturnType<Calls[Name]> {
     const answer = this.#answerTo(this.#order([name, argv], "now"));
-    // The application acts on the answer, so it must also see the notices that preceded it.
+    // The application will act on the answer, so it must also handle the notifications that the worker sent before that
+    // answer.
     this.#catchUpSoon();
     return resultOf(answer);
   }
@@ -114,8 +125,8 @@ export class ApplicationChannel<Calls extends Offer<Calls>> {
   }
 
   /**
-   * Handles all notices received so far. If it is called from a notice's handler, it does nothing and returns false;
-   * the remaining notices are handled after that handler returns.
+   * Handles all notifications received from the worker so far. If it is called from a notification handler, it does
+   * nothing and returns false; the remaining notifications are handled after that handler returns.
    */
   catchUp(): boolean {
     if (this.#isRunning) return false;
@@ -151,7 +162,7 @@ export class ApplicationChannel<Calls extends Offer<Calls>> {
     for (let waits = 0; !this.isClosed && waits < ANSWER_WAITS; ) {
       const count = Atomics.load(shared, ANSWERS);
       const answer: Answer | undefined = receiveMessageOnPort(this.#answers)?.message;
-      // Any other id is a late answer to a call that timed out.
+      // An answer with a different id is a late answer to an earlier call that timed out, and is discarded.
       if (answer?.id === id) return answer;
       if (answer !== undefined) continue;
       if (Atomics.wait(shared, ANSWERS, count, ANSWER_WAIT_MS) === "timed-out") waits += 1;
@@ -165,8 +176,8 @@ export class ApplicationChannel<Calls extends Offer<Calls>> {
   }
 
   /**
-   * Handles the pending notices in a microtask. Until then they must count towards the backlog, because a blocked
-   * thread may keep making calls without ever handling them.
+   * Handles the worker's pending notifications in a microtask. Until then they must count towards the backlog limit,
+   * because a blocked application thread may keep calling the worker without ever handling them.
    */
   #catchUpSoon(): void {
     if (this.#isCatchUpDue) return;
@@ -218,14 +229,20 @@ export class WorkerChannel<Notices extends Offer<Notices>> {
     this.#handles.port.on("message", (order: Order) => this.#execute(order));
   }
 
-  /** Queues a notice for the application's thread. Notices queued in the same tick are sent as one batch. */
+  /**
+   * Queues a one-way notification for the application's thread. Notifications queued in the same tick are sent as one
+   * batch.
+   */
   notify<Name extends keyof Notices>(name: Name, ...argv: Parameters<Notices[Name]>): void {
     if (this.#calls.length === 0) queueMicrotask(() => this.#flushAndThrottle());
     this.#calls.push([name, withCausesCopied(argv)]);
     this.#bytes += NOTICE_BYTES;
   }
 
-  /** Adds the size of the last notice's payload to the backlog. */
+  /**
+   * Adds the payload size of the notification just queued to the count of bytes that the application's thread has yet
+   * to handle.
+   */
   charge(bytes: number): void {
     this.#bytes += bytes;
   }
@@ -255,8 +272,8 @@ export class WorkerChannel<Notices extends Offer<Notices>> {
   }
 
   /**
-   * Sends the queued notices, and pauses the worker while the backlog exceeds the limit. The paused worker still serves
-   * calls, because the application's thread may be blocked on one.
+   * Sends the queued notifications, and pauses the worker while the unhandled notifications exceed `MAX_BACKLOG_BYTES`.
+   * The paused worker still serves calls, because the application's thread may be blocked on a call.
    */
   #flushAndThrottle(): void {
     const { port, shared } = this.#handles;

@@ -1,5 +1,5 @@
-// The data that the worker starts with, and the notices that it sends to the application's thread. The calls in the
-// other direction are the methods of `WorkerHost`.
+// The data that the worker thread starts with, and the notifications that it sends to the application's thread. The
+// calls in the other direction are the methods of `WorkerHost`.
 
 import type { Logger } from "../../base/logger.js";
 import type { EngineListener } from "../../membership/driver/driver.js";
@@ -15,7 +15,7 @@ export interface WorkerSetup {
   readonly hasLogger: boolean;
 }
 
-/** The notices that the worker sends. */
+/** The one-way notifications that the worker thread sends to the application's thread. */
 export interface WorkerNotices
   extends Omit<EngineListener, "onTried" | "onStalled" | "onCoreChanged">,
     Omit<MessageSide, "onDrained" | "drain" | "drainData"> {

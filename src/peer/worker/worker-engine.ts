@@ -1,5 +1,5 @@
-// The proxy, in the application's thread, for the engine that runs in the worker. The mesh stays in the application's
-// thread, together with the handlers.
+// The proxy, in the application's thread, for the membership engine that runs in the worker thread. The message layer
+// (the mesh) stays in the application's thread, together with the application's handlers.
 
 import { OWN_CAPABILITIES } from "../../base/core/capabilities.js";
 import { setLatest } from "../../base/core/collections/latest-entries.js";
@@ -13,7 +13,10 @@ import type { ApplicationChannel } from "./thread-channel.js";
 import type { WorkerNotices } from "./worker-contract.js";
 import type { WorkerHost } from "./worker-host.js";
 
-/** The cache must be bounded, because its keys include addresses taken from other peers' messages. */
+/**
+ * The size limit of the cache of results from the worker thread. The cache must be bounded, because its keys include
+ * addresses taken from other peers' messages.
+ */
 const MAX_CACHED_ANSWERS = 4_096;
 /** The value of a property, or the result of a method. */
 type Read<Member> = Member extends (...argv: never[]) => infer Result ? Result : Member;
@@ -25,11 +28,15 @@ export class WorkerEngine {
   readonly #messages: MessageSide;
   readonly #order: EngineOrder;
   readonly #answers = new Map<string, unknown>();
-  /** For each ready link, the bytes of messages that the network has not taken yet. */
+  /**
+   * For each ready link, the bytes of messages that were posted to the worker thread but not yet accepted by the
+   * network.
+   */
   readonly #unsent = new Map<number, number>();
   /**
-   * The worker pushes this set in order with the messages. Querying it instead could return a newer state, in which the
-   * sender of a queued message has already left.
+   * The addresses of this peer's neighbours. The worker thread pushes this set in order with the received messages.
+   * Querying the worker instead could return a newer set, from which the sender of a still queued message has already
+   * been removed.
    */
   #neighbours: ReadonlySet<string> = new Set();
   #final: ReadonlyMap<string, unknown> | undefined;
@@ -55,7 +62,8 @@ export class WorkerEngine {
       // Nothing to do, because the worker checks its own timers.
       checkWake: () => {},
       capabilitiesOf: (address) => this.#capabilitiesOf(address),
-      // Callers check all members in a loop, so fetch the set of non-owners with a single call to the worker.
+      // Callers ask this for every member in a loop, so fetch the set of all members that may not own keys with a
+      // single call to the worker.
       mayOwn: (address) =>
         this.#final ? proxy.detail(address)?.dialect === "native" : !proxy.nonOwners().has(address),
       forget: (address) => {
@@ -63,7 +71,8 @@ export class WorkerEngine {
         this.#seeOwnWrite();
       },
       updateInfo: (info) => {
-        // Use `WorkerHost.updateInfo`, which adds the health entry for a blocked thread.
+        // Call `WorkerHost.updateInfo` instead of the engine directly. It adds the `not-serving` health metadata while
+        // the application's thread is blocked.
         channel.call("updateInfo", info);
         this.#seeOwnWrite();
       },
@@ -76,12 +85,18 @@ export class WorkerEngine {
     } satisfies Partial<EngineApi>);
   }
 
-  /** Copies the results of all reads from the worker, so that they stay available after it has exited. */
+  /**
+   * Fetches the results of all the engine's read operations from the worker thread, so that reads still work after the
+   * worker has exited.
+   */
   keepFinal(): void {
     this.#final = this.#channel.call("finalAnswers");
   }
 
-  /** The handlers of the worker's notices. `onChanged` is called when this peer's joined state may have changed. */
+  /**
+   * Returns the handlers for the worker thread's notifications. They call `onChanged` whenever this peer may have
+   * joined its cluster or lost contact with it.
+   */
   notices(onChanged: () => void): Omit<WorkerNotices, "log"> {
     const { listener } = this.#order;
     const messages = this.#messages;
@@ -102,8 +117,8 @@ export class WorkerEngine {
         onCoreChanged();
       }),
       onMemberEvent: step((event) => {
-        // Invalidate the cache here too. An update of a legacy peer does not change the fingerprint, so the worker
-        // sends no `onCoreChanged` for it.
+        // Invalidate the cached results here too. An update of a legacy peer does not change the hash of the member
+        // list (the fingerprint), so the worker sends no `onCoreChanged` for it.
         if (event.type === "member-updated") onCoreChanged();
         listener.onMemberEvent(event);
       }),
@@ -131,7 +146,10 @@ export class WorkerEngine {
     };
   }
 
-  /** Lets the application read its own write at once, even if the write's event is still queued. */
+  /**
+   * Makes a write visible to the application's next read. It handles the worker's queued notifications, or clears the
+   * cached results if a notification is already being handled.
+   */
   #seeOwnWrite(): void {
     if (!this.#channel.catchUp()) this.#dropAnswers();
   }
@@ -179,7 +197,8 @@ export class WorkerEngine {
         this.#unsent.delete(linkId);
         post("close", linkId, reason);
       },
-      // These are no-ops, because the worker checks the clock at each of its steps, and applies each call immediately.
+      // These two are no-ops in the application's thread. The worker checks the clock whenever it handles an event, and
+      // applies each posted call immediately.
       checkClock: () => {},
       onSettled: () => {},
     };
@@ -198,7 +217,8 @@ export class WorkerEngine {
       capabilitiesOf: (address) => this.#capabilitiesOf(address),
       liveMembers: () => this.#liveMembers(),
       overlay: () => ask("overlay"),
-      // The threads of a process share their monotonic clock.
+      // Each clock is the monotonic clock plus an offset. All threads of a process share the monotonic clock, so only
+      // the offset (the value at time 0) is fetched from the worker.
       wallMs: (now) => ask("wallMs", 0) + now,
       commonMs: (now) => ask("commonMs", 0) + now,
       neighbours: () => this.#neighbours,

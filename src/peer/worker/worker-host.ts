@@ -31,13 +31,17 @@ export class WorkerHost {
   readonly #blocked: BlockedThread;
   /** For each link, the bytes of messages that the application's thread counts as unsent. */
   readonly #unsent = new Map<number, number>();
-  // Set by `open` and `newEngine`, which the application's thread calls first.
+  // The four fields marked with `!` are set by `open` and `newEngine`, which the application's thread calls before any
+  // other method.
   #network!: InThreadNetwork;
   #engine!: Engine;
   #base!: MeshBase;
   #info!: PeerInfo;
   #isBlocked = false;
-  /** The values on which the application thread's cache depends, as they were when a change was last reported. */
+  /**
+   * The membership values as they were when the application's thread was last notified of a change. That thread's cache
+   * is stale if any of them has changed since.
+   */
   #state: readonly unknown[] = [];
 
   constructor(setup: WorkerSetup, channel: WorkerChannel<WorkerNotices>) {
@@ -61,7 +65,7 @@ export class WorkerHost {
     this.#blocked = new BlockedThread(setup.heartbeats, monotonicMs());
   }
 
-  // The network.
+  // The following methods give the application's thread access to the network.
 
   async open(): Promise<void> {
     this.#network = await InThreadNetwork.open(this.#options);
@@ -106,7 +110,7 @@ export class WorkerHost {
     return this.#network.close();
   }
 
-  // The engine.
+  // The following methods give the application's thread access to the membership engine.
 
   newEngine(address: string, info: PeerInfo, beginning: InitialState) {
     const { environment } = this.#network;
@@ -117,7 +121,8 @@ export class WorkerHost {
       this.#base = base;
       return this.#messagesSide();
     });
-    // With a shorter ping period no extra timer is needed, because the check also runs at each step of the core.
+    // Check for a blocked application thread at least once per heartbeat period. With a shorter ping period no timer is
+    // needed, because the check also runs whenever the membership protocol handles an event.
     if (options.timing.pingPeriodMs > HEARTBEAT_MS)
       setInterval(() => this.#checkBlocked(), HEARTBEAT_MS);
     const { process, maxUnsentBytes } = this.#base;
@@ -134,13 +139,13 @@ export class WorkerHost {
 
   updateInfo(info: PeerInfo): void {
     this.#info = info;
-    // A health entry set by the application overrides the "blocked" entry. Blocked members still get work if most
-    // members are blocked, but an unhealthy member must not.
+    // If the application has set its own health metadata, that overrides the "thread is blocked" metadata. The
+    // difference matters: blocked members still get work if most members are blocked, but an unhealthy member must not.
     const metadata = { ...BLOCKED, ...info.metadata };
     this.#engine.updateInfo(this.#isBlocked ? { ...info, metadata } : info);
   }
 
-  // The mesh.
+  // The following methods serve the message layer (the mesh), which runs in the application's thread.
 
   membership(name: keyof Membership, argv: readonly unknown[]): unknown {
     return access(this.#base.membership, name, argv);
@@ -181,13 +186,13 @@ export class WorkerHost {
     const isBlocked = this.#blocked.check(monotonicMs());
     if (isBlocked === this.#isBlocked || this.#engine.isLeaving) return;
     this.#isBlocked = isBlocked;
-    // Defer the update, because the core must not be re-entered during one of its steps.
+    // Defer the update, because this may run inside a callback of the membership protocol, which is not re-entrant.
     queueMicrotask(() => this.updateInfo(this.#info));
   }
 
   /**
-   * Notifies the application's thread, but only if the state has changed. Most steps change nothing, and should not
-   * wake that thread.
+   * Notifies the application's thread if the membership state has changed since the last notification. Most protocol
+   * events change nothing, and should not wake that thread.
    */
   #reportChange(): void {
     const { fingerprint, listSize, whyUnlisted, isListComplete } = this.#engine;
@@ -228,7 +233,8 @@ export class WorkerHost {
       },
       onMemberDead: (address, status) => channel.notify("onMemberDead", address, status),
       onClockStep: (stepMs) => channel.notify("onClockStep", stepMs),
-      // These are no-ops, because the application's thread drains the mesh after each notice.
+      // These two are no-ops in the worker, because the application's thread flushes the message layer itself after
+      // each notification.
       drain: () => {},
       drainData: () => {},
     };

@@ -40,7 +40,10 @@ export class WorkerNetwork implements PeerNetwork {
   readonly environment: Environment;
   readonly tls: PeerNetwork["tls"];
   readonly keys: PeerNetwork["keys"];
-  /** Provides this thread's timers and name look-ups. It never listens. */
+  /**
+   * A network object that only provides timers and DNS look-ups for the application's thread. It never listens on a
+   * port.
+   */
   readonly #local: InThreadNetwork;
   readonly #notices: Partial<WorkerNotices>;
   readonly #channel: ApplicationChannel<WorkerHost>;
@@ -175,8 +178,8 @@ export class WorkerNetwork implements PeerNetwork {
   }
 
   /**
-   * Increments the heartbeat counter, and reports a stall if this timer fired late. The core cannot measure stalls of
-   * this thread itself, because it runs in the worker.
+   * Increments the heartbeat counter, and reports a stall if this timer fired late. The membership engine cannot
+   * measure stalls of the application's thread itself, because it runs in the worker thread.
    */
   #beat(heartbeats: Int32Array): void {
     Atomics.add(heartbeats, 0, 1);
