@@ -1,4 +1,5 @@
-// The code that all test applications share. It starts a peer with default options, which a `Deployment` controls.
+// The code that all test applications share. Each application is a child process that starts a peer with default
+// options, and is controlled by the test's `Deployment`.
 
 import { Peer } from "gossip";
 import { serve } from "../support/child.js";

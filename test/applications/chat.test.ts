@@ -6,7 +6,10 @@ test("a chat server with 1,500 rooms delivers every message through a rolling re
   const deployment = new Deployment(new URL("chat-server.ts", import.meta.url));
   /** The most recently fetched send counts of each publisher. */
   const sent = {};
-  /** For each subscriber, a snapshot of `sent` from when its subscriptions became ready. */
+  /**
+   * For each subscribing server, a snapshot of all publishers' send counts from when the server's subscriptions became
+   * ready.
+   */
   const sentBefore = new Map();
   let crashed = "";
 

@@ -2,10 +2,13 @@ import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { Deployment } from "./deployment.js";
 
-/** FULL_DEPLOY=1 scales to eight holders, and replaces five of them three times. */
+/**
+ * With FULL_DEPLOY=1, the test scales up to eight holders, scales down to five, and replaces those five in three
+ * rolling restarts.
+ */
 const [MOST, KEPT, ROLLS] = process.env["FULL_DEPLOY"] === "1" ? [8, 5, 3] : [3, 2, 1];
 
-test("no increment is lost or doubled while holders are added, replaced and removed", async () => {
+test("a sharded counter service neither loses nor repeats an increment while holders are added, replaced and removed", async () => {
   const deployment = new Deployment(new URL("counter-service.ts", import.meta.url));
   const holders = [await deployment.add(true)];
   const gateway = await deployment.add(false);

@@ -6,7 +6,7 @@ import { fork } from "../support/child.js";
 export class Deployment {
   /** The running processes, oldest first. Each has the `address` of its peer. */
   processes = [];
-  /** The return value of `stop` from each process that has left. */
+  /** The values that the application's `stop` function returned in the processes that were stopped gracefully. */
   accounts = [];
   readonly #program;
 

@@ -36,7 +36,9 @@ const DEPLOYS = {
   },
 };
 
-test("no deploy logs a user out, or undoes a logout", { timeout: 600_000 }, async () => {
+test("the app of the Express guide keeps its sessions and its logouts through four kinds of deploy", {
+  timeout: 600_000,
+}, async () => {
   const platform = new Platform(PROGRAM);
   for (let count = 0; count < REPLICAS; count += 1) await platform.start();
   const logins = await Promise.all(Array.from({ length: USERS }, () => platform.request("/")));

@@ -13,13 +13,13 @@ async function untilItHasWork(worker) {
   await eventually(async () => expect(await worker.call("quoted")).toBeGreaterThan(before + 50));
 }
 
-/** Stops all processes, and returns the orders that their handlers ran. */
+/** Stops all processes, and returns the IDs of the orders that the workers' `quote` handlers processed. */
 async function stopAll(deployment) {
   for (const child of [...deployment.processes]) await deployment.remove(child);
   return deployment.accounts.flat();
 }
 
-test("5,000 concurrent nested requests from a gateway are all answered, and each runs exactly once", async () => {
+test("an RPC gateway gets answers to all of 5,000 concurrent requests whose handlers make a nested request, and each request runs exactly once", async () => {
   const { deployment, gateway } = await deploy();
   const { answered, failed } = await gateway.call("burst", 5_000);
   expect(failed.slice(0, 5)).toEqual([]);
@@ -40,7 +40,7 @@ test("a gateway loses no request in a rolling restart of its workers", async () 
   expect((await stopAll(deployment)).sort()).toEqual(answered.sort());
 }, 60_000);
 
-test("a worker's crash fails only the requests in flight, and no request runs twice", async () => {
+test("when an RPC worker crashes, at most one request fails for each of the gateway's 20 clients, and no request runs twice", async () => {
   const { deployment, workers, gateway } = await deploy();
   await gateway.call("open");
   await untilItHasWork(workers[0]);

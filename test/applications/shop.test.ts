@@ -1,5 +1,5 @@
-// Runs examples/shop with default options. Customers must stay logged in through a crash, a pause, a deploy and a full
-// stop.
+// Runs examples/shop with default options. Customers must stay logged in through a crash, a paused process, a rolling
+// restart and a restart of all processes.
 
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -10,7 +10,7 @@ import { freePorts } from "../support/hosts.js";
 
 const CUSTOMERS = 30;
 
-test("no customer of the example shop loses a session or a cart item through a crash, a pause, a deploy and a full stop", {
+test("no customer of the example shop loses a session or a cart item through a crash, a paused process, a rolling restart and a restart of all processes", {
   timeout: 240_000,
 }, async () => {
   const folder = testFolder();

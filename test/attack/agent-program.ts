@@ -1,5 +1,6 @@
-// Bundles the program of the honest peers into plain JavaScript that uses the packages of a given checkout. Under tsx
-// the peers would load a compiler and resolve each stack trace through source maps, which no real agent does.
+// Bundles the program that runs the honest (non-attacking) peers into plain JavaScript that uses the packages of a
+// given checkout. Under tsx the peers would load a compiler and resolve each stack trace through source maps, which no
+// real agent does.
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";

@@ -12,5 +12,5 @@ export interface Round {
   readonly random: () => number;
 }
 
-/** Attacks a cluster until the round's time runs out. May return a note for the report. */
+/** Attacks a cluster until `round.isOver()` returns true. May return a note for the report of the attack's effects. */
 export type Attack = (round: Round) => Promise<string | undefined>;

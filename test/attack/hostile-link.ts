@@ -14,7 +14,7 @@ const YEAR_2024_MS = Date.UTC(2024, 0, 1);
 const DAY_MINUTES = 1_440;
 /** The longest time that `drained` waits for the peer to read. After that, the attacker continues anyway. */
 const DRAIN_TIMEOUT_MS = 1_000;
-/** All links share one codec, so that it caches what it has encoded, as a real peer's codec does. */
+/** All hostile links share one codec, so that its cache of encoded data is reused across links, as in a real peer. */
 const CODEC = new NativeCodec(DEFAULT_LIMITS);
 const PREFIX_BYTES = 5;
 
@@ -46,7 +46,10 @@ export interface HostileLinkOptions {
   readonly reads?: boolean;
   /** The result that the link reports for every indirect probe. Default `reachable`. */
   readonly result?: "reachable" | "silent" | "refused";
-  /** If set, the link answers each probe with `busy` and these addresses. By default it answers `same`. */
+  /**
+   * If set, the link answers each probe with the `busy` comparison result, which carries these addresses. By default
+   * the link answers `same`, meaning that the two member lists match.
+   */
   readonly busyWith?: readonly string[];
 }
 

@@ -18,7 +18,10 @@ export const LINK = "/gossip.v1.Gossip/Link";
 export const SHARE_DATA = "/GossipService/ShareData";
 /** After sending everything, an attacker waits this long for the peer to close the connection. */
 const LINGER_MS = 300;
-/** A longer wait for attacks that the peer is certain to cut off, long enough even on a busy machine. */
+/**
+ * How long an attacker waits for the peer to close the connection, in attacks that always make the peer close it. Long
+ * enough even on a busy machine.
+ */
 const CUT_OFF_MS = 10_000;
 /** The attacker abandons a write if the peer does not read it within this time. */
 const WRITE_TIMEOUT_MS = 1_000;
@@ -252,8 +255,8 @@ export const ATTACKS = {
       await write(socket, begin(1, LINK));
       await writeMany(socket, 200_000, () => data(1, NO_BYTES));
     }),
-  // This many frames just fit into the buffer of a stream that is waiting to be read. With more, the peer would close
-  // the connection for overflowing that buffer.
+  // 13,000 frames just fit into the receive buffer of a stream that the peer has not read yet. With more frames, the
+  // peer would close the connection for overflowing that buffer.
   "13,000 tiny frames on a link": (port) =>
     withHttp2Connection(port, async (socket) => {
       await write(socket, begin(1, LINK));

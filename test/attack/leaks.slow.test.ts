@@ -8,7 +8,10 @@ import { ATTACKS } from "./http2-attacks.js";
 import { Agents } from "./measure.js";
 
 const HEAP_GROWTH = 1.1;
-/** The allocator returns free memory to the system late on some versions of Node. */
+/**
+ * The factor by which resident memory may grow. It is generous because on some versions of Node the allocator is slow
+ * to return free memory to the system.
+ */
 const RESIDENT_GROWTH = 1.5;
 const SETTLE_BOUND_MS = 60_000;
 
@@ -28,8 +31,8 @@ test("an agent keeps its members during attacks with malformed HTTP/2, and does 
     return seen;
   };
 
-  // Two warm-up rounds, so that all code is compiled and all long-lived state is allocated before the baseline is
-  // measured.
+  // Run all attacks twice as a warm-up, so that all code is compiled and all long-lived state is allocated before the
+  // baseline memory is measured.
   await attack(1);
   await attack(2);
   const before = await eventually(settled, SETTLE_BOUND_MS);

@@ -88,8 +88,8 @@ export class Agents {
 }
 
 /**
- * Runs the attack `name` against agents started from `program`. Calls `onRest` when the attack has ended and the agents
- * are idle, so that the next attack can start.
+ * Runs the attack `name` against agents started from `program`, and measures its effect. Calls `onRest` when the attack
+ * has ended and the agents are idle, so that the caller can start measuring the next attack.
  */
 export async function measure(
   name: string,
@@ -160,7 +160,10 @@ export async function measure(
   }
 }
 
-/** Accumulates samples of how the honest peers saw each other during the attack. */
+/**
+ * Accumulates samples, taken during the attack, of whether the honest peers list each other and answer each other's
+ * probes in time.
+ */
 class MembershipSamples {
   readonly #honest: readonly string[];
   #pairs = 0;

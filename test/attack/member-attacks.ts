@@ -31,8 +31,8 @@ function fakeAddresses(count: number, port: number, from = 0): string[] {
 }
 
 /**
- * Starts an uninvolved server that counts incoming connections. It closes each one if `hangsUp` is true, and otherwise
- * stays silent.
+ * Starts a TCP server that is not part of the cluster, and counts its incoming connections. The server closes each
+ * connection if `hangsUp` is true, and otherwise never responds.
  */
 async function thirdParty(hangsUp: boolean) {
   const seen = { connections: 0 };
@@ -260,13 +260,14 @@ export const MEMBER_ATTACKS = {
   },
   "malformed and oversized messages of features": repeats(
     (one, { random }, step) => {
-      // Selects field 4, 5 or 40 of `Message`: the registry (which carries the shards), maps, or stores.
+      // These protobuf tags select field 4, 5 or 40 of `Message`, which hold the messages of the registry (including
+      // shard claims), of maps, and of stores.
       const writer = new ByteWriter();
       const message = writer.open();
       const start = writer.open([0x22, 0x2a, 0x142][step % 3] ?? 0);
       writer.number(0x08, 1 + Math.floor(random() * 5));
-      // Up to 3 MB of empty heads, entries, changes or records. A decoder without limits would allocate an object for
-      // each.
+      // Append up to 3 MB of empty elements to one repeated protobuf field of the message. A decoder without limits
+      // would allocate an object for each element.
       const tag = [0x12, 0x1a, 0x22, 0x2a, 0x5a, 0x6a][Math.floor(random() * 6)] ?? 0;
       for (let left = 1.5e6 * random(); left > 0; left -= 1) writer.presentText(tag, "");
       writer.close(start);
@@ -283,7 +284,10 @@ export const MEMBER_ATTACKS = {
   }, 5),
 } as const satisfies Readonly<Record<string, Attack>>;
 
-/** Finds loopback addresses that are the victim's immediate predecessor and successor on each ring. */
+/**
+ * Finds loopback addresses that hash next to the victim, before and after it, on each of the hash rings that determine
+ * a member's neighbours.
+ */
 function neighboursOf(victim: string): string[] {
   const own = ringPositions(victim);
   const candidates = Array.from({ length: 60_000 }, (_, index) => `127.0.0.1:${1_024 + index}`);

@@ -6,7 +6,7 @@
  */
 export type AgentRequest = "look" | "settle";
 
-/** What one honest peer sees. */
+/** One honest peer's view of the cluster: the members that it lists, and the members that answer its probes late. */
 export interface PeerView {
   readonly address: string;
   readonly listed: readonly string[];
@@ -22,8 +22,8 @@ export type AgentReport =
       readonly residentBytes: number;
       readonly heapBytes: number;
       /**
-       * The number of links of the first peer. `tooFast` counts the callers that this peer cut off for exceeding its
-       * rate limit.
+       * The number of links of the first peer in the process. `tooFast` counts the callers that this peer disconnected
+       * for exceeding its rate limit.
        */
       readonly links: number;
       readonly tooFast: number;

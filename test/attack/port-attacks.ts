@@ -1,4 +1,5 @@
-// Attacks that need only access to a peer's port or admin port, with no hello and no token.
+// Attacks that need only network access to a peer's port or admin port. The attacker neither completes a link's
+// handshake nor has the admin token.
 
 import { connect as connectHttp2 } from "node:http2";
 import { gzipSync } from "node:zlib";
@@ -76,7 +77,7 @@ function streams(
   };
 }
 
-/** The HTTP/2 attacks, each repeated until the round's time runs out. */
+/** The HTTP/2 attacks, each wrapped to repeat until the time allowed for the attack runs out. */
 const REPEATED = Object.fromEntries(
   Object.entries(ATTACKS).map(([name, attack]): [string, Attack] => [
     name,

@@ -4,7 +4,10 @@ import { markdownTable } from "../../bench/support/report.js";
 import type { Measured } from "./measure.js";
 
 const MEBIBYTE = 1_024 * 1_024;
-/** With default limits, no attack may crash a process or exceed these two thresholds. */
+/**
+ * With default limits, no attack may crash a process, or exceed these two thresholds: the attacked agent's memory
+ * growth, and the fraction of samples in which an honest member is missing from a member list.
+ */
 const MOST_GROWTH_BYTES = 200 * MEBIBYTE;
 const MOST_MISSING_SHARE = 0.01;
 

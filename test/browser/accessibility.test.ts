@@ -37,7 +37,7 @@ test.each([
   { colorScheme: "light", ...PHONE, viewport: { width: 390, height: 780 } },
   { colorScheme: "dark" },
 ] as const)(
-  "every view passes the accessibility checks and clips no text with %j",
+  "the dashboard's membership views pass the accessibility checks and clip no text with the browser options %j",
   async (options) => {
     const { admin, cluster, page } = await openMock(12, "members", options);
     expect(await page.locator("html").getAttribute("data-theme")).toBe(options.colorScheme);
@@ -56,7 +56,7 @@ test.each([
   },
 );
 
-test("on a phone, the default columns fit without scrolling, and a banner does not push the graph's legend under the navigation", async () => {
+test("on a phone, the default columns of the dashboard's member table fit without scrolling, and a warning banner does not push the graph's legend under the navigation bar", async () => {
   const { admin, page } = await openMock(1, "members", PHONE);
   await page.getByText("This agent is alone").waitFor();
   const box = page.locator(".table-box");
@@ -67,7 +67,7 @@ test("on a phone, the default columns fit without scrolling, and a banner does n
   expect(legend.y + legend.height).toBeLessThanOrEqual(places.y);
 });
 
-test("a button switches the colour theme, and the choice survives a reload", async () => {
+test("a button switches the dashboard's colour theme, and the choice survives a reload", async () => {
   const { page } = await openMock(1, "members", { colorScheme: "light" });
   await page.getByRole("button", { name: "Use dark colours" }).click();
   await page.reload();
@@ -75,7 +75,7 @@ test("a button switches the colour theme, and the choice survives a reload", asy
   expect(await page.locator("html").getAttribute("data-theme")).toBe("dark");
 });
 
-test("a keyboard user can skip the navigation and open a member's page", async () => {
+test("a keyboard user can skip the dashboard's navigation and open a member's page", async () => {
   const { page } = await openMock(3, "members");
   await rowOf(page, addressOf(0)).waitFor();
   await page.keyboard.press("Tab");

@@ -63,7 +63,7 @@ test("the dashboard shows a join, a metadata update and a crash, and its Forget 
   await page.locator('tr[data-type="failed"]').getByText(other.address).waitFor();
 });
 
-test("on a phone, the dashboard shows why the agent is alone, prompts for the admin token, and can make the agent leave", async () => {
+test("on a phone, the dashboard shows why the agent could not join a cluster, prompts for the admin token, and can make the agent leave", async () => {
   const file = join(testFolder(), "token");
   writeFileSync(file, TOKEN, { mode: 0o600 });
   await using agent = await start("anna", "--seed", "127.0.0.1:1", "--admin-token-file", file);

@@ -20,7 +20,7 @@ function rowIn(page: Page, name: string, hasText: string | RegExp) {
   return page.getByRole("region", { name }).getByRole("row").filter({ hasText });
 }
 
-test("the dashboard opens on the doctor's findings, and shows a stopped singleton and lost shard state", async () => {
+test("the dashboard's start page shows the problems that `gossip doctor` finds and a stopped singleton, and its timeline shows lost shard state", async () => {
   const [agent, app] = await startCluster(2, { limits: SMALL_MAPS });
   await sicken(app);
   const page = await openPage((await serve(agent)).url);
@@ -36,7 +36,7 @@ test("the dashboard opens on the doctor's findings, and shows a stopped singleto
   await page.locator('tr[data-type="lost"]').getByText('shards "rooms"').waitFor();
 });
 
-test("the Stores view shows memory usage, holders and call rates, but no keys or values", async () => {
+test("the dashboard's Stores view shows memory usage, holders and call rates, but no keys or values unless store browsing is enabled", async () => {
   const [peer] = await startCluster(1);
   const admin = await serve(peer, { hasStoreAccess: true });
   peer.store("cache");
@@ -54,13 +54,13 @@ test("the Stores view shows memory usage, holders and call rates, but no keys or
   await expectUsable(page);
 });
 
-test("with the admin token, the Stores view shows usage by prefix, paginated keys, and values as plain text", async () => {
+test("with store browsing enabled and the admin token entered, the dashboard's Stores view shows usage by key prefix, paginated keys, and values as plain text", async () => {
   const [peer] = await startCluster(1);
   const token = "a-token-of-sixteen-letters";
   const admin = await serve(peer, { hasStoreAccess: true, hasStoreBrowsing: true, token });
   const store = peer.store("shop");
   const userKey = (user: number) => `user:${1_000 + user}:cart`;
-  // More keys than one call fetches.
+  // Write more keys than the dashboard fetches in one call to the admin API.
   await Promise.all(Array.from({ length: 1_010 }, (_, user) => store.set(userKey(user), ["tea"])));
   await store.set("page/<b>home</b>\u202e", { html: "<i>hi</i>" }, { ttlMs: 7_200_000 });
   await store.set(`image/${"long-name-".repeat(12)}.png`, new Uint8Array(50_000).fill(137));
@@ -94,7 +94,7 @@ test("with the admin token, the Stores view shows usage by prefix, paginated key
   await page.getByRole("button", { name: "user:", exact: true }).click();
   await rowIn(page, "Usage by prefix", /Other prefixes.*1,000/).waitFor();
   await keys.getByText("1 to 20 of 1,010").waitFor();
-  // Fifty real clicks would take seconds.
+  // Click Next from inside the page, because fifty clicks through Playwright would take seconds.
   await keys.getByRole("button", { name: "Next" }).evaluate(async (next: HTMLElement) => {
     for (let turn = 0; turn < 50; turn += 1) await next.click();
   });
@@ -106,7 +106,7 @@ test("with the admin token, the Stores view shows usage by prefix, paginated key
   expect(page.url()).toMatch(/#\/stores\?store=shop$/);
 });
 
-test("the State view shows map and presence entries as plain text, without interpreting HTML", async () => {
+test("the dashboard's State view shows map and presence entries as plain text, without interpreting HTML", async () => {
   const { peer, admin } = await startAgent();
   const schema = v.string();
   peer.map("flags", { schema, expireAfterMs: 604_800_500 }).set("<b>key</b>", "<i>on</i>");
@@ -119,7 +119,7 @@ test("the State view shows map and presence entries as plain text, without inter
   await expectUsable(page);
 });
 
-test("the Topics view shows statistics and recent messages, and can publish a message and send a question", async () => {
+test("the dashboard's Topics view shows statistics and recent messages, and can publish a message and send a request to all members", async () => {
   const [peer, other = expect.fail()] = await startCluster(2, {
     limits: { maxQueuedMessages: 2 },
   });
@@ -152,7 +152,7 @@ test("the Topics view shows statistics and recent messages, and can publish a me
   await expectUsable(page);
 });
 
-test("the Owners view finds a key's owner, lists shards, and reflects changes of health and cordon", async () => {
+test("the dashboard's Owners view finds a key's owner, lists shards, and shows members that are unhealthy or cordoned", async () => {
   const [peer, sick, successor = expect.fail()] = await startCluster(5);
   sick?.setHealth("disk is full");
   const page = await openPage(`${(await serve(peer)).url}/#/owners`, { colorScheme: "dark" });

@@ -8,7 +8,7 @@ import { goToView, openMock, openPage, rowOf } from "./support/open-page.js";
 
 const ROWS = "table.members tr[data-address]";
 
-/** Chooses exactly these columns. */
+/** Uses the Columns dialog to make the member table show exactly the columns in `names`. */
 async function chooseColumns(page: Page, names: readonly string[]): Promise<void> {
   await page.locator(ROWS).first().waitFor();
   await page.getByRole("button", { name: "Columns" }).click();
@@ -19,7 +19,7 @@ async function chooseColumns(page: Page, names: readonly string[]): Promise<void
   await dialog.waitFor({ state: "hidden" });
 }
 
-test("columns chosen in the dialog are remembered for the next visit, but columns set by a URL are not", async () => {
+test("the dashboard remembers member-table columns chosen in its dialog for the next visit, but not columns set by a URL", async () => {
   const { admin, page } = await openMock(12, "members");
   const heads = () => page.getByRole("columnheader").allTextContents();
   await chooseColumns(page, ["Phase", "zone"]);
@@ -30,7 +30,7 @@ test("columns chosen in the dialog are remembered for the next visit, but column
   await expect.poll(heads).toEqual(["Member", "Phase", "zone"]);
 });
 
-test("the member list can be filtered, grouped, sorted and searched, and its URL restores the same view", async () => {
+test("the dashboard's member list can be filtered, grouped, sorted and searched, and its URL restores the same view", async () => {
   const { cluster, page } = await openMock(12, "members");
   await chooseColumns(page, ["Status", "Round trip"]);
   cluster.fail(addressOf(2));
@@ -52,7 +52,7 @@ test("the member list can be filtered, grouped, sorted and searched, and its URL
   expect(await header.getAttribute("aria-sort")).toBe("ascending");
 });
 
-test("with 1,000 members, only the visible rows are rendered and have their round-trip time measured", async () => {
+test("with 1,000 members, the dashboard renders fewer than 60 table rows, and measures the round-trip time of fewer than 60 members", async () => {
   const { cluster, page } = await openMock(1_000, "members");
   await rowOf(page, addressOf(0)).waitFor();
   for (let index = 1; index < 1_000; index++) cluster.loseRoundTrip(addressOf(index));

@@ -11,7 +11,7 @@ const MANY = 60;
 /** The minimum contrast ratio that WCAG requires for graphics. */
 const LEAST_CONTRAST = 3;
 
-/** Opens a view of a large cluster, in which three members have failed. */
+/** Opens the given dashboard view for a mock cluster of 60 members, three of which have failed. */
 async function open(view: string) {
   const { cluster, page } = await openMock(MANY, view);
   for (const index of [3, 20, 33]) cluster.fail(addressOf(index));
@@ -23,7 +23,7 @@ function isWithin({ x, y, width, height }: Mark, room: { width: number; height: 
   return x > 0 && y > 0 && x + width < room.width && y + height < room.height;
 }
 
-test("a graph of 60 members initially shows all failed members within the canvas, as squares that match the legend", async () => {
+test("the dashboard's graph of 60 members initially shows all failed members within the canvas, as squares that match the legend", async () => {
   const page = await open("graph");
   await page.getByText(/60 members, 1\d\d links|60 members, 2\d\d links/).waitFor();
   const legend = ".legend .is-failed .badge-mark";
@@ -39,7 +39,7 @@ test("a graph of 60 members initially shows all failed members within the canvas
 });
 
 test.each(["light", "dark"] as const)(
-  "the graph's links have enough contrast in the %s theme",
+  "the links in the dashboard's graph meet the WCAG contrast ratio in the %s theme",
   async (colorScheme) => {
     const { page } = await openMock(2, "graph", { colorScheme, deviceScaleFactor: 2 });
     await page.getByText("2 members, 1 link").waitFor();
@@ -77,7 +77,7 @@ function contrastInTheMiddle(selector: string): number {
   return best;
 }
 
-test("the reachability matrix of 60 members shows their names, a tooltip for a hovered cell, and the legend's colours", async () => {
+test("the dashboard's reachability matrix of 60 members shows member names, a tooltip for a hovered cell, and cells in the legend's colour", async () => {
   const page = await open("reach");
   const present = MANY - 3;
   await expect.poll(() => page.locator(".reach-rows span").count()).toBe(present);

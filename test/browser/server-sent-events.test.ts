@@ -38,7 +38,7 @@ async function startBalancer(target: string) {
   return balancer;
 }
 
-test("a browser receives each event exactly once through a deploy and a crash", async () => {
+test("with the program of the server-sent events guide, a browser receives each event exactly once through a deploy and a server crash", async () => {
   const replicas = await newReplicas();
   await replicas.startBoth();
   const balancer = await startBalancer(replicas.urls[0]);
@@ -59,7 +59,8 @@ test("a browser receives each event exactly once through a deploy and a crash", 
   const shown = async () => (await page.locator("li").allTextContents()).sort();
   const expectAllShown = () => expect.poll(shown, PATIENCE).toEqual(published.toSorted());
 
-  // A deploy. EventSource resumes by itself, at a process that started after the first message.
+  // Simulate a deploy. EventSource reconnects automatically, and must resume at a process that started after the first
+  // message was published.
   await publishAt(0);
   await replicas.start(2);
   balancer.target = replicas.urls[2];
@@ -69,7 +70,8 @@ test("a browser receives each event exactly once through a deploy and a crash", 
   await expectAllShown();
   expect(balancer.resumes).toBeGreaterThan(0);
 
-  // A crash. The balancer answers 502 at first, so the page must reconnect.
+  // Simulate a crash. The balancer answers 502 at first, which makes EventSource stop retrying, so the page's own
+  // script must reconnect.
   await publishAt(2);
   await replicas.children[2].stop();
   while (balancer.failures === 0) await Promise.all([publishAt(1), pause(20)]);
@@ -80,7 +82,7 @@ test("a browser receives each event exactly once through a deploy and a crash", 
   await expectAllShown();
 });
 
-test("a client that sends a malformed cursor receives a gap event, followed by new messages", async () => {
+test("a server-sent events client that sends a malformed Last-Event-ID receives a gap event, followed by new messages", async () => {
   const replicas = await newReplicas();
   await replicas.start(0);
   const { body } = await replicas.fetch(0, "/events", { headers: { "last-event-id": "nonsense" } });

@@ -20,7 +20,7 @@ test("when the agent is unreachable, the dashboard shows a warning, keeps the la
   await page.getByText("The agent does not answer.").waitFor({ state: "detached" });
 });
 
-test("a member's page shows its history and its watchers", async () => {
+test("the dashboard's page for a member shows the member's failure-detection history and its watchers", async () => {
   const address = addressOf(1);
   const { cluster, page } = await openMock(12, `member/${encodeURIComponent(address)}`);
   await page.getByText("it did not answer our probe in time").waitFor();
@@ -29,7 +29,7 @@ test("a member's page shows its history and its watchers", async () => {
   await page.locator(".name-list").getByRole("link", { name, exact: true }).waitFor();
 });
 
-test("the graph shows the counts of members and links, and redraws when a member changes", async () => {
+test("the dashboard's graph shows the counts of members and links, and redraws when a member changes", async () => {
   const { cluster, page } = await openMock(12, "graph");
   await page.getByText(/12 members, [1-9]\d* links/).waitFor();
   const canvas = page.locator(".graph canvas").first();
@@ -38,7 +38,7 @@ test("the graph shows the counts of members and links, and redraws when a member
   await expect.poll(async () => (await canvas.screenshot()).equals(before)).toBe(false);
 });
 
-test("a link that works in only one direction is reported as text, in the matrix and in the graph", async () => {
+test("the dashboard reports a link that works in only one direction: as text, in the reachability matrix and in the graph", async () => {
   const { cluster, page } = await openMock(12, "members");
   const from = addressOf(1);
   const to = cluster.neighboursOf(from)[0] ?? "";
@@ -50,7 +50,7 @@ test("a link that works in only one direction is reported as text, in the matrix
   await page.getByText("1 one way only").waitFor();
 });
 
-test("the timeline shows events from before and after the page was opened, and can hide an event type", async () => {
+test("the dashboard's timeline shows events from before and after the page was opened, and can hide an event type", async () => {
   const { cluster, page } = await openMock(12, "timeline");
   cluster.suspect(addressOf(1));
   await page.reload();
@@ -61,7 +61,7 @@ test("the timeline shows events from before and after the page was opened, and c
   await expect.poll(() => page.locator('tr[data-type="suspected"]').count()).toBe(0);
 });
 
-test("the charts initially show the agent's last hour of history, and can be narrowed to five minutes", async () => {
+test("the dashboard's charts initially show the agent's last hour of history, and can be narrowed to five minutes", async () => {
   const { page } = await openMock(12, "charts");
   const agoMin = async (): Promise<number> => {
     const since = await page.locator("header time").getAttribute("datetime");

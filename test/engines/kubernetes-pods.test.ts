@@ -25,7 +25,7 @@ async function addPod(namespace: string, name: string, status: object, app = "sh
   await server.admin("PATCH", `${pods}/${name}/status`, { status });
 }
 
-test("the API server accepts every manifest, with no unknown field", async () => {
+test("the Kubernetes API server accepts the repository's three manifest files under strict field validation", async () => {
   await server.namespace("shop", rules);
   const paths = [
     "examples/shop/kubernetes.yaml",
@@ -65,7 +65,7 @@ test("`kubernetesPods` lists pods that are not ready yet, and omits pods that ha
   await expect(mistyped(signal)).rejects.toThrow("check the selector");
 });
 
-test("`kubernetesPods` honours Retry-After, and a poll transfers less than 1 kB per pod", async () => {
+test("`kubernetesPods` honours Retry-After, and one poll of the pod list transfers less than 1 kB per pod", async () => {
   const options = await server.namespace("polite", rules);
   for (let n = 1; n <= 20; n += 1) await addPod("polite", `p${n}`, { podIP: `127.0.0.${n}` });
   const [callsAtMs, sizes]: number[][] = [[], []];
@@ -79,7 +79,7 @@ test("`kubernetesPods` honours Retry-After, and a poll transfers less than 1 kB 
   expect(sizes.at(-1)).toBeLessThan(20_000);
 });
 
-test("20 pods that start together form one cluster, which keeps its members while the API server fails", async () => {
+test("20 Kubernetes pods that start together form one cluster, which keeps its members while the API server denies access, hangs and restarts", async () => {
   const options = await server.namespace("cold", rules);
   const [port] = await freePorts(1);
   const random = seededRandom(1);

@@ -18,7 +18,7 @@ describe("the Kubernetes API client", () => {
   const rules = [{ apiGroups: [""], resources: ["pods"], verbs: ["list"] }];
   const list = { api: "api/v1", resource: "pods", permission: '"list" on pods' };
 
-  test("finds the server through the pod's environment variables, and picks up a rotated token", async () => {
+  test("the Kubernetes client finds the API server through the pod's environment variables, and picks up a rotated token", async () => {
     const { serviceAccountDir } = await server.namespace("tokens", rules);
     vi.stubEnv("KUBERNETES_SERVICE_HOST", "127.0.0.1");
     vi.stubEnv("KUBERNETES_SERVICE_PORT", new URL(server.url).port);
@@ -31,14 +31,14 @@ describe("the Kubernetes API client", () => {
     expect(await client.call(list)).toMatchObject({ kind: "PodList" });
   });
 
-  test("names the missing permission when the server answers 403", async () => {
+  test("the Kubernetes client's error names the missing permission when the API server answers 403", async () => {
     const client = new KubernetesClient(await server.namespace("forbidden", []));
     await expect(client.call(list)).rejects.toThrow(
       /403.*Role in the namespace forbidden that allows "list" on pods/,
     );
   });
 
-  test("rejects a server certificate that the service account's CA did not sign", async () => {
+  test("the Kubernetes client rejects a server certificate that the service account's CA did not sign", async () => {
     const options = await server.namespace("untrusted", rules);
     writeFileSync(
       join(options.serviceAccountDir, "ca.crt"),
@@ -47,7 +47,7 @@ describe("the Kubernetes API client", () => {
     await expect(new KubernetesClient(options).call(list)).rejects.toThrow(/reached.*certificate/);
   });
 
-  test("aborts a call to a hanging server when its timeout expires or its signal aborts", async () => {
+  test("the Kubernetes client aborts a call to a hanging API server when the call's timeout expires or its signal aborts", async () => {
     const client = new KubernetesClient(await server.namespace("hanging", rules));
     server.hang();
     onTestFinished(() => server.resume());
@@ -79,7 +79,7 @@ describe("kubernetesLease", () => {
     store: { kubernetes: account },
   }));
 
-  test("reports the missing RBAC rule, and runs the singleton after the permission is granted", async () => {
+  test("a singleton with `kubernetesLease` reports a missing RBAC rule, and runs after the permission is granted", async () => {
     const lease = kubernetesLease({
       ...(await server.namespace("unbound", [])),
       durationMs: 2_000,
@@ -93,7 +93,7 @@ describe("kubernetesLease", () => {
     expect((await server.admin("GET", path)).spec.leaseDurationSeconds).toBe(2);
   });
 
-  test("continues the fencing token sequence of a Lease that another program created", async () => {
+  test("`kubernetesLease` continues the fencing token sequence of a Lease object that another program created", async () => {
     await server.admin("POST", "/apis/coordination.k8s.io/v1/namespaces/leases/leases", {
       metadata: { name: "shop-job" },
       spec: { holderIdentity: "other", leaseDurationSeconds: 1, leaseTransitions: 41 },
@@ -106,7 +106,7 @@ describe("kubernetesLease", () => {
   const record = { holder: "a", token: 1, durationMs: 1_000 };
   const { signal } = new AbortController();
 
-  test("a write preserves the labels, annotations and other fields that other programs set on the Lease", async () => {
+  test("a `kubernetesLease` write preserves the labels, annotations and other fields that other programs set on the Lease object", async () => {
     const metadata = {
       name: "gossip-shared",
       labels: { team: "shop" },
@@ -134,7 +134,7 @@ describe("kubernetesLease", () => {
     ["replaced", "GET"],
     ["replaced", "PUT"],
   ])(
-    "a write fails if the Lease is %s just before the write's %s request",
+    "a `kubernetesLease` write reports a conflict if the Lease object is %s just before the write's %s request",
     async (change, method) => {
       const lease = kubernetesLease(account);
       const name = `${change}-${method.toLowerCase()}`;

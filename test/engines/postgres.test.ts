@@ -49,7 +49,7 @@ testLeaseStore(() => ({
   store: { postgres: server.connection() },
 }));
 
-test("a permission error lists the SQL statements that fix it, and the singleton starts after the database owner runs them", async () => {
+test("a permission error from `postgresLease` lists the SQL statements that fix it, and the singleton starts after the database owner runs them", async () => {
   await server.sql("create role app login; create schema jobs; grant usage on schema jobs to app");
   const lease = postgresLease(poolOf({ user: "app" }), { table: "jobs.order", durationMs: 2_000 });
   const { tokens, errors } = await startSingleton(lease);
@@ -62,7 +62,7 @@ test("a permission error lists the SQL statements that fix it, and the singleton
   await eventually(() => expect(tokens).not.toEqual([]));
 });
 
-test("aborting a hanging statement frees its connection slot in the pool", async () => {
+test("aborting a hanging `postgresLease` read frees its connection slot in the pool", async () => {
   const pool = poolOf();
   const lease = postgresLease(pool);
   await lease.read("job", new AbortController().signal);
@@ -74,11 +74,11 @@ test("aborting a hanging statement frees its connection slot in the pool", async
 
 test.each([
   ["a locked row", "select from locked for update", "1"],
-  ["an uncommitted row", "delete from locked", undefined],
+  ["another transaction's uncommitted delete", "delete from locked", undefined],
   ["a table that is locked for writes", "lock table locked in share mode", "1"],
   ["a table that is locked for reads", "lock table locked", "1"],
 ])(
-  "a lease write that waits for %s fails with the server's lock timeout",
+  "a `postgresLease` write that waits for %s fails with PostgreSQL's lock timeout",
   async (_, lock, revision) => {
     const lease = postgresLease(foreign(poolOf()), { table: "locked", durationMs: 400 });
     await lease.write("job", record, undefined, signal);
@@ -88,13 +88,13 @@ test.each([
   },
 );
 
-test("a lease read fails with the server's lock timeout while another transaction is creating the table", async () => {
+test("a `postgresLease` read fails with PostgreSQL's lock timeout while another transaction is creating the lease table", async () => {
   await (await occupy(poolOf())).query("begin; create table migrated ()");
   const lease = postgresLease(poolOf(), { table: "migrated", durationMs: 400 });
   await expect(lease.read("job", signal)).rejects.toThrow("lock timeout");
 });
 
-test("when the pool is exhausted, the lease opens one spare connection with the pool's password, options and listeners", async () => {
+test("when the pool is exhausted, `postgresLease` opens one extra connection with the pool's password, options and listeners", async () => {
   await server.sql(`create role worker; create schema shop authorization worker;
     create role guest login noinherit password 'secret' in role worker`);
   const options = "-c search_path=shop";
@@ -111,7 +111,7 @@ test("when the pool is exhausted, the lease opens one spare connection with the 
   await eventually(async () => expect(await sessions("usename = 'guest'")).toHaveLength(1));
 });
 
-test("a lease write waits for the busy pool if the role may neither open a spare connection nor use PL/pgSQL", async () => {
+test("a `postgresLease` write waits for a busy pool and succeeds, even if the database role may neither open an extra connection nor use PL/pgSQL", async () => {
   await postgresLease(poolOf()).read("limited", signal);
   await server.sql(`create role limited login connection limit 1;
     grant all on gossip_leases to limited; revoke usage on language plpgsql from public`);
@@ -128,7 +128,7 @@ test.each([
   "set default_transaction_read_only = on",
   "begin",
 ])(
-  "a lease write is stored even if the application has run `%s` on the pooled connection",
+  "a `postgresLease` write is stored even if the application has run `%s` on the pooled connection",
   async (text) => {
     const pool = poolOf({ max: 1 });
     await pool.query(text);
@@ -137,7 +137,7 @@ test.each([
   },
 );
 
-test("the lease keeps using the table that it first resolved, even if search_path changes later", async () => {
+test("`postgresLease` keeps using the table that it first resolved, even if search_path changes later", async () => {
   await postgresLease(poolOf(), { table: "pinned" }).read("job", signal);
   await server.sql(`create schema "Ten ant"; create table "Ten ant".pinned (like pinned including all);
     create schema empty`);
@@ -152,7 +152,7 @@ test("the lease keeps using the table that it first resolved, even if search_pat
   expect(await server.sql(`select revision from "Ten ant".pinned`)).toEqual([{ revision: "2" }]);
 });
 
-test("a write that loses a race in a serializable session returns undefined instead of throwing", async () => {
+test("a `postgresLease` write that conflicts with a concurrent update under serializable isolation returns undefined instead of throwing", async () => {
   const lease = postgresLease(poolOf({ options: "-c default_transaction_isolation=serializable" }));
   const revision = await lease.write("serial", record, undefined, signal);
   const rival = await occupy(poolOf());
@@ -163,7 +163,7 @@ test("a write that loses a race in a serializable session returns undefined inst
   expect(await written).toBeUndefined();
 });
 
-test("a lease write commits synchronously even if the session has synchronous_commit off", async () => {
+test("a `postgresLease` write commits synchronously even if the session has synchronous_commit off", async () => {
   const pool = poolOf({ options: "-c synchronous_commit=off" });
   const lease = postgresLease(pool, { table: "flushed" });
   const revision = await lease.write("job", record, undefined, signal);
@@ -173,7 +173,7 @@ test("a lease write commits synchronously even if the session has synchronous_co
   expect(await lease.write("job", record, revision, signal)).toBe("2");
 });
 
-test("behind PgBouncer, lease writes leave no changed settings in the shared server session", async () => {
+test("behind PgBouncer, `postgresLease` writes leave no changed settings in the shared server session", async () => {
   const { port, child } = await server.startBouncer();
   onTestFinished(() => child.stop());
   const pool = poolOf({ port, max: 1 });
@@ -185,7 +185,7 @@ test("behind PgBouncer, lease writes leave no changed settings in the shared ser
   expect(changed.rows).toEqual([]);
 });
 
-test("a job that occupies the pool's only connection keeps its lease, and the process exits after pool.end()", async () => {
+test("a singleton that occupies the PostgreSQL pool's only connection keeps its lease, and the process exits after pool.end()", async () => {
   const program = `
     import { Peer } from "gossip";
     import { postgresLease } from "gossip/postgres";

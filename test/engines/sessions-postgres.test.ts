@@ -16,7 +16,10 @@ import {
 } from "./support/session-users.js";
 
 const USERS = 200;
-/** The session must outlast the start of one replica, even on a busy machine. */
+/**
+ * A short session lifetime, for a test that waits until a cookie expires. It must still be longer than a replica takes
+ * to start, even on a busy machine.
+ */
 const SHORT_LIFETIME_MS = 20_000;
 
 let postgres: PostgresServer;
@@ -37,7 +40,7 @@ function rowsOf({ name }) {
   return postgres.sql(`select sess from session where sess->>'user' = '${name}'`);
 }
 
-test("killing all replicas logs no user out and undoes no logout", async () => {
+test("with sessions backed by PostgreSQL, killing all application replicas logs no user out and undoes no logout", async () => {
   const shorten = `if (request.params.user === "rolling") request.session.cookie.maxAge = ${SHORT_LIFETIME_MS};`;
   const platform = await startPlatform(
     edited(GUIDE_PROGRAM, "request.session.user =", `${shorten}\n$&`),
@@ -47,7 +50,8 @@ test("killing all replicas logs no user out and undoes no logout", async () => {
   const loggedOut = users.splice(USERS);
   await Promise.all(loggedOut.map((user) => logOut(platform, user)));
 
-  // A touch extends the row's expiry, but the cookie stored in the row keeps its original expiry date.
+  // Each request of this user touches the session, which extends the expiry of its database row. The cookie stored in
+  // the row keeps its original expiry date.
   const rolling = await logIn(platform, "rolling");
   const hasOutlivedCookie = async () => {
     expect(await nameOf(platform, rolling)).toBe("rolling");
@@ -64,7 +68,7 @@ test("killing all replicas logs no user out and undoes no logout", async () => {
   expect(platform.stderr).toBe("");
 });
 
-test("while the database is down, logged-in users are still served, and logins and logouts fail with the database's error", async () => {
+test("while the PostgreSQL database behind the session store is down, logged-in users are still served, and logins and logouts fail with the database's error", async () => {
   const showError =
     "app.use((error, request, response, next) => response.status(500).end(error.code));";
   const platform = await startPlatform(
@@ -83,13 +87,14 @@ test("while the database is down, logged-in users are still served, and logins a
   }
 
   await expectLogins(platform, [await logIn(platform, "late"), ...users], [leaving]);
-  // The replica where the logout failed retries it after the database next answers that replica.
+  // The replica where the logout failed retries the logout after its next successful database call. Log in repeatedly
+  // to trigger such a call.
   await expect
     .poll(() => logIn(platform, "other").then(() => rowsOf(leaving)), { timeout: 30_000 })
     .toEqual([]);
 });
 
-test("the login-stamps recipe ends all sessions of a user, and they stay ended after all replicas are killed", async () => {
+test("the manual's recipe for logging out everywhere ends all sessions of a user, and they stay ended after all application replicas are killed", async () => {
   const recipes = "docs/guides/recipes.md";
   await postgres.sql(blocksOf(recipes, "sql")[0]);
   const recipe = blocksOf(recipes, "js").find((block) => block.includes("login_stamps"));

@@ -22,7 +22,10 @@ const PAGE = "docs/start/from-redis.md";
 const USERS = 200;
 const IDLE_USERS = 20;
 const PAUSE_MS = 25;
-/** The first replica of step 1 warns, because the old replicas run no peer. */
+/**
+ * Matches the expected lines of stderr. The first replica in step 1 of the migration warns that it found no cluster,
+ * because the old replicas run no peer.
+ */
 const EXPECTED_OUTPUT = /^$|this peer goes on alone|--trace-warnings/;
 
 const REDIS_STORE = `
@@ -97,7 +100,8 @@ test("migrating sessions from Redis and back logs no user out and undoes no logo
   const platform = new Platform(programWithoutPeer(), env);
   await startReplicas(platform);
   const users = await logInMany(platform, USERS);
-  // These users send requests only in the steps where the manual says to wait, and at the end.
+  // These users send requests only at the end of the test, and in the migration steps where the manual says to wait for
+  // one session lifetime.
   const idle = users.splice(0, IDLE_USERS);
   const traffic = new Traffic(platform, users);
 
@@ -109,7 +113,8 @@ test("migrating sessions from Redis and back logs no user out and undoes no logo
   }
 
   /**
-   * Stands in for waiting one session lifetime: in that time, every session that stays alive gets at least one request.
+   * Simulates waiting for one session lifetime, by sending one request for each idle user. In that time, every session
+   * that does not expire gets at least one request.
    */
   const waitOneLifetime = () => expectLogins(platform, idle, [], "the wait");
 

@@ -18,7 +18,7 @@ const FAULT_MS = 10_000;
 for (const hours of [12, -12]) {
   const direction = hours > 0 ? "forward" : "back";
   faultTest(
-    `the clock of h6 set ${direction} by 12 hours, and right again: no running member is removed, and h6 rejoins after each restart`,
+    `the clock of h6 set ${direction} by 12 hours, and right again: when the wall clock of host h6 jumps and is later corrected, no running member is removed, and h6 rejoins after each restart`,
     {
       env: withClock,
       prepare: async (network, folder) => {
@@ -74,14 +74,14 @@ function clockFile(folder: string, { name }: Host): string {
 }
 
 /**
- * Returns the clock offset of the agent on `by`, in hours. It is derived from the time at which that agent recorded
- * h1's latest change.
+ * Returns the clock offset of the agent on host `by`, in hours. It is derived from the time at which that agent
+ * recorded the latest change of the member on host h1.
  */
 async function hoursAtUpdate(cluster: FaultCluster, by: Host): Promise<number> {
   return hoursFromNow((await memberAt(cluster, by, cluster.host(1))).changedAt);
 }
 
-/** Returns the start time of the agent on `of`, as h1 lists it, in hours from now. */
+/** Returns the start time of the agent on host `of`, in hours from now, according to the member list on host h1. */
 async function hoursAtStart(cluster: FaultCluster, of: Host): Promise<number> {
   return hoursFromNow((await memberAt(cluster, cluster.host(1), of)).startedAt);
 }

@@ -1,5 +1,5 @@
-// Fills the disk that holds a peer's snapshot. The peer must keep running, must be able to restart, and must write the
-// snapshot again when space is freed.
+// Fills the disk that holds a peer's snapshot (the state that the peer saves in its data directory). The peer must keep
+// running, must be able to restart, and must write the snapshot again when space is freed.
 
 import { appendFile, mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ const CANNOT = "cannot be written (ENOSPC";
 const AGAIN = "is written again";
 
 faultTest(
-  "the disk of h6 full under its snapshot: h6 keeps running, can restart, and writes the snapshot again when space is freed",
+  "the disk of h6 full under its snapshot: when the data directory of host h6 has no free space, its agent keeps running, can restart, and saves its state again after space is freed",
   {
     prepare: mountDisk,
     flags: (host, folder) => ["--data-dir", join(folder, `${host.name}-data`)],
@@ -66,8 +66,8 @@ async function fill(cluster: FaultCluster): Promise<void> {
   const takeRoom = () =>
     expect(appendFile(fillingOf(folder), Buffer.alloc(2 * DISK_BYTES))).rejects.toThrow(/ENOSPC/);
   await takeRoom();
-  // A write in progress frees the space of the file that it replaces. Wait for that write, and then fill the disk
-  // again.
+  // If the agent is replacing a file right now, the replacement frees the old file's space. Wait until no temporary
+  // file remains, and then fill the disk again.
   await cluster.until(async () =>
     expect(`${await readdir(diskOf(folder))}`).not.toContain(".json."),
   );

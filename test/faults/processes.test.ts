@@ -5,7 +5,7 @@ import type { FaultCluster } from "./support/fault-cluster.js";
 import { faultTest } from "./support/fault-test.js";
 
 faultTest(
-  "kill -9 of h6, started again: the other members declare only h6 failed, and it rejoins",
+  "kill -9 of h6, started again: when the agent on host h6 is killed, the other members declare only h6 failed, and h6 rejoins after its restart",
   {},
   async (cluster) => {
     const { victim, others } = cluster.roles;
@@ -23,7 +23,7 @@ faultTest(
 
 for (const seconds of [10, 60]) {
   faultTest(
-    `SIGSTOP of h6 for ${seconds} s: the other members declare only h6 failed, and it rejoins after SIGCONT`,
+    `SIGSTOP of h6 for ${seconds} s: while the agent on host h6 is suspended, the other members declare only h6 failed, and h6 rejoins after SIGCONT`,
     {},
     (cluster) => stopFor(cluster, seconds),
   );

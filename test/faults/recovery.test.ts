@@ -15,8 +15,8 @@ import { runCommand } from "./support/run-command.js";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 /**
- * The time limit for rejoining. It is far longer than a rejoin takes, but shorter than the rejoin backoff after a
- * fourth failure.
+ * The time limit for a member to rejoin. It is far longer than a rejoin takes, but shorter than the backoff that
+ * applies to a member that has failed four times, so the test fails if that backoff delays the rejoin.
  */
 const RETURN_BOUND_MS = 30_000;
 const PODS = 40;
@@ -31,7 +31,10 @@ const SHORT_LIVED_PODS = `
     await Promise.all(pods.map((pod) => pod.stop()));
   }`;
 
-/** A replica whose seed name resolves to itself, and once it is ready also to a second peer. */
+/**
+ * A program for an application's only replica. The DNS name of its seed first resolves to the replica's own address.
+ * After the replica is ready, the name also resolves to a second peer.
+ */
 const SOLE_REPLICA = `
   const ips = process.argv.slice(1);
   let replicas = ips.slice(0, 1);
@@ -44,7 +47,7 @@ const SOLE_REPLICA = `
   console.log("found the other");`;
 
 faultTest(
-  "the path to h4 drops packets above 1,400 bytes: a warning names the packet size, and no member but h4 is removed",
+  "the path to h4 drops packets above 1,400 bytes: an agent warns about the packet size, and no member except the one on host h4 is removed",
   { hosts: 4 },
   async (cluster) => {
     const { victim, others } = cluster.roles;
@@ -52,7 +55,7 @@ faultTest(
     await cluster.network.filter(victim, "in", "ip length > 1400 drop");
     const value = { kind: { case: "data", value: randomBytes(3_000) } } as const;
     await cluster.agent(cluster.host(1)).client.publish({ topic: "large", value });
-    // Either end of a stalled link may notice it.
+    // Either end of the blocked link may detect the lost packets, so check the warnings of all hosts.
     await cluster.until(async () =>
       expect(await warningsAt(cluster, cluster.hosts)).toContain("packet size"),
     );
@@ -76,11 +79,12 @@ faultTest(
 );
 
 faultTest(
-  `a split among ${PODS} dead pods: the two live members find each other again after it heals`,
+  `a split among ${PODS} dead pods: two live members whose lists are full of dead members find each other again after a network split between the two heals`,
   { hosts: 4 },
   async (cluster) => {
     const [one, other] = [cluster.host(3), cluster.host(4)];
-    // Do not begin a new chapter here. The pods cause hundreds of events, and the final table omits the first chapter.
+    // Do not call `sightings.begin` here. The pods cause hundreds of events, which stay out of the printed report only
+    // while they count as part of the cluster's start.
     await using pods = run(cluster.host(1), SHORT_LIVED_PODS, cluster.host(1).ip, `${one.ip}:7946`);
     expect(await pods.ended).toMatchObject({ code: 0 });
     for (const seed of cluster.hosts.slice(0, 2)) await cluster.kill(seed);
@@ -92,7 +96,7 @@ faultTest(
 );
 
 faultTest(
-  "h5 stalls four times, then h4 and h5 have long turns of a blocked event loop: they rejoin promptly, and no other member is removed",
+  "h5 stalls four times, then h4 and h5 have long turns of a blocked event loop: these two hosts, which are suspended with SIGSTOP, rejoin within 30 s, and no other member is removed",
   { hosts: 5 },
   async (cluster) => {
     const { victim, others } = cluster.roles;
@@ -121,7 +125,7 @@ faultTest(
 );
 
 faultTest(
-  "a firewall forgets connections, then cuts h3 from h4: every request runs exactly once, and no member is removed",
+  "a firewall forgets connections, then cuts h3 from h4: when established connections are silently dropped and later two hosts cannot reach each other, every request runs exactly once, and no member is removed",
   { hosts: 4 },
   async (cluster) => {
     const requests = await RequestTracker.open(cluster);
@@ -147,7 +151,7 @@ faultTest(
   },
 );
 
-test.concurrent("a sole replica whose seed name resolves to itself gets ready, and keeps looking up the name until it finds a second peer", async () => {
+test.concurrent("a sole replica whose seed name resolves to itself gets ready, and keeps looking up the name in DNS until it finds a second peer", async () => {
   await using network = await Network.build(2);
   const [sole, later] = network.hosts as [Host, Host];
   await using _other = run(later, `await Peer.start({ address: "${later.ip}:7946" });`);
@@ -156,7 +160,7 @@ test.concurrent("a sole replica whose seed name resolves to itself gets ready, a
   expect(await replica.lines.next()).toBe("found the other");
 }, 180_000);
 
-/** Runs a program that uses the built package. */
+/** Runs `program` in a new Node.js process on the given host, with `Peer` imported from the built package. */
 function run({ namespace }: Host, program: string, ...argv: string[]) {
   const source = `import { Peer } from "gossip"; ${program}`;
   return startNode(["--input-type=module", "--eval", source, ...argv], { namespace, cwd: ROOT });
@@ -183,7 +187,10 @@ async function warningsAt(cluster: FaultCluster, hosts: readonly Host[]): Promis
   return answers.flatMap(({ warnings }) => warnings).join("\n");
 }
 
-/** Drops all packets of the connections that this host has dialled. New connections pass. */
+/**
+ * Imitates a stateful firewall that has lost its connection table: drops all packets of the existing connections that
+ * this host opened. New connections pass.
+ */
 async function forgetConnections({ network }: FaultCluster, host: Host): Promise<void> {
   const list = ["-N", host.namespace, "-Htn", "state", "established", "dport", "=", ":7946"];
   const ports = (await runCommand("ss", list)).match(/(?<=:)\d{5}/g)?.join(", ");

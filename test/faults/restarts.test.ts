@@ -11,7 +11,7 @@ const BOOTS = 300;
 const HOSTS = 6;
 
 faultTest(
-  `${BOOTS} boots of a peer at the address of h6: the other members keep each other, and end up with the last instance's metadata`,
+  `${BOOTS} boots of a peer at the address of h6: while a peer restarts repeatedly on that host, the other members do not remove each other, and end up with the metadata of its last instance`,
   { hosts: HOSTS, agents: HOSTS - 1 },
   async (cluster) => {
     const { victim: restarted, others } = cluster.roles;

@@ -12,7 +12,9 @@ import { Network } from "./support/network.js";
 const KEYS = Array.from({ length: 64 }, (_, index) => `key-${index}`);
 const SHARDS = 16;
 
-/** Waits until these members list only each other, and together have as many shards open as there are shards. */
+/**
+ * Waits until each of these members lists exactly `members.length` members, and their open shards add up to `SHARDS`.
+ */
 async function settled(members) {
   await eventually(async () => {
     const views = await Promise.all(members.map((member) => member.call("view")));
@@ -21,7 +23,7 @@ async function settled(members) {
   }, 60_000);
 }
 
-test("counters stay in step with their database through a split, a pause and a restart", async () => {
+test("counters stay in step with their database through a split, a pause and a restart: shards that cache the counters never continue from a stale value", async () => {
   await using network = await Network.build(3);
   const { hosts } = network;
   const database = mkdtempSync(join(tmpdir(), "ledger-"));
@@ -41,7 +43,7 @@ test("counters stay in step with their database through a split, a pause and a r
   await settled([seed, ...others]);
   await addAt(seed);
 
-  // Either side of the split may be the one that writes.
+  // Test both cases: the larger side writes during the split, and the isolated seed writes during the split.
   for (const writer of [others[0], seed]) {
     await network.split(hosts.slice(0, 1), hosts.slice(1));
     await Promise.all([settled([seed]), settled(others)]);

@@ -8,7 +8,10 @@ export declare class Internal { secret: Secret }
 interface Part {}
 export interface Public { part: Part }`;
 
-/** Returns the declarations that ship for an entry point with the source `index`, by file name. */
+/**
+ * Returns the type declarations that the build would publish for an entry point whose source text is `index`, by file
+ * name.
+ */
 function shippedWith(index: string) {
   const files = { index, types: TYPES, secret: "export interface Secret {}" };
   const nameOf = (source: string) => basename(source, ".ts");
@@ -20,17 +23,20 @@ test.each([
   'export { Public as Renamed } from "./types.js";',
   'import { Internal, Public as Local } from "./types.js"; export type Alias = Local;',
   'export declare const value: import("./types.js").Public;',
-])("only the reachable declarations ship for the entry point %s", (index) => {
-  expect(shippedWith(index)).toEqual({
-    index: `${index.replace(" Internal,", "")}\n`,
-    types: `/// <reference types="node" />
+])(
+  "the published type declarations contain only what is reachable from the entry point `%s`",
+  (index) => {
+    expect(shippedWith(index)).toEqual({
+      index: `${index.replace(" Internal,", "")}\n`,
+      types: `/// <reference types="node" />
 interface Part {}
 export interface Public { part: Part }
 `,
-  });
-});
+    });
+  },
+);
 
-test("a file that is re-exported with `export *` ships completely, together with its imports", () => {
+test("a declaration file that is re-exported with `export *` is published completely, together with the files that it imports", () => {
   expect(shippedWith('export * from "./types.js";')).toMatchObject({
     types: `${TYPES}\n`,
     secret: "export interface Secret {}\n",

@@ -14,7 +14,7 @@ const { components } = await makeSbom();
 const references = components.map((component) => component["bom-ref"]);
 const shipped = locked.filter(({ reference }) => references.includes(reference));
 
-test("the SBOM lists every installed and bundled package with its hash, and no development tool", () => {
+test("the SBOM lists the bundled packages and runtime dependencies with their hashes, and omits development tools such as vitest", () => {
   expect(references).toEqual(expect.arrayContaining(bundledPackages()));
   const names = components.map(({ name }) => name);
   expect(names).toEqual(expect.arrayContaining(["prom-client", "bintrees", "pino", "preact"]));
@@ -22,7 +22,7 @@ test("the SBOM lists every installed and bundled package with its hash, and no d
   expect(components.filter(({ hashes = [] }) => hashes.length === 0)).toEqual([]);
 });
 
-test("no shipped package has an install script, and the install scripts of development tools are all disabled", () => {
+test("no dependency that ships to users has an install script, and the install scripts of development tools are all disabled", () => {
   expect(shipped.filter(({ hasInstallScript }) => hasInstallScript)).toEqual([]);
   const scripted = locked.filter(({ hasInstallScript }) => hasInstallScript);
   expect(scripted.filter(({ name }) => GOSSIP.allowScripts[name] !== false)).toEqual([]);
@@ -35,7 +35,7 @@ test("every shipped dependency supports the lowest Node versions that the packag
   }
 });
 
-test("every dependency has a caret range, so that an application can install patched versions", () => {
+test("every runtime dependency in package.json has a caret range, so that an application can install patched versions", () => {
   for (const range of Object.values(GOSSIP.dependencies)) expect(range).toMatch(/^\^/);
 });
 

@@ -36,12 +36,12 @@ describe("deploy/gossip-agent.service", () => {
     return words.map((word) => (word === "/etc/gossip/gossip.yaml" ? config : word));
   };
 
-  test("starts the agent with valid flags", async () => {
+  test("the systemd unit starts the agent with valid flags", async () => {
     expect(command).toBe("/usr/local/bin/gossip");
     expect(await settingsOf(argvWith("name: a\n"))).toMatchObject({ name: { value: "a" } });
   });
 
-  test("does not restart an agent that exited because of a typo in its settings", async () => {
+  test("the systemd unit does not restart an agent that exited because of a typo in its settings", async () => {
     const { code, stderr } = await gossip(argvWith("sedes: [127.0.0.1:1]\n"));
     expect(stderr).toContain("sedes");
     expect(settingIn("RestartPreventExitStatus")).toBe(String(code));
@@ -49,11 +49,11 @@ describe("deploy/gossip-agent.service", () => {
     expect(settingIn("ExecStartPre")).toBe("");
   });
 
-  test("restarts an agent that was killed by an early reload's SIGHUP", () => {
+  test("the systemd unit restarts an agent that was killed by SIGHUP, as happens if a reload arrives before the agent handles that signal", () => {
     expect(settingIn("RestartForceExitStatus")).toBe("SIGHUP");
   });
 
-  test("has the state directory and the credentials that the manual names", () => {
+  test("the systemd unit has the state directory and the credentials that the manual names", () => {
     const manual = read("docs/operate/platforms.md");
     expect(manual).toContain(`dataDir: /var/lib/${settingIn("StateDirectory")}\``);
     const names = Array.from(unit.matchAll(/^LoadCredential=(.*)$/gm), ([, name]) => name);
@@ -61,17 +61,17 @@ describe("deploy/gossip-agent.service", () => {
     for (const name of names) expect(manual).toContain(`\`${name}\``);
   });
 
-  test("gives the agent enough time to leave, reloads it with SIGHUP, and restarts it after every failure", () => {
+  test("the systemd unit gives the agent enough time to leave the cluster, reloads it with SIGHUP, and restarts it after failures without a rate limit", () => {
     expect(Number.parseInt(settingIn("TimeoutStopSec"), 10) * 1_000).toBeGreaterThan(
       END_MS + STORES_HAND_OVER_MS,
     );
     expect(settingIn("ExecReload")).toBe("/bin/kill -HUP $MAINPID");
     expect(settingIn("Restart")).toBe("on-failure");
-    // Otherwise systemd would stop restarting the agent after five consecutive failures.
+    // Without this setting, systemd would stop restarting the agent after five consecutive failures.
     expect(settingIn("StartLimitIntervalSec")).toBe("0");
   });
 
-  test("passes `systemd-analyze verify`, if that tool is installed", () => {
+  test("the systemd unit passes `systemd-analyze verify`, if that tool is installed", () => {
     const path = join(testFolder(), "gossip-agent.service");
     // Substitute node for gossip, which may not be installed on the test machine.
     writeFileSync(path, unit.replaceAll("/usr/local/bin/gossip", process.execPath));
@@ -87,7 +87,7 @@ describe("deploy/gossip-agent.service", () => {
   });
 });
 
-test("every alert has a test for promtool, which .ci/run runs", () => {
+test("every Prometheus alert in deploy/alerts.yaml has a promtool test in alert-tests.yaml", () => {
   const namesIn = (path: string, pattern: RegExp) =>
     new Set(Array.from(read(path).matchAll(pattern), ([, name]) => name));
   expect(namesIn("test/files/alert-tests.yaml", /alertname="(\w+)"/g)).toEqual(
@@ -102,28 +102,28 @@ describe("deploy/Containerfile", () => {
     return found.map((line) => line.slice(instruction.length + 1));
   };
 
-  test("uses a version of Node.js that the package supports", () => {
+  test("the agent's Containerfile uses a version of Node.js that the package supports", () => {
     const least = Number(/\d+/.exec(packageJson.engines.node)?.[0]);
     const images = argumentsOf("FROM").map((image) => Number(/node:(\d+)/.exec(image)?.[1]));
     expect(images.length).toBe(2);
     for (const version of images) expect(version).toBeGreaterThanOrEqual(least);
   });
 
-  test("runs the package's CLI directly as the entry point, so that it receives signals", () => {
+  test("the agent's Containerfile runs the CLI directly as the entry point, so that the CLI receives signals", () => {
     const entry = ["node", `/app/${packageJson.bin.gossip}`];
     expect(argumentsOf("ENTRYPOINT")).toEqual([JSON.stringify(entry).replace(",", ", ")]);
     expect(argumentsOf("CMD")).toEqual(['["agent"]']);
     expect(argumentsOf("RUN")).toContain("npm run build && npm prune --omit=dev --ignore-scripts");
   });
 
-  test("listens on all interfaces at the exposed port", () => {
+  test("the agent's Containerfile configures the agent to listen on all interfaces at the exposed port", () => {
     const run = argumentsOf("RUN").join("\n");
     const [, settings = "", path] = /echo "(.*)" > (\S+)/.exec(run) ?? [];
     expect(argumentsOf("ENV")).toContain(`GOSSIP_CONFIG=${path}`);
     expect(settings).toBe(`listen: 0.0.0.0:${argumentsOf("EXPOSE")}`);
   });
 
-  test("copies only files that exist, and .dockerignore excludes nothing that the build needs", () => {
+  test("the agent's Containerfile copies only files that exist, and .dockerignore does not exclude the files that the build needs", () => {
     const fromHere = argumentsOf("COPY").filter((line) => !line.startsWith("--from"));
     const copied = fromHere
       .flatMap((line) => line.split(" ").slice(0, -1))
@@ -154,11 +154,11 @@ describe("deploy/kubernetes.yaml", () => {
   const [container] = template.spec.containers;
   const ports = Object.fromEntries(container.ports.map((port) => [port.name, port.containerPort]));
 
-  test("parses as YAML without errors", () => {
+  test("deploy/kubernetes.yaml parses as YAML without errors", () => {
     expect(documents.flatMap(({ errors }) => errors)).toEqual([]);
   });
 
-  test("starts the agent with valid settings, on the ports that the manifest declares", async () => {
+  test("deploy/kubernetes.yaml starts the agent with valid settings, on the ports that the manifest declares", async () => {
     const config = join(testFolder(), "gossip.yaml");
     writeFileSync(config, find("ConfigMap").data?.["gossip.yaml"] ?? "");
     const [mount] = container.volumeMounts;
@@ -185,19 +185,19 @@ describe("deploy/kubernetes.yaml", () => {
     });
   });
 
-  test("points its probes and metrics scraping at the right ports, and gives the agent enough time to leave", () => {
+  test("deploy/kubernetes.yaml points its probes and metrics scraping at the agent's ports, and its grace period is long enough for the agent to leave the cluster", () => {
     expect(container.readinessProbe.grpc.port).toBe(ports["admin"]);
     expect(ports[container.livenessProbe.tcpSocket.port]).toBe(ports["peer"]);
     expect(template.metadata.annotations["prometheus.io/port"]).toBe(String(ports["admin"]));
     expect(template.spec.terminationGracePeriodSeconds * 1_000).toBeGreaterThan(END_MS);
   });
 
-  test("has consistent names, labels and selectors across its resources", () => {
+  test("deploy/kubernetes.yaml has consistent names, labels and selectors across its resources", () => {
     const service = find("Service").spec;
     expect(service?.["selector"]).toEqual(template.metadata.labels);
     expect(deployment.selector.matchLabels).toEqual(template.metadata.labels);
     expect(service?.["clusterIP"]).toBe("None");
-    // Otherwise the first pods could not find each other, and no pod would ever become ready.
+    // Without this setting, the first pods could not find each other through DNS, and no pod would ever become ready.
     expect(service?.["publishNotReadyAddresses"]).toBe(true);
     expect(deployment.replicas).toBeGreaterThan(1);
     const [port] = (service?.["ports"] ?? []) as { port: number; targetPort: string }[];
@@ -211,8 +211,8 @@ describe("deploy/kubernetes.yaml", () => {
   });
 });
 
-test("deploy/kubernetes-stores.yaml keeps the shop's stores on a volume, with a grace period long enough to hand them over", async () => {
-  // A backslash would be an escape in YAML.
+test("deploy/kubernetes-stores.yaml keeps the example shop's stores on a volume, with a grace period long enough for a stopping agent to hand its shards to other agents", async () => {
+  // Use forward slashes in a Windows path, because a backslash would be an escape character in YAML.
   const folder = testFolder().replaceAll("\\", "/");
   const text = read("deploy/kubernetes-stores.yaml").replace(/\/etc\/gossip[\w-]*|\/data/g, folder);
   const [service, , { data }, { spec }] = parseAllDocuments(text).map((each) => each.toJS());
@@ -244,7 +244,7 @@ test("deploy/Containerfile.app starts node without npm or a shell, and not as ro
   expect(lines).toEqual(expect.arrayContaining(["ENV NODE_ENV=production", "USER node"]));
 });
 
-test("deploy/compose.yaml keeps the shop's sessions at agents, each with its own volume", async () => {
+test("deploy/compose.yaml makes the agents, not the example shop, hold the session store, and gives each agent its own volume", async () => {
   const { services, configs, volumes } = parse(read("deploy/compose.yaml"), { merge: true });
   const { shop, ...agents } = services;
   const config = join(testFolder(), "gossip.yaml");
@@ -256,7 +256,8 @@ test("deploy/compose.yaml keeps the shop's sessions at agents, each with its own
   for (const [name, agent] of Object.entries(agents)) {
     expect(agent.volumes).toEqual([`${name}:/data`]);
     expect(agent.configs).toEqual([{ source: "agent", target: agent.environment.GOSSIP_CONFIG }]);
-    // Otherwise the agent would look for its address among this machine's interfaces.
+    // Set GOSSIP_ADVERTISE, because otherwise the agent would try to detect its address from the test machine's network
+    // interfaces.
     const env = { ...agent.environment, GOSSIP_CONFIG: config, GOSSIP_ADVERTISE: "10.1.2.3:7946" };
     expect(await settingsOf(["agent"], { env })).toMatchObject({
       cluster: { value: shop.environment.GOSSIP_CLUSTER },
@@ -281,7 +282,7 @@ describe("the Kubernetes manifests", () => {
     [STORES, [SHOP]],
     [SHOP, [STORES]],
   ])(
-    "the NetworkPolicy in %s opens the peer port only to pods of the cluster, and the other ports to everyone",
+    "the NetworkPolicy in %s opens the gossip port only to pods of the gossip cluster, and the other container ports to everyone",
     (path, others) => {
       const { metadata, spec } = podOf(path);
       const policy = manifestsOf(path).find(({ kind }) => kind === "NetworkPolicy").spec;
@@ -299,7 +300,7 @@ describe("the Kubernetes manifests", () => {
     },
   );
 
-  test("the shop has a readiness probe and a preStop delay for the load balancer, and still has 30 s to shut down", () => {
+  test("the example shop's Kubernetes manifest has a readiness probe and a preStop delay for the load balancer, and still leaves 30 s for the shutdown", () => {
     const { containers, terminationGracePeriodSeconds } = podOf(SHOP).spec;
     const [{ lifecycle, readinessProbe }] = containers;
     const [command, seconds] = lifecycle.preStop.exec.command;

@@ -7,16 +7,19 @@ import { build } from "esbuild";
 import { expect, test } from "vitest";
 import { ENTRIES, GOSSIP, ROOT } from "./packages.js";
 
-test.each(["await import", "require"])("every entry point can be loaded with `%s`", (load) => {
-  const program = `for (const name of ${JSON.stringify(ENTRIES)}) if (Object.keys(${load}(name)).length > 0) console.log(name)`;
-  const argv = [`--input-type=${load === "require" ? "commonjs" : "module"}`, "--eval", program];
-  const printed = execFileSync(process.execPath, argv, { cwd: ROOT, encoding: "utf8" });
-  expect(printed.trim().split("\n")).toEqual(ENTRIES);
-});
+test.each(["await import", "require"])(
+  "every entry point of the package can be loaded with `%s`",
+  (load) => {
+    const program = `for (const name of ${JSON.stringify(ENTRIES)}) if (Object.keys(${load}(name)).length > 0) console.log(name)`;
+    const argv = [`--input-type=${load === "require" ? "commonjs" : "module"}`, "--eval", program];
+    const printed = execFileSync(process.execPath, argv, { cwd: ROOT, encoding: "utf8" });
+    expect(printed.trim().split("\n")).toEqual(ENTRIES);
+  },
+);
 
 // `require` can load an ES module only in Node 20.19 and later.
 test.runIf("require_module" in process.features)(
-  "`require` and `import` return the same classes",
+  '`require("gossip")` and `import("gossip")` return the same Peer class',
   () => {
     const program =
       'import("gossip").then(({ Peer }) => console.log(Peer === require("gossip").Peer))';
@@ -25,7 +28,7 @@ test.runIf("require_module" in process.features)(
   },
 );
 
-test("a file tracer that ignores the module-sync condition still finds every ES module that `require` loads", async () => {
+test("a bundler that traces the package's files without the module-sync export condition still finds every ES module that `require` loads", async () => {
   const trace = async (conditions: string[]) => {
     const { metafile } = await build({
       stdin: { contents: ENTRIES.map((name) => `require("${name}");`).join(""), resolveDir: ROOT },

@@ -1,5 +1,5 @@
 // Pins the wire format of proto/gossip.proto byte by byte. Programs outside this package also use this format, so if a
-// test here fails, fix the change and not the test.
+// test here fails, restore the format rather than update the test.
 
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
@@ -43,18 +43,22 @@ const DESCRIPTOR = bytesOf(
   `220d 0a0b ${text("PingMessage")}`,
   `220d 0a0b ${text("PongMessage")}`,
   `2266 0a08 ${text("PeerData")}`,
-  // Each field has its name, its number, the label "optional", its type and its JSON name.
+  // The descriptor of each field of PeerData encodes the field's name, its number, the label "optional", its type and
+  // its JSON name.
   `1212 0a04 ${text("addr")} 1801 2001 2809 5204 ${text("addr")}`,
   `1218 0a07 ${text("version")} 1802 2001 2805 5207 ${text("version")}`,
   `1218 0a07 ${text("deleted")} 1803 2001 2808 5207 ${text("deleted")}`,
   `1212 0a04 ${text("name")} 1804 2001 2809 5204 ${text("name")}`,
   `325a 0a0d ${text("GossipService")}`,
   `1222 0a04 ${text("Ping")} 120c ${text(".PingMessage")} 1a0c ${text(".PongMessage")}`,
-  // The last two values set `client_streaming` and `server_streaming`.
+  // The trailing bytes 2801 and 3001 set `client_streaming` and `server_streaming` to true.
   `1225 0a09 ${text("ShareData")} 1209 ${text(".PeerData")} 1a09 ${text(".PeerData")} 2801 3001`,
   `6206 ${text("proto3")}`,
 );
-/** A `FileDescriptorSet` that contains only this file's descriptor, which is 248 bytes long. */
+/**
+ * A `FileDescriptorSet` that contains only the descriptor of gossip.proto. The prefix encodes that descriptor's length
+ * of 248 bytes.
+ */
 const DESCRIPTOR_SET = bytesOf("0af801", DESCRIPTOR);
 
 /** Compiles only proto/gossip.proto, without network access, and returns the descriptor set in hexadecimal. */
@@ -80,16 +84,16 @@ function fieldsOf(message: DescMessage): unknown[] {
   ]);
 }
 
-test("proto/gossip.proto compiles to exactly the pinned descriptor", () => {
+test("proto/gossip.proto compiles to exactly the descriptor bytes that the test hard-codes", () => {
   expect(compile()).toBe(DESCRIPTOR_SET);
 });
 
 describe("the code generated from gossip.proto", () => {
-  test("embeds exactly the pinned descriptor", () => {
+  test("the code generated from gossip.proto embeds exactly the descriptor bytes that the test hard-codes", () => {
     expect(hexOf(toBinary(FileDescriptorProtoSchema, file_gossip.proto))).toBe(DESCRIPTOR);
   });
 
-  test("defines only PingMessage, PongMessage and PeerData, with the pinned fields", () => {
+  test("the code generated from gossip.proto defines only the messages PingMessage, PongMessage and PeerData, with unchanged field numbers and types", () => {
     expect(file_gossip.proto.package).toBe("");
     expect(file_gossip.messages.map((message) => message.typeName)).toEqual([
       "PingMessage",
@@ -108,7 +112,7 @@ describe("the code generated from gossip.proto", () => {
     ]);
   });
 
-  test("defines only GossipService, with a unary Ping and a bidirectional streaming ShareData", () => {
+  test("the code generated from gossip.proto defines only GossipService, with a unary Ping and a bidirectional streaming ShareData", () => {
     expect(file_gossip.services.map((service) => service.typeName)).toEqual(["GossipService"]);
     const methods = GossipService.methods.map(({ name, methodKind, input, output }) => {
       return [name, methodKind, input.typeName, output.typeName];
@@ -119,14 +123,14 @@ describe("the code generated from gossip.proto", () => {
     ]);
   });
 
-  test("is served at the gRPC paths /GossipService/Ping and /GossipService/ShareData", () => {
+  test("the legacy protocol uses the gRPC paths /GossipService/Ping and /GossipService/ShareData", () => {
     expect(PING_METHOD).toBe("/GossipService/Ping");
     expect(SHARE_DATA_METHOD).toBe("/GossipService/ShareData");
   });
 });
 
 describe("the wire encoding of gossip.proto", () => {
-  test("a ping and its answer encode to zero bytes", () => {
+  test("the legacy protocol's PingMessage and PongMessage encode to zero bytes", () => {
     expect(hexOf(toBinary(PingMessageSchema, create(PingMessageSchema)))).toBe("");
     expect(hexOf(toBinary(PongMessageSchema, create(PongMessageSchema)))).toBe("");
     expect(hexOf(EMPTY_MESSAGE)).toBe("");
@@ -156,7 +160,7 @@ describe("the wire encoding of gossip.proto", () => {
   ];
 
   test.each(samples)(
-    "$what encodes to the pinned bytes, and decodes from them",
+    "the legacy protocol encodes a member record to the expected bytes, and decodes it from them: $what",
     ({ record, bytes }) => {
       expect(hexOf(encodeRecord(record))).toBe(bytes);
       const { address: addr, ...rest } = record;
@@ -166,7 +170,7 @@ describe("the wire encoding of gossip.proto", () => {
     },
   );
 
-  test("a negative version takes ten bytes", () => {
+  test("a negative version in a legacy member record is encoded as a ten-byte varint", () => {
     const data = create(PeerDataSchema, { version: -1 });
     expect(hexOf(toBinary(PeerDataSchema, data))).toBe("10ffffffffffffffffff01");
   });

@@ -1,5 +1,5 @@
-// Fuzzes the frame decoder. For any input it must either return a frame that the core can process, or count a rejection
-// with a reason.
+// Fuzzes the frame decoder. For any input it must either return a frame that the membership state machine can process,
+// or count a rejection with a reason.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -12,15 +12,18 @@ import { ADDRESSES, damaged, drawnDamage, drawnFrame } from "./drawn-frames.js";
 import { checkProperty, FUZZ_BOUND_MS } from "./fuzz-run.js";
 
 const [, NEIGHBOUR = ""] = ADDRESSES;
-/** The second codec has limits far below the size of a generated frame, so that the limits are exercised. */
+/**
+ * The codecs under test. The second has limits far below the size of a generated frame, so that the limits are
+ * exercised.
+ */
 const CODECS = [
   DEFAULT_LIMITS,
   { ...DEFAULT_LIMITS, maxRecordsPerFrame: 3, maxMetadataKeys: 2 },
 ].map((limits) => new NativeCodec(limits));
 
 /**
- * Decodes `bytes` with each codec. If the result is a frame, checks that a core can process it and that it can be
- * encoded again.
+ * Decodes `bytes` with each codec. If the result is a frame, checks that the membership state machine can process the
+ * frame, and that the frame can be encoded again.
  */
 function decodeAndProcess(bytes: Uint8Array): void {
   for (const codec of CODECS) {
@@ -41,13 +44,13 @@ function decodeAndProcess(bytes: Uint8Array): void {
 }
 
 test(
-  "arbitrary bytes either decode to a frame or are rejected with a reason",
+  "the frame decoder either decodes arbitrary bytes to a frame or rejects them with a reason",
   () => checkProperty(2_000, fc.uint8Array({ maxLength: 300 }), decodeAndProcess),
   FUZZ_BOUND_MS,
 );
 
 test(
-  "a corrupted frame either decodes to a frame or is rejected with a reason",
+  "the frame decoder either decodes the corrupted bytes of a membership frame or rejects them with a reason",
   () => {
     const drawn = fc.tuple(drawnFrame, drawnDamage);
     checkProperty(2_000, drawn, ([frame, damages]) => {
@@ -59,7 +62,7 @@ test(
 );
 
 test(
-  "arbitrary bytes either decode to a legacy record or are rejected with a reason",
+  "the legacy protocol's decoder either decodes arbitrary bytes to a member record or rejects them with a reason",
   () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     checkProperty(

@@ -13,7 +13,7 @@ import type {
 import type { CodedSymbol } from "../../src/membership/core/table/sketch.js";
 import { GENERATION, GENERATION_MINUTES } from "../support/lone-node.js";
 
-/** The member addresses in generated frames. The first is the address of the core under test. */
+/** The member addresses in generated frames. The first is the address of the peer under test. */
 export const ADDRESSES = Array.from({ length: 12 }, (_, index) => `10.0.0.${index + 1}:7946`);
 
 const uint32 = fc.oneof(fc.constantFrom(0, 1, 2 ** 31, 2 ** 32 - 1), fc.nat({ max: 2 ** 32 - 1 }));
@@ -71,7 +71,7 @@ const linkDetail: fc.Arbitrary<LinkDetail> = fc.record({
   isLatestProbeTimely: fc.option(fc.boolean(), { nil: undefined }),
 });
 
-/** Generates any frame except a goodbye, which would close the link before the next frame. */
+/** Generates any membership frame except `goodbye`, which would close the link before the next frame is delivered. */
 export const drawnFrame: fc.Arbitrary<Frame> = fc.oneof(
   fc.record({
     type: fc.constant("hello" as const),

@@ -1,5 +1,6 @@
 // Fuzzes the frames and files of the registry, maps, shards and stores. The inputs are mutations of frames captured
-// from a working cluster, because purely random frames would never match the ID of a claim or an adoption.
+// from a working cluster, because purely random frames would never match the IDs by which members identify their
+// current hold on a shard.
 
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
@@ -20,7 +21,10 @@ const SHARDS = 4;
 const KEYS = [..."abcdefgh"];
 const NUMBERS = [0, 1, 2, 3, SHARDS, 65_536, 2 ** 32 - 1, 2 ** 42, 2 ** 51, 2 ** 53 - 1];
 
-/** Starts three members, exercises each feature, and returns the members with the frames that they sent. */
+/**
+ * Starts three simulated members that use a store, shards and a map. Returns the members, and the frames that they
+ * sent, grouped by kind.
+ */
 async function cluster() {
   const write = vi.spyOn(MessageCodec.prototype, "write");
   const sim = new Simulator({ seed: 1, peers: 3 });
@@ -36,7 +40,8 @@ async function cluster() {
     await Promise.all([store.delete(key), store.increment(key), store.touch(key, 9_000)]);
     expect(await store.get(key)).toBe(1);
   };
-  // Move the shards between rounds, so that copies are pulled, filled and released.
+  // Move the shards after each batch of calls, so that the captured frames include those that transfer and release
+  // shard copies.
   for (const move of ["cordon", "uncordon"]) {
     await settle(sim, Promise.all(KEYS.map((key, index) => use(members[index % 3], key))));
     members[2].peer[move]();
@@ -53,8 +58,8 @@ async function cluster() {
 }
 
 const { codec, frames } = await cluster();
-// The cluster sent no frames of these kinds, because identical copies are not pulled. Derive them from the resync
-// frames.
+// The cluster sent no `pull`, `page` or `refusal` frames, because a member does not fetch a shard copy that is
+// identical to its own. Derive such frames from the captured `resync` frames.
 const pages = frames.flat().filter(({ kind }) => kind === "resync");
 for (const kind of ["pull", "page", "refusal"])
   frames.push(pages.map((page) => ({ ...page, kind })));
@@ -77,7 +82,7 @@ function changed(value, numbers, turn = { count: 0 }) {
 
 vi.setConfig({ testTimeout: FUZZ_BOUND_MS });
 
-test("a corrupted feature frame is either counted as rejected, or decodes to a frame that can be encoded again", () => {
+test("a corrupted frame of the registry, a map or a store is either counted as rejected, or decodes to a frame that can be encoded again", () => {
   checkProperty(3_000, fc.tuple(drawnFrame, drawnDamage), ([frame, damages]) => {
     const rejections = new RejectionCounter();
     const read = codec.decode(damaged(encodeMessage(frame, codec), damages), rejections);
@@ -86,7 +91,7 @@ test("a corrupted feature frame is either counted as rejected, or decodes to a f
   });
 });
 
-test("a file with a valid checksum but corrupt content is either read or rejected with a reason", () => {
+test("a store or map file with a valid checksum but corrupt content is either read or rejected with a reason", () => {
   const pages = (type) =>
     fc.array(fc.constantFrom(...frames.flat().filter((f) => f.type === type)));
   const ofStores = fc.tuple(pages("store"), drawnNumbers).map(([all, n]) => changed(all, n));
@@ -97,7 +102,8 @@ test("a file with a valid checksum but corrupt content is either read or rejecte
     try {
       for (const { shard } of pagesIn(content(ofStore), SHARDS)) expect(shard).toBeLessThan(SHARDS);
     } catch (error) {
-      // The TextDecoder refuses a damaged name with a TypeError.
+      // A corrupted name that is not valid UTF-8 makes TextDecoder throw a TypeError. Every other failure must be a
+      // plain Error.
       if (error.code !== "ERR_ENCODING_INVALID_ENCODED_DATA") expect(error.name).toBe("Error");
     }
     const file = sealed({ magic: "GOSSIPMAPS", version: 1 }, [content(ofMaps)]);
@@ -108,7 +114,7 @@ test("a file with a valid checksum but corrupt content is either read or rejecte
   });
 });
 
-test("reordered frames with forged numbers crash no member, and the cluster keeps working after their sender dies", async () => {
+test("reordered store, map and registry frames with forged numbers crash no member, and the cluster keeps working after the forging member dies", async () => {
   const steps = fc.array(fc.tuple(drawnFrame, drawnNumbers), { minLength: 60, maxLength: 120 });
   await checkPropertyAsync(12, steps, async (drawn) => {
     const { sim, members, use } = await cluster();
@@ -124,8 +130,8 @@ test("reordered frames with forged numbers crash no member, and the cluster keep
       await sim.runForAsync(5);
     }
     sim.crash(sim.peer(2));
-    // Wait until the calls that forged frames blocked have timed out. A forged head blocks its writer's updates to that
-    // map, so the checks below use another map.
+    // Wait until the calls that forged frames blocked have timed out. A forged summary of how many writes a member has
+    // made to a map blocks that member's later updates to the map, so the checks below use another map.
     await sim.runForAsync(MAX_TIMEOUT_MS + 10_000);
     const calls = Promise.all(KEYS.map((key) => first.store.delete(`new ${key}`)));
     await settle(sim, calls).catch(() => sim.runForAsync(MAX_TIMEOUT_MS));
@@ -140,11 +146,12 @@ test("reordered frames with forged numbers crash no member, and the cluster keep
   });
 });
 
-test("a backup that its holder floods with writes stays within its memory limit", async () => {
+test("a store's backup member stays within its memory limit when the shard's holder floods it with replicated writes", async () => {
   const { sim, members } = await cluster();
   for (const { peer } of members) {
     limitMemory(peer, 20_000_000);
-    // Disable the mover, because a correct holder would move the copies away from the full backup.
+    // Disable the component that moves shard copies, because it would move them away from the backup that is out of
+    // memory.
     for (const { core } of peer.runtime.features.stores.members.values())
       core.holder.mover.update = () => {};
   }

@@ -1,5 +1,5 @@
-// Fuzzes the core with contradictory frames in any order. A member's record must never regress to an older state, and
-// other peers must never overwrite the core's own record.
+// Fuzzes the membership state machine with contradictory frames in any order. A member's record must never regress to
+// an older state, and other peers must never overwrite the receiving peer's own record.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -12,7 +12,10 @@ import { checkProperty, FUZZ_BOUND_MS } from "./fuzz-run.js";
 
 const [US = "", ...OTHERS] = ADDRESSES;
 
-/** Generates one step: a frame from a neighbour, a time advance, a local info update, or a new link. */
+/**
+ * Generates one test action: receiving a frame from a neighbour, advancing the clock, updating the peer's own info, or
+ * opening a new link.
+ */
 const drawnStep = fc.oneof(
   { weight: 8, arbitrary: fc.tuple(fc.nat({ max: 4 }), drawnFrame) },
   { weight: 2, arbitrary: fc.constantFrom(0, 1, 100, 600, 5_000) },
@@ -46,8 +49,8 @@ test(
 );
 
 /**
- * Asserts that the core's own record has not been overwritten, that no address has two records, and that `liveCount`
- * matches the member list.
+ * Asserts that the peer's own member record has not been overwritten, that no address has two records, and that
+ * `liveCount` matches the member list.
  */
 function expectConsistent({ core }: LoneNode): void {
   const { own } = core;
@@ -56,7 +59,8 @@ function expectConsistent({ core }: LoneNode): void {
   expect(Number.isSafeInteger(own.generation)).toBe(true);
   const records = core.records();
   expect(new Set(records.map(({ address }: MemberRecord) => address)).size).toBe(records.length);
-  // A peer lists itself as live to its own application, even while other members consider it failed.
+  // `members("live")` always includes the peer itself, even while other members consider the peer failed, so
+  // `liveCount` must include it too.
   const shown = [...core.members("live")].length;
   expect(shown).toBe(core.liveCount);
 }

@@ -17,7 +17,7 @@ forEachFailureDetection(() => {
       const original = await cluster.startOriginal({ name: "original", listen });
       const port = original.addr.split(":").at(-1);
       const seeds = [`${host}:${port}`];
-      // After this, the legacy peer lists itself under both addresses.
+      // Give the legacy peer its own alternative address as a seed, so that it lists itself under both addresses.
       await original.addSeed(`${host}:${port}`);
       expect(original.getMembers().size).toBe(2);
       const first = await startPeer({ name: "first", seeds });
@@ -47,7 +47,7 @@ forEachFailureDetection(() => {
     }
   });
 
-  test("unknown fields of a legacy peer's record are forwarded unchanged", async () => {
+  test("unknown protobuf fields in a legacy peer's member record are forwarded unchanged to another legacy peer", async () => {
     const unknown = Uint8Array.of(0x4a, 3, 1, 2, 3);
     const heard: Uint8Array[] = [];
     const cluster = new MixedCluster();
@@ -68,7 +68,7 @@ forEachFailureDetection(() => {
   });
 });
 
-test("a peer in legacy mode warns once that it cannot send metadata, and clears the warning when the metadata is removed", async () => {
+test("a peer that speaks only the legacy protocol warns once that it cannot send metadata, and clears the warning when the metadata is removed", async () => {
   const warnings: string[] = [];
   const logger = {
     debug: () => {},

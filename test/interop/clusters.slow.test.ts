@@ -1,5 +1,5 @@
-// Our peers remember a dead legacy peer only by its address. If a peer of another cluster takes over that address, the
-// two clusters must not merge.
+// This library's peers remember a dead legacy peer only by its address. If a peer of another cluster takes over that
+// address, the two clusters must not merge.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Peer } from "gossip";
@@ -9,7 +9,10 @@ import { testFolder } from "../support/folder.js";
 import { restartPeer, startCluster, startPeer } from "../support/peers.js";
 import { MixedCluster } from "./mixed-cluster.js";
 
-/** Long enough for dead members to be dialled several times. */
+/**
+ * How long the test watches for an unwanted merge of the clusters. Long enough for the addresses of dead members to be
+ * dialled several times.
+ */
 const WATCHED_MS = 5_000;
 
 function namesListedBy(peer: Peer): string[] {

@@ -1,4 +1,5 @@
-// Tests that legacy peers and our peers discover each other, and that updates from either kind reach both kinds.
+// Tests that legacy peers and this library's peers discover each other, and that updates from either kind of peer reach
+// both kinds.
 
 import { expect, test } from "vitest";
 import { forEachFailureDetection } from "../support/peers.js";
@@ -14,7 +15,7 @@ const mixes = [
 
 forEachFailureDetection(() => {
   test.each(mixes)(
-    "$originals legacy peers and $ours of our peers see each other and every update",
+    "$originals legacy peers and $ours non-legacy peers list each other, and see name changes from both kinds of peer",
     async (mix) => {
       const cluster = await MixedCluster.start(mix);
 
@@ -27,7 +28,7 @@ forEachFailureDetection(() => {
     },
   );
 
-  test("a new peer, legacy or ours, discovers all members through a seed of the other kind", async () => {
+  test("a new legacy peer discovers all members through a non-legacy seed, and a new non-legacy peer does so through a legacy seed", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 2 });
 
     await cluster.startOurs({ name: "newcomer of ours", seeds: [cluster.original(0).addr] });
@@ -36,7 +37,7 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("a cluster of legacy peers and a cluster of our peers merge when one seed connects them", async () => {
+  test("a cluster of legacy peers and a cluster of non-legacy peers merge when one seed connects them", async () => {
     const cluster = new MixedCluster();
     const ours0 = await cluster.startOurs({ name: "ours0" });
     await cluster.startOurs({ name: "ours1", seeds: [ours0.address] });

@@ -1,5 +1,5 @@
-// Tests crashes of our peers at addresses that legacy peers have deleted before. A legacy peer never dials a deleted
-// address again, so it can learn of such a crash only from other peers.
+// Tests crashes of this library's peers at addresses that legacy peers have previously marked as deleted. A legacy peer
+// never dials a deleted address again, so it can learn of such a crash only from other peers.
 
 import type { Peer } from "gossip";
 import { expect, test } from "vitest";
@@ -7,10 +7,13 @@ import { eventually } from "../support/eventually.js";
 import { forEachFailureDetection, restartPeer } from "../support/peers.js";
 import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
 
-/** One ping period is longer than it takes to detect a crashed peer. */
+/**
+ * A ping period that is longer than it takes to detect a crashed peer, so that the tests can measure delays in ping
+ * periods.
+ */
 const pingPeriodMs = 500;
 
-/** Makes one of our peers leave, and starts a new peer at its address. */
+/** Makes a non-legacy peer leave, and starts a new peer at its address. */
 async function restart(cluster: MixedCluster, peer: Peer, name: string): Promise<Peer> {
   const seeds = cluster.ours.filter((other) => other !== peer).map(({ address }) => address);
   cluster.forget(peer);
@@ -21,7 +24,7 @@ async function restart(cluster: MixedCluster, peer: Peer, name: string): Promise
 }
 
 forEachFailureDetection((kind) => {
-  test("a peer that crashes after a rolling restart is removed from every legacy peer's list within a few exchanges", async () => {
+  test("a non-legacy peer that crashes after a rolling restart is removed from every legacy peer's list within at most ten anti-entropy exchanges", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3, pingPeriodMs });
     for (const [index, peer] of [...cluster.ours].entries()) {
       await restart(cluster, peer, `back${index}`);
@@ -33,7 +36,8 @@ forEachFailureDetection((kind) => {
     const periods = cluster.originals.map((original) => cluster.exchangesOf(original));
     await crashed.stop();
     await cluster.untilAllSeeAll();
-    // With the legacy failure detection rule, one more dial has to fail first.
+    // The limit on exchanges is higher with `immediate` (legacy) failure detection, because one more dial of the
+    // crashed peer has to fail first.
     const most = kind === "suspicion" ? 3 : 10;
     for (const [index, original] of cluster.originals.entries()) {
       expect(cluster.exchangesOf(original) - (periods[index] ?? 0)).toBeLessThanOrEqual(most);
@@ -42,7 +46,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("a legacy peer that takes the address of our crashed peer keeps its name", async () => {
+  test("a legacy peer that starts at the address of a crashed non-legacy peer keeps its own name", async () => {
     const cluster = await MixedCluster.start({ originals: 0, ours: 3 });
     const crashed = cluster.our(1);
     cluster.forget(crashed);
@@ -58,7 +62,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("a legacy peer that takes the address of our crashed peer keeps its name, even if other legacy peers hold a tombstone for that address", async () => {
+  test("a legacy peer that starts at the address of a crashed non-legacy peer keeps its own name, even if other legacy peers hold a tombstone for that address", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
     const crashed = cluster.our(1);
     await cluster.kill(crashed);
@@ -67,19 +71,20 @@ forEachFailureDetection((kind) => {
     const listen = crashed.address;
     const after = await eventually(() => cluster.startOriginal({ listen, name: "after", seeds }));
 
-    // The other legacy peers hold a tombstone with our peer's high version, so they ignore the new peer, whose versions
-    // start at 0.
+    // The other legacy peers hold a tombstone with the crashed peer's high version. They ignore the new legacy peer,
+    // whose versions start at 0, so their lists are not checked.
     await cluster.untilAllSeeAll(() => [...cluster.ours, after]);
     await cluster.untilExchanges(20);
     await cluster.untilAllSeeAll(() => [...cluster.ours, after]);
     cluster.expectNoHarm();
   });
 
-  test("our peer is listed again after a restart, even if its version starts far below the legacy peers' tombstone", async () => {
+  test("a restarted non-legacy peer is listed again, even if its initial version is far below the version of its tombstone at the legacy peers", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
     const before = cluster.our(1);
     const versionOf = (peer: Peer) => peer.members().get(peer.address)?.version ?? 0;
-    // Raise the peer's version as if its clock had been a day ahead.
+    // Raise the peer's version by one day in seconds, as if the clock from which it derives its version had been a day
+    // ahead.
     const ahead = versionOf(before) + 86_400;
     await cluster
       .original(0)

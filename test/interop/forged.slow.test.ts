@@ -1,5 +1,5 @@
-// Tests that a record with a forged high version cannot freeze a member's entry at our peers. They must return to the
-// true record, and accept later updates.
+// Tests that a member record with a forged high version cannot block later updates to that member at this library's
+// peers. These peers must return to the true record, and accept later updates.
 
 import { expect, test } from "vitest";
 import { forEachFailureDetection, restartPeer } from "../support/peers.js";
@@ -7,8 +7,8 @@ import { RawClient } from "../support/raw-client.js";
 import { addressOf, MixedCluster } from "./mixed-cluster.js";
 
 /**
- * Our peers verify a disputed record by asking the member directly, but only once every few seconds, so allow extra
- * time.
+ * The time limit for correcting a forged record. A peer verifies a suspicious record by asking the member directly, but
+ * does so only once every few seconds.
  */
 const CHECK_BOUND_MS = 25_000;
 
@@ -24,7 +24,7 @@ const forgeries = [
 
 forEachFailureDetection(() => {
   test.each(forgeries)(
-    "a record of our peer with the forged version $version does not stop our peers from seeing its later updates",
+    "after a record of a non-legacy peer is forged with version $version, non-legacy peers still see that peer's updates and its restart",
     async ({ version }) => {
       const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
       const victim = cluster.our(0);
@@ -52,13 +52,13 @@ forEachFailureDetection(() => {
   );
 
   /**
-   * Our peers reject a relayed version above this value. They accept a lower version until they have asked the member
-   * directly.
+   * Non-legacy peers reject a legacy peer's record with a version above this value if another peer relays it. They
+   * accept a lower forged version until they have asked the member directly.
    */
   const ABSURD_VERSION = 2 ** 20 + 100;
 
   test.each([...forgeries, { version: 1_000 }])(
-    "a record of a legacy peer with the forged version $version does not stop our peers from seeing its later updates",
+    "after a record of a legacy peer is forged with version $version, non-legacy peers still see that peer's updates",
     async ({ version }) => {
       const cluster = await MixedCluster.start({ originals: 1, ours: 3 });
       const victim = cluster.original(0);
@@ -83,7 +83,7 @@ forEachFailureDetection(() => {
   );
 
   test.each([{ ahead: 1 }, { ahead: 50 }])(
-    "a forged deletion of our peer, $ahead versions ahead, is refuted",
+    "a non-legacy peer refutes a forged record that marks it as deleted and is $ahead versions ahead of its own",
     async ({ ahead }) => {
       const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
       const { address: addr } = cluster.our(0);
@@ -97,7 +97,7 @@ forEachFailureDetection(() => {
     },
   );
 
-  test("our peers ignore a forged deletion of a legacy peer", async () => {
+  test("non-legacy peers ignore a forged record that marks a running legacy peer as deleted", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 3 });
     const { addr } = cluster.original(0);
     await sendForgedRecord(cluster.ours.map(addressOf), { addr, version: 50, deleted: true });

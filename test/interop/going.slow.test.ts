@@ -1,5 +1,5 @@
-// Tests crashes and graceful leaves in mixed clusters. Both legacy peers and our peers must remove the departed member,
-// and no other member.
+// Tests crashes and graceful leaves in clusters that mix legacy peers with this library's peers. Both kinds of peer
+// must remove the departed member, and no other member.
 
 import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
@@ -7,7 +7,7 @@ import { forEachFailureDetection, startPeerBehindRoad } from "../support/peers.j
 import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
 
 forEachFailureDetection(() => {
-  test("when our peer crashes, legacy peers and our peers remove it and keep all other members", async () => {
+  test("when a non-legacy peer crashes, legacy and non-legacy peers remove it and keep all other members", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
 
     await cluster.kill(cluster.our(1));
@@ -16,8 +16,9 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("our peers do not raise their versions while they join", async () => {
-    // If a legacy peer receives a raised version only after it has deleted that peer, it lists the dead peer again.
+  test("non-legacy peers do not raise the versions of their own records while they join through a legacy peer", async () => {
+    // A needless version increase is dangerous. If the peer crashes, and a legacy peer receives the higher version only
+    // after deleting the peer, the legacy peer lists the dead peer again.
     const cluster = new MixedCluster();
     const original = await cluster.startOriginal({ name: "original" });
     const seeds = [original.addr];
@@ -31,7 +32,7 @@ forEachFailureDetection(() => {
     expect(cluster.versions()).toEqual(versions);
   });
 
-  test("when a legacy peer crashes, legacy peers and our peers remove it and keep all other members", async () => {
+  test("when a legacy peer crashes, legacy and non-legacy peers remove it and keep all other members", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
 
     await cluster.kill(cluster.original(1));
@@ -40,7 +41,7 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("the cluster stays connected when the seeds through which it formed crash, both a legacy peer and one of ours", async () => {
+  test("a mixed cluster stays connected when the legacy seed and the non-legacy seed through which it formed both crash", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
 
     await cluster.kill(cluster.original(0));
@@ -53,7 +54,7 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("when our peer leaves, our peers report it as left, and legacy peers drop it", async () => {
+  test("when a non-legacy peer leaves, the other non-legacy peers emit member-left, and legacy peers remove it from their lists", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
     const leaver = cluster.our(2);
 
@@ -70,11 +71,11 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("legacy peers learn of a leave at once, before their own exchange fails", async () => {
+  test("a legacy peer has already removed a leaving non-legacy peer when that peer's leave() resolves", async () => {
     const cluster = new MixedCluster();
     const leaver = await cluster.startOurs({ name: "leaver" });
-    // The legacy peer needs one exchange to learn the name. The long ping period keeps it from making a second one
-    // during this test.
+    // The legacy peer needs one exchange to learn the leaving peer's name. The long ping period keeps it from starting
+    // a second exchange, which could detect the departure without being notified.
     const original = await cluster.startOriginal({ name: "original", pingPeriodMs: 1_000 });
     await leaver.addSeed(original.addr);
     await cluster.untilAllSeeAll();
@@ -86,10 +87,10 @@ forEachFailureDetection(() => {
   });
 });
 
-test("legacy peers learn of a leave even while a native member does not answer", async () => {
+test("a legacy peer is notified of a leave even while the leaving peer is still waiting for an unresponsive non-legacy member", async () => {
   const cluster = new MixedCluster();
   const original = await cluster.startOriginal({ name: "original", pingPeriodMs: 1_000 });
-  // With these long timeouts, the leave keeps waiting for the silent native member throughout the test.
+  // With these long timeouts, leave() keeps waiting for the unresponsive non-legacy member throughout the test.
   const patient = { leaveTimeoutMs: 600_000, probeTimeoutMs: 60_000 };
   const seeds = [original.addr];
   const { peer: leaver, road } = await startPeerBehindRoad({ name: "leaver", ...patient, seeds });

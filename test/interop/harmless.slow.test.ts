@@ -1,4 +1,5 @@
-// Tests that our peers never harm a legacy peer, and that a misbehaving legacy peer cannot harm our peers.
+// Tests that this library's peers never disrupt a legacy peer, and that a misbehaving legacy peer cannot disrupt this
+// library's peers.
 
 import { status } from "@grpc/grpc-js";
 import { expect, test } from "vitest";
@@ -10,12 +11,12 @@ import { peerData } from "../support/wire.js";
 import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
 
 /**
- * Our peers must answer within this time. A legacy peer has no call deadline and runs one exchange at a time, so a slow
- * answer blocks all its gossip.
+ * A peer must answer a legacy call within this time. A legacy peer has no call deadline and runs one exchange at a
+ * time, so a slow answer blocks all its gossip.
  */
 const ANSWER_DEADLINE_MS = 2_000;
 forEachFailureDetection((kind) => {
-  test("our peers neither list nor gossip addresses that a legacy peer invented", async () => {
+  test("non-legacy peers neither list nor gossip addresses that a legacy peer reports but at which no peer answers", async () => {
     const cluster = new MixedCluster();
     const original = await cluster.startOriginal({ name: "original", connectTimeoutMs: 3_000 });
     const impatient = { exchangeTimeoutMs: 1_000, pingTimeoutMs: 1_000, seeds: [original.addr] };
@@ -32,8 +33,9 @@ forEachFailureDetection((kind) => {
     }
     await eventually(() => {
       for (const peer of cluster.ours) {
-        // Dialling both addresses failed, and the silent address was then also pinged. A peer that speaks both
-        // protocols skips that ping, because its attempt to open a link has already failed.
+        // The exchanges with both fake addresses failed, and the unresponsive address was then also pinged. A peer that
+        // speaks both the native and the legacy protocol skips that ping, because its attempt to open a link has
+        // already failed.
         const { exchangesFailed, pingsFailed } = peer.stats();
         expect(exchangesFailed).toBeGreaterThanOrEqual(2);
         expect(pingsFailed).toBeGreaterThanOrEqual(kind === "immediate" ? 1 : 0);
@@ -47,13 +49,13 @@ forEachFailureDetection((kind) => {
         [original.addr, ...cluster.ours.map(({ address }) => address)].sort(),
       );
     }
-    // Check that our peers do not pass the invented addresses on to a new legacy peer either.
+    // Check that the non-legacy peers do not pass the fake addresses on to a new legacy peer either.
     const newcomer = await cluster.startOriginal({ name: "new", seeds: [cluster.our(0).address] });
     await eventually(() => expect(namesListedBy(newcomer)).toHaveProperty([original.addr]));
     cluster.expectNoHarm();
   });
 
-  test("a legacy peer whose exchanges hang on a silent address is not declared failed", async () => {
+  test("a legacy peer that answers pings but lets exchanges time out is not declared failed", async () => {
     const cluster = new MixedCluster();
     let release = (): void => {};
     const released = new Promise<void>((resolve) => {
@@ -76,7 +78,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("no peer of a mixed cluster removes, resets or misnames a live member during 300 exchanges", async () => {
+  test("in a cluster of legacy and non-legacy peers, no member list and no record version changes during 300 anti-entropy exchanges", async () => {
     const pingPeriodMs = 15;
     const cluster = new MixedCluster();
     const seeds = [(await cluster.startOriginal({ name: "original0", pingPeriodMs })).addr];
@@ -95,7 +97,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("a legacy peer that starts an exchange every millisecond is never rate limited", async () => {
+  test("a legacy peer that starts an exchange every millisecond is not rate limited during 800 exchanges", async () => {
     // A legacy peer permanently deletes any peer that cuts off one of its calls.
     const cluster = new MixedCluster();
     const original = await cluster.startOriginal({ name: "original", pingPeriodMs: 1 });
@@ -120,7 +122,7 @@ forEachFailureDetection((kind) => {
   ];
 
   test.each(awkwardCalls)(
-    "a caller that %s is answered well within its timeout",
+    "a peer answers a legacy ShareData call within 2 s if the caller %s",
     async (...call) => {
       const [, messages, options] = call;
       const cluster = await MixedCluster.start({ originals: 1, ours: 2 });
@@ -137,7 +139,7 @@ forEachFailureDetection((kind) => {
     },
   );
 
-  test("a caller that sends many unresponsive addresses is answered without waiting for them to be checked", async () => {
+  test("a peer answers within 2 s a legacy ShareData call that reports 20 unresponsive addresses, and omits those addresses from its answer", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 2 });
     const hosts = await Promise.all(Array.from({ length: 20 }, () => startSilentHost()));
 

@@ -43,7 +43,10 @@ import { killOldReplicas, restlessOverlap } from "./store-overlap-incidents.js";
 /** The bytes that a size-limited store allows for each key group, in addition to the group's large value. */
 const GROUP_BYTES = 400;
 
-/** What happened in a store run. */
+/**
+ * The outcome of one store simulation: the violated guarantee if there is one, a readable log of events, and the hash
+ * of the trace.
+ */
 export interface StoreRunResult {
   readonly violation: Violation | undefined;
   readonly story: readonly string[];
@@ -51,8 +54,8 @@ export interface StoreRunResult {
 }
 
 /**
- * Simulates one store run, which depends only on `seed`. If `script` is given, it runs instead of the randomly drawn
- * incidents.
+ * Simulates one store under load through a few incidents. The result depends only on `seed`. If `script` is given, it
+ * runs instead of the randomly drawn incidents.
  */
 export async function playStoreRun(
   seed: number,
@@ -118,8 +121,9 @@ function incidentsOf({ hasDisk, maxBytes }: StoreShape): Record<string, Incident
     killOldReplicas,
     restlessOverlap,
   };
-  // Two incidents need a store without a size limit: probation is only guaranteed while there is free capacity, and
-  // triggering a compaction needs large writes.
+  // Two incidents need a store without a size limit. `crashLoop` does, because the store only guarantees extra
+  // protection against crashes of new holders while it has free capacity. `crashInCompaction` does, because triggering
+  // a compaction needs large writes.
   const hasRoom = maxBytes === undefined;
   if (!hasDisk) return { ...common, ...(hasRoom && { crashLoop }) };
   const onDisk = { crashSome, loseDisk, cutPower, stopAll, fillDisks, slowDisks, returnAfterDays };

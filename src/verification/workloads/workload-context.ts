@@ -1,4 +1,4 @@
-// The context shared by the chat-room and shared-state workloads of a random run.
+// The context that the chat-room and shared-state workloads share in a randomized simulation.
 
 import { GossipError } from "../../base/core/errors.js";
 import type { Random } from "../../base/core/random.js";

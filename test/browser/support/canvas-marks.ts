@@ -20,7 +20,10 @@ export function marksLike(page: Page, selector: string, like: string): Promise<M
   return page.evaluate(findMarks, { selector, like });
 }
 
-/** Runs in the browser, so it must not refer to anything outside its own body. */
+/**
+ * Finds the connected areas of the canvas `selector` that have the background colour of the element `like`. Runs in the
+ * browser, so it must not refer to anything outside its own body.
+ */
 function findMarks({ selector, like }: { readonly selector: string; readonly like: string }) {
   const canvas = document.querySelector<HTMLCanvasElement>(selector);
   const context = canvas?.getContext("2d");

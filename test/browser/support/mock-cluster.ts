@@ -1,5 +1,6 @@
-// A mock cluster of any size for the dashboard to show, with members, links on four rings, and events. Tests change it
-// through its methods, and it notifies listeners of each change.
+// A mock cluster of any size for the dashboard to show, with members, links and events. Members are arranged in four
+// rings, and linked to the adjacent members in each. Tests change the cluster through its methods, and it notifies
+// listeners of each change.
 
 import { create } from "@bufbuild/protobuf";
 import { type Duration, DurationSchema, timestampFromMs } from "@bufbuild/protobuf/wkt";
@@ -38,7 +39,10 @@ export interface Change {
 export class MockCluster {
   readonly members = new Map<string, Member>();
   readonly events: Event[] = [];
-  /** The broken directions of links, each as the string `from to`. */
+  /**
+   * The simulated one-way link failures. Each entry is the sender's address and the receiver's address, separated by a
+   * space.
+   */
   readonly cuts = new Set<string>();
   /** The addresses for which the dashboard requested a round-trip measurement, in request order. */
   readonly measured: string[] = [];

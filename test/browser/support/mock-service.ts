@@ -16,7 +16,7 @@ import { type Change, type MockCluster, millisOf } from "./mock-cluster.js";
 import { mockHistory } from "./mock-figures.js";
 
 const SOME_TIME_AGO_MS = 180_000;
-/** The agent has run for an hour when the test begins. */
+/** How long the mock agent pretends to have been running when the test begins. */
 const RAN_FOR_MS = 3_600_000;
 /** The round-trip time that `measureRoundTrip` always returns. */
 export const MEASURED_MS = 77;

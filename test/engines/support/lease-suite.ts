@@ -14,7 +14,10 @@ interface Engine {
   readonly store: object;
 }
 
-/** A write by a singleton's function. `run` identifies the run by its start time on the machine's monotonic clock. */
+/**
+ * A write by a singleton's function. `run` identifies the invocation of the function by its start time on the machine's
+ * monotonic clock.
+ */
 interface Write {
   readonly run: bigint;
   readonly token: number;
@@ -44,8 +47,8 @@ export async function startSingleton(lease: Lease) {
 }
 
 /**
- * Starts three candidate processes. Their writes go to a fenced store, which rejects any token lower than the highest
- * that it has accepted.
+ * Starts three processes that compete to run one singleton. The singleton's writes go to a simulated fenced store,
+ * which rejects any fencing token lower than the highest token that it has accepted.
  */
 async function startRunners(store: object) {
   const [accepted, refused]: [Write[], Write[]] = [[], []];
@@ -67,8 +70,8 @@ async function startRunners(store: object) {
   }
   const statuses = () => Promise.all(runners.map((runner) => runner.call<Status>("status")));
   /**
-   * Waits until every process knows all three candidates and the only holder is running the function. Returns the
-   * holder's process.
+   * Waits until every process knows that all three processes can run the singleton, and exactly one process holds the
+   * singleton and runs its function. Returns that process.
    */
   const settled = (): Promise<Child> =>
     eventually(async () => {
@@ -83,7 +86,7 @@ async function startRunners(store: object) {
 }
 
 export function testLeaseStore(engine: () => Engine): void {
-  test("exactly one of several concurrent writes that expect the same revision succeeds", async () => {
+  test("a lease backend accepts exactly one of several concurrent writes that expect the same revision", async () => {
     const { lease } = engine();
     let revision: string | undefined;
     for (const token of [1, 2]) {
@@ -100,7 +103,7 @@ export function testLeaseStore(engine: () => Engine): void {
     }
   });
 
-  test("rewriting an identical record yields a new revision, and each name has a separate record", async () => {
+  test("a lease backend returns a new revision when an identical record is rewritten, and keeps a separate record for each lease name", async () => {
     const { lease } = engine();
     const record = { holder: "", token: 7, durationMs: 100 };
     for (const name of [
@@ -122,15 +125,16 @@ export function testLeaseStore(engine: () => Engine): void {
   });
 
   test(
-    "fencing tokens keep increasing through a split, a paused holder, a backend hang, a backend restart and a holder crash",
+    "a singleton's fencing tokens keep increasing through a network split, a paused holder, a hang and a restart of the lease backend, and a holder crash",
     async () => {
       const { server, store } = engine();
       const { roads, accepted, refused, highest, statuses, settled, nextRun } =
         await startRunners(store);
       await settled();
 
-      // During a split, every member holds the claim, but the lease lets only one of them run. Wait for 15 polls, which
-      // take longer than the lease's duration.
+      // During a split, every member considers itself the singleton's holder, but the lease lets only one member run
+      // the function. Wait until the other two have polled the lease 15 times, which takes longer than the lease's
+      // duration.
       const before = await statuses();
       for (const road of roads) road.cut();
       await eventually(async () => {
@@ -143,7 +147,8 @@ export function testLeaseStore(engine: () => Engine): void {
       }, BOUND_MS);
       for (const road of roads) road.reopen();
 
-      // On a busy machine a run can end by itself at any time, so each fault is repeated until it interrupts a run.
+      // On a busy machine the singleton's function may be stopped at any time even without a fault. So each fault is
+      // repeated until it hits while the function is running.
       for (let token = 0; token === 0; ) {
         const paused = await settled();
         const resumed = paused.call("pauseRun");

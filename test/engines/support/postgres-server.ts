@@ -1,4 +1,4 @@
-// A real PostgreSQL server on loopback. The page benchmark uses it too, so it must work outside a test.
+// A real PostgreSQL server on loopback. A benchmark uses this class too, so it must work outside a test.
 
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -135,13 +135,13 @@ pool_mode = transaction
   }
 
   #signalAll(signal: NodeJS.Signals): void {
-    // Signal the main process first, so that after SIGSTOP it cannot fork a child that the list would miss.
+    // Signal the main process first, so that after SIGSTOP it cannot fork a child that `pids()` would miss.
     this.#server?.kill(signal);
     for (const pid of this.pids().slice(1)) {
       try {
         process.kill(pid, signal);
       } catch {
-        // The process has already exited.
+        // The process has already exited, so it needs no signal.
       }
     }
   }

@@ -1,5 +1,5 @@
-// A child process that is a candidate for a singleton with a lease. The singleton's function sends its writes to the
-// parent process, which acts as the store.
+// A child process that competes to run a singleton with a lease. The singleton's function sends its writes to the
+// parent process, which acts as a database that checks fencing tokens.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Peer } from "gossip";
@@ -9,8 +9,8 @@ import pg from "pg";
 import { serve } from "../../support/child.js";
 
 /**
- * Each call to the lease backend times out after a quarter of this duration. That must be enough to open a new
- * connection on a busy machine.
+ * The lease's duration. Each call to the lease backend times out after a quarter of it, which must be enough to open a
+ * new connection on a busy machine.
  */
 const durationMs = 4_000;
 const errors: string[] = [];
@@ -48,8 +48,8 @@ serve({
     );
   },
   /**
-   * If the singleton's function is running, prints its token and suspends this process synchronously, so that the run
-   * cannot end in between. Otherwise prints 0.
+   * If the singleton's function is running, prints its fencing token and suspends this process. Both happen
+   * synchronously, so the function cannot stop between the two. Otherwise prints 0.
    */
   pauseRun() {
     console.log(String(job.isRunning ? lastToken : 0));

@@ -96,7 +96,7 @@ export class FaultAgent implements AsyncDisposable {
     return (await this.client.listMembers({}, { timeoutMs: ASK_TIMEOUT_MS })).members;
   }
 
-  /** Returns the agent's log, including the output of earlier runs on this host. */
+  /** Returns the agent's log, including the output of earlier agent processes on this host. */
   log(): Promise<string> {
     return readFile(this.#log, "utf8");
   }

@@ -20,10 +20,13 @@ import { type Removal, Sightings } from "./sightings.js";
 const START_BOUND_MS = 60_000;
 const AGREEMENT_BOUND_MS = 90_000;
 const POLL_MS = 250;
-/** The metadata key that tests update. */
+/** The metadata key that tests update with an increasing number, to check that changes reach all agents. */
 const KEY = "round";
 
-/** Clusters start one after another: dozens of agents that start at once starve each other for seconds. */
+/**
+ * Settles when the most recently requested cluster has started. Clusters start one after another, because dozens of
+ * agents that start at once starve each other of CPU for seconds.
+ */
 let latestStart: Promise<unknown> = Promise.resolve();
 
 export interface ClusterSetup {
@@ -51,7 +54,9 @@ export class FaultCluster {
   /** The latest value of the `round` metadata key that each running agent has set. */
   readonly #latestRounds = new Map<Host, string>();
   readonly #prepared: AsyncDisposable | undefined;
-  /** The hosts whose event stream has delivered an update of round 1. */
+  /**
+   * The hosts whose event stream has delivered the first metadata update, in which a member sets its `round` key to 1.
+   */
   readonly #streaming = new Set<Host>();
   #rounds = 0;
 
@@ -105,7 +110,7 @@ export class FaultCluster {
     return this.network.hosts;
   }
 
-  /** The victim of most faults, which is the last host, and the remaining hosts. */
+  /** The last host, as the `victim` into which most tests inject their fault, and all remaining hosts as `others`. */
   get roles(): { readonly victim: Host; readonly others: readonly Host[] } {
     return { victim: this.host(this.hosts.length), others: this.hosts.slice(0, -1) };
   }
@@ -130,7 +135,7 @@ export class FaultCluster {
     const agent = new FaultAgent({
       host,
       ip: ip(host),
-      // The first two hosts are seeds, so that one of them may fail.
+      // Use the first two hosts as seeds, so that an agent can still join if one seed has failed.
       seeds: this.hosts.slice(0, 2).map((seed) => `${ip(seed)}:7946`),
       folder: this.folder,
       env: env?.(host, this.folder) ?? {},
@@ -210,13 +215,19 @@ export class FaultCluster {
     return this.agreed(undefined, undefined, boundMs);
   }
 
-  /** Waits until every host in `by` has reported an event of `type` about the host `of` in the current chapter. */
+  /**
+   * Waits until every host in `by` has reported an event of `type` about the host `of` since the latest call of
+   * `sightings.begin`.
+   */
   async seen(type: EventType, of: Host, by: readonly Host[]): Promise<void> {
     const expected = by.map(({ name }) => name).sort();
     await this.until(() => expect(this.sightings.seenBy(type, of.name)).toEqual(expected));
   }
 
-  /** Waits until the current chapter has lasted `ms`. Tests use this to give a fault its duration. */
+  /**
+   * Waits until `ms` have passed since the latest call of `sightings.begin`. Tests use this to keep a fault in place
+   * for a set duration.
+   */
   async lasted(ms: number): Promise<void> {
     await pause(Math.max(0, ms - this.sightings.elapsedMs()));
   }
@@ -294,7 +305,10 @@ function roundOf({ info }: Member): string | undefined {
   return kind?.case === "text" ? kind.value : undefined;
 }
 
-/** Returns the record fields that all peers must agree on, for live and dead members. */
+/**
+ * Returns one string for each live or dead member, with the record fields that all peers must agree on: address, start
+ * time, incarnation, version and status.
+ */
 function countersOf(members: readonly Member[]): string[] {
   return members
     .map(({ address, startedAt, incarnation, version, status }) =>

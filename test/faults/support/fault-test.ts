@@ -3,7 +3,7 @@
 import { test } from "vitest";
 import { type ClusterSetup, FaultCluster } from "./fault-cluster.js";
 
-/** One test's row in the final table. */
+/** One test's row in the table of faults and observations that is printed after all fault tests. */
 interface FaultRow {
   readonly fault: string;
   /** Lines that describe what the test did and what the agents observed. */
@@ -19,8 +19,8 @@ declare module "vitest" {
 /** The default number of hosts. */
 const HOSTS = 6;
 /**
- * Each wait has its own timeout. This overall timeout allows for the hundreds of restarts in restarts.test.ts on a busy
- * machine.
+ * The timeout of a whole fault test; each wait within a test has its own shorter timeout. It allows for the hundreds of
+ * restarts in restarts.test.ts on a busy machine.
  */
 const TEST_TIMEOUT_MS = 480_000;
 

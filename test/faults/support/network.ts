@@ -83,7 +83,7 @@ export class Network implements AsyncDisposable {
     );
   }
 
-  /** Removes all cuts and filters of these hosts. */
+  /** Removes all firewall rules that `cut`, `split` and `filter` added on these hosts. */
   async heal(hosts: readonly Host[] = this.hosts): Promise<void> {
     for (const { namespace } of hosts)
       await nft(namespace, `flush ruleset; add table inet ${FILTER}`);

@@ -20,13 +20,13 @@ export class RequestTracker {
     this.#cluster = cluster;
   }
 
-  /** Registers a handler at every agent. */
+  /** Creates a tracker, and registers a handler for its requests at every agent. */
   static async open(cluster: FaultCluster): Promise<RequestTracker> {
     const account = new RequestTracker(cluster);
     for (const host of cluster.hosts) {
       const { client } = cluster.agent(host);
       await client.pollRequests({ name, wait: { nanos: 1_000_000 } });
-      // The poll is expected to fail when the agent exits.
+      // The long poll for requests is expected to fail when the agent exits.
       account.#serve(client).catch(() => undefined);
     }
     return account;

@@ -38,11 +38,17 @@ export interface Removal {
   readonly of: string;
 }
 
-/** The membership events that the agents reported during one test, grouped into chapters. */
+/**
+ * The membership events that the agents reported during one test. They are grouped into chapters, one for each action
+ * of the test, such as injecting or healing a fault.
+ */
 export class Sightings {
   readonly #chapters: Chapter[] = [];
 
-  /** Begins a new chapter. Later events are timed from this moment. */
+  /**
+   * Marks the start of a test action, such as injecting a fault. Later events are listed under `title`, and timed from
+   * this moment.
+   */
   begin(title: string): void {
     this.#chapters.push({ title, atMs: performance.now(), sightings: [], notes: [] });
   }
@@ -54,20 +60,20 @@ export class Sightings {
     this.#chapters.at(-1)?.sightings.push(sighting);
   }
 
-  /** Returns the time since the current chapter began. */
+  /** Returns the time since the latest call of `begin`. */
   elapsedMs(): number {
     return performance.now() - (this.#chapters.at(-1)?.atMs ?? 0);
   }
 
-  /** Adds a note to the current chapter, with the time since the chapter began. */
+  /** Adds a line to the report of the current test action, with the time since the latest call of `begin`. */
   note(text: string): void {
     const chapter = this.#chapters.at(-1);
     chapter?.notes.push(`  ${text}: ${seconds(performance.now() - chapter.atMs)} s`);
   }
 
   /**
-   * Returns all removals except those in the first chapter, because a busy machine may starve an agent while the
-   * cluster starts.
+   * Returns all removals of members except those during the cluster's start, when a busy machine may starve an agent of
+   * CPU.
    */
   removals(): Removal[] {
     return this.#chapters
@@ -77,14 +83,17 @@ export class Sightings {
       .map(({ by, of }) => ({ by, of }));
   }
 
-  /** Returns the agents that reported an event of `type` about the member `of` in the current chapter. */
+  /** Returns the agents that reported an event of `type` about the member `of` since the latest call of `begin`. */
   seenBy(type: EventType, of: string): string[] {
     const sightings = this.#chapters.at(-1)?.sightings ?? [];
     const seen = sightings.filter((sighting) => sighting.type === type && sighting.of === of);
     return [...new Set(seen.map(({ by }) => by))].sort();
   }
 
-  /** Returns the summary as lines of text. It omits update events and the first chapter. */
+  /**
+   * Returns lines of text that list each test action and the events that followed it. Omits metadata updates, and the
+   * events during the cluster's start.
+   */
   story(): string[] {
     return this.#chapters.slice(1).flatMap(({ title, atMs, sightings, notes }) => [
       `${title}:`,

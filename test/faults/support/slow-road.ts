@@ -1,5 +1,5 @@
 // Adds latency to the test network without needing netem in the kernel. Each host gets a second interface, a TUN
-// device. Its packets are tunnelled over UDP to a relay on the hub, which delays them.
+// device. The device's packets are tunnelled over UDP to a relay process in the bridge's namespace, which delays them.
 
 import { fileURLToPath } from "node:url";
 import { vi } from "vitest";
@@ -23,7 +23,7 @@ export function slowIp({ ip }: Host): string {
 export class DelayedNetwork implements AsyncDisposable {
   readonly #processes: Child[] = [];
 
-  /** Connects all hosts through a relay on the hub, with a one-way delay of `delayMs`. */
+  /** Connects all hosts through a relay process that delays each packet by `delayMs`. */
   static async build({ hosts, hub }: Network, delayMs: number): Promise<DelayedNetwork> {
     const road = new DelayedNetwork();
     try {

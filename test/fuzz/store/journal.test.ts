@@ -14,7 +14,7 @@ import { checkProperty, checkPropertyAsync, FUZZ_BOUND_MS } from "../fuzz-run.js
 const FILE = readFileSync(new URL("../../released/store-journal-1.bin", import.meta.url));
 const BLOCKS = [...new SegmentReader().add(FILE)];
 
-test("a corrupted journal segment yields only blocks that were really written, whatever the read chunk size", {
+test("reading a corrupted store journal yields only blocks that were really written, whatever the read chunk size", {
   timeout: FUZZ_BOUND_MS,
 }, () => {
   checkProperty(
