@@ -7,7 +7,7 @@ import type { Peer } from "../peer/peer.js";
 import { refusePromise } from "../peer/pending-start.js";
 import { OwnerChecks } from "./cron/owner-checks.js";
 
-/** The interface that node-cron consults before each run of a job. */
+/** The interface that node-cron consults each time a job is due, to decide whether this process executes the job. */
 export interface RunCoordinator {
   /**
    * Returns whether this process should execute this run. The key is the job's name with the due time, as in
@@ -19,8 +19,8 @@ export interface RunCoordinator {
 /** Options of {@link runCoordinator}. */
 export interface RunCoordinatorOptions {
   /**
-   * The members that have the schedule. Default: all. A job does not run if its owner has not scheduled it. A warning
-   * is logged if a job's owner has no coordinator.
+   * The members on which the job is scheduled, and among which its owner is chosen. Default: all. A job does not run if
+   * its owner has not scheduled it. A warning is logged if a job's owner has not called `runCoordinator`.
    */
   readonly where?: MemberFilter | undefined;
 }
@@ -29,27 +29,33 @@ export interface RunCoordinatorOptions {
 const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 const CLAIM = "gossip/cron";
 /**
- * A run is claimed at the job's owner and its two successors. When the job moves, its previous or next owner is among
- * these witnesses.
+ * The number of members that must grant each execution of a job: the job's owner and the next two members in ownership
+ * order. When the job moves to another member, its previous or next owner is among them.
  */
 const WITNESSES = 3;
-/** A witness that does not answer in this time is skipped. */
+/**
+ * How long a job's owner waits for another member to grant an execution of the job. A member that does not answer in
+ * time is skipped.
+ */
 const CLAIM_TIMEOUT_MS = 5_000;
-/** A witness remembers up to `MAX_CLAIMS` runs, and identifies each by the last `MAX_KEY_BYTES` of its key. */
+/**
+ * Each member remembers up to `MAX_CLAIMS` job executions that it has granted, and identifies each by the last
+ * `MAX_KEY_BYTES` bytes of its key.
+ */
 const MAX_CLAIMS = 4_096;
 const MAX_KEY_BYTES = 1_024;
 
 /**
- * Marks a peer that already handles claims. The symbol is global because each bundle may have its own copy of this
- * module.
+ * Marks a peer that already has the request handler that grants job executions. The symbol is global because each
+ * bundle may have its own copy of this module.
  */
 const WITNESSING = Symbol.for("gossip.cron.witness");
 
 /**
- * Returns a coordinator that runs each job on the member that owns the job's name. The owner first claims the run at
- * the next two members in ownership order, so that no run happens twice while the job moves to another member. In a
- * network split, each side runs the job. A run is lost if it is due while its owner is dead. A job that must run
- * exactly once needs a lock.
+ * Returns a coordinator that runs each job on the member that owns the job's name. Before each execution, the owner
+ * requests permission from the next two members in ownership order, so that no execution happens twice while the job
+ * moves to another member. In a network split, each side runs the job. An execution is lost if it is due while the
+ * job's owner is dead. A job that must run exactly once needs a lock.
  *
  * @throws `GossipError` INVALID_OPTION with `failureDetection: "immediate"`, which does not support requests; STOPPED
  * if the peer has stopped.
@@ -60,7 +66,8 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
   if (!(WITNESSING in peer)) witnessClaims(peer);
   const checks = new OwnerChecks(peer, {
     ownerOf: (job) => peer.owners(job, { count: 1, where })[0]?.address,
-    // No run has an empty key, so this claims nothing.
+    // This request only checks that the member has a handler. No job execution has an empty key, so it reserves
+    // nothing.
     probe: (address) =>
       peer.request(address, CLAIM, Buffer.alloc(0), { timeoutMs: CLAIM_TIMEOUT_MS }),
   });
@@ -69,7 +76,8 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
       const job = key.replace(DUE_TIME, "");
       const owners = peer.owners(job, { count: WITNESSES, where }).map(({ address }) => address);
       const [owner] = owners;
-      // A key without a due time cannot identify a run, so the owner runs the job without a claim.
+      // A key without a due time cannot identify one execution of the job, so the owner runs the job without asking
+      // other members for permission.
       if (owner === peer.address) return job === key || claim(peer, key, owners);
       if (owner !== undefined) checks.onSkipped(job, owner);
       return false;
@@ -77,7 +85,7 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
   };
 }
 
-/** Grants each run to the first member that claims it. */
+/** Installs the request handler that grants each execution of a job to the first member that requests it. */
 function witnessClaims(peer: Peer): void {
   const runners = new Map<string, string>();
   peer.handle(CLAIM, {}, (bytes, { from }) => {
@@ -89,8 +97,8 @@ function witnessClaims(peer: Peer): void {
 }
 
 /**
- * Claims the run at each witness sequentially. All members use the same order, so one of several competing claims
- * always wins.
+ * Requests permission for one execution of a job from each member in `witnesses`, one after another. Returns false if
+ * any of them refuses. All members ask in the same order, so one of several competing members always wins.
  */
 async function claim(peer: Peer, key: string, witnesses: readonly string[]): Promise<boolean> {
   const options = { timeoutMs: CLAIM_TIMEOUT_MS };

@@ -33,8 +33,8 @@ export type { BackingStore, HostObject, ReadFrom, SessionCallback } from "./sess
 export type { StoreAdapterOptions } from "./stores/adapter-store.js";
 
 /**
- * Frequently read sessions are served from the near cache. The cached expiry may omit the routine touches of up to this
- * many milliseconds.
+ * How stale, in milliseconds, the expiry time of a session in the near cache may be. Frequently read sessions are
+ * served from that cache, which may lag behind the lifetime extensions that express-session makes after each request.
  */
 const EXPIRY_LAG_MS = 3_000;
 const READ_SOURCES: readonly ReadFrom[] = ["backing", "both", "cluster"];
@@ -42,8 +42,8 @@ const READ_SOURCES: readonly ReadFrom[] = ["backing", "both", "cluster"];
 /** Options of {@link sessionStore}. */
 export interface SessionStoreOptions extends StoreAdapterOptions {
   /**
-   * Skips a routine touch that would extend the session by less than this time, so a session may expire that much
-   * earlier. Default: 0.
+   * express-session touches a session after each request to extend its lifetime. Such a touch is skipped if it would
+   * extend the session by less than this time, so a session may expire that much earlier. Default: 0.
    */
   readonly touchAfterMs?: number | undefined;
   /**
@@ -70,12 +70,15 @@ export class SessionStore extends EventEmitter {
   readonly #defaultTtlMs: number;
   readonly #backed: BackedSessions | undefined;
   /**
-   * Maps each result of `get`, and each session object created from one, to the read that produced it. Saving the
-   * session removes the entry.
+   * For each result of `get`, and each session object created from such a result, the store entry that was read and the
+   * time of the read. Saving the session removes it from this map.
    */
   readonly #reads = new WeakMap<object, SessionRead>();
   readonly #expiries = new SeenExpiries();
-  /** The latest pending save of each session ID, if the saved session's cookie has expired. */
+  /**
+   * For each session ID, the session that is currently being saved although its cookie has expired. Only the latest
+   * such save is recorded.
+   */
   readonly #expiredSaves = new Map<string, HostObject>();
   #classes: SessionClasses | undefined;
 
@@ -123,8 +126,8 @@ export class SessionStore extends EventEmitter {
   }
 
   /**
-   * Saves a session until its cookie expires. If the cookie is unchanged, extensions from earlier touches are
-   * preserved.
+   * Saves a session until its cookie expires. If the cookie is unchanged, the save keeps any extra lifetime that
+   * earlier calls of `touch` added.
    */
   set(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
     this.#reads.delete(session);
@@ -151,8 +154,8 @@ export class SessionStore extends EventEmitter {
   }
 
   /**
-   * Extends a session's lifetime. It never restores an expired or destroyed session. A routine touch by express-session
-   * is deferred and sent within a second.
+   * Extends a session's lifetime. It never restores an expired or destroyed session. The touch that express-session
+   * makes after each request is deferred, and is sent to the store within a second.
    */
   touch(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
     this.#expiries.note(session);
@@ -179,7 +182,8 @@ export class SessionStore extends EventEmitter {
     if (this.#backed) return callBack(this.#backed.backing.call("ids"), callback);
     const list = async (): Promise<string[]> => {
       const ids: string[] = [];
-      // Skip the markers that processes with a backing store write to this store during a migration.
+      // Skip keys that are not sessions. During a migration, processes that use a backing store write bookkeeping keys
+      // with this prefix to the same store.
       for await (const id of this.store.keys()) if (!id.startsWith(MARKER_PREFIX)) ids.push(id);
       return ids;
     };
@@ -257,7 +261,8 @@ export class SessionStore extends EventEmitter {
 
   #defer(id: string, session: HostObject): boolean {
     const read = this.#reads.get(session);
-    // Do not defer if the application passes a result of `get` directly: it may rely on the touch taking effect.
+    // Do not defer the touch if the application itself passes a result of `get` to `touch`, because the application may
+    // rely on the new lifetime being stored.
     if (read === undefined || read.key !== id || read.entry.value === session) return false;
     const ttlMs = ttlOf(session) ?? this.#defaultTtlMs;
     const backed = this.#backed;
@@ -274,16 +279,16 @@ export class SessionStore extends EventEmitter {
     if (this.#backed?.readFrom === "backing") await forwarded;
     const [entry] = await Promise.all([this.store.entry(key), this.store.touch(key, ttlMs)]);
     if (entry === undefined || !changesMaxAge(entry.value, session)) return;
-    // Writing a new version with a different expiry invalidates the deferred touches of all members, which would
-    // otherwise restore the usual lifetime.
+    // This touch changes the cookie's `maxAge`, so rewrite the session. A new store version with a different expiry
+    // invalidates the touches that any member has deferred, which would otherwise restore the previous lifetime.
     await this.store.set(key, entry.value, { ttlMs, ifVersion: entry.version }).catch((error) => {
       if (error.code !== "STORE_FULL") throw error;
     });
   }
 
   /**
-   * Saves a session and preserves the lifetime that touches added. The write is sent without waiting for the read,
-   * because a delayed write could undo a later logout.
+   * Saves a session, and keeps any extra lifetime that earlier calls of `touch` added. The write is sent together with
+   * the read of the stored expiry, not after it, because a delayed write could undo a later logout.
    */
   async #saveKeepingTouches(id: string, session: HostObject): Promise<void> {
     const key = toStoreKey(id);
@@ -296,8 +301,8 @@ export class SessionStore extends EventEmitter {
   }
 
   /**
-   * Saves a session whose cookie has expired. Only touches can have kept it alive, so the stored expiry is read before
-   * the write. A later save of the same session cancels this one.
+   * Saves a session whose cookie has expired. The session can still be alive only if `touch` extended it, so the stored
+   * expiry is read before the write. A later save of the same session cancels this save.
    */
   async #saveExpired(id: string, session: HostObject): Promise<void> {
     const key = toStoreKey(id);

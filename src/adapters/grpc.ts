@@ -32,9 +32,9 @@ export interface GossipResolverOptions {
  */
 const REPEAT_MS = 1_000;
 /**
- * A new channel dials the environment's HTTP proxy if its target's path parses as a host. This prefix prevents that,
- * and is removed when the channel creates its resolver. After that the path must not change, because connections are
- * pooled by target.
+ * A prefix that makes a target's path unparsable as a host name. Without it, a new gRPC channel would dial the HTTP
+ * proxy that the environment variables name. The prefix is removed when the channel creates its resolver. After that
+ * the path must not change, because connections are pooled by target.
  */
 const NO_HOST = "[";
 const RESOLVED = new WeakSet<experimental.GrpcUri>();
@@ -93,7 +93,8 @@ class PeerResolver implements experimental.Resolver {
   readonly #backends: BackendOptions;
   readonly #hasOwnConfig: boolean;
   /**
-   * Whether the channel uses our balancer. Other balancers make no trial calls, so they are not given degraded members.
+   * Whether the channel uses the `gossip_round_robin` balancer. Only that balancer limits degraded members to
+   * occasional trial calls, so other balancers are not given degraded members at all.
    */
   readonly #hasOurBalancer: boolean;
   readonly #trials: TrialCalls;

@@ -31,7 +31,10 @@ export class KeyvStore extends EventEmitter {
   readonly store: Store;
   /** Set by Keyv. Each namespace has a separate key space. */
   namespace: string | undefined = undefined;
-  /** Claims the Redis dialect, because Keyv 4 and 5 support iteration only for dialects that they know. */
+  /**
+   * Options that make Keyv treat this adapter as a Redis adapter. Keyv 4 and 5 support iteration only if `dialect`
+   * names a database that they know.
+   */
   readonly opts = { dialect: "redis", url: "" };
   readonly #report: Report;
   readonly #isEvicting: boolean;
@@ -67,9 +70,11 @@ export class KeyvStore extends EventEmitter {
       return await this.store.set(stored, value, { ttlMs: Number(ttl) || undefined });
     } catch (error) {
       this.#report(`a write to the store ${this.store.name} failed`, error);
-      // Keep the old value if the store does not evict: such a store may hold the only copy.
+      // The write failed. Keep the key's old value if the store never evicts keys, because such a store is not a mere
+      // cache and may hold the only copy.
       if (!this.#isEvicting) throw error;
-      // Delete the old value. Keyv swallows the error, so the application would otherwise keep reading stale data.
+      // The write failed, so delete the key's old value. Keyv swallows the error, and the application would otherwise
+      // keep reading stale data.
       const deleted = this.store.delete(stored).catch(() => {});
       const hasTimedOut =
         error instanceof GossipError && ["NOT_OWNER", "REQUEST_FAILED"].includes(error.code);

@@ -21,8 +21,8 @@ export interface KubernetesLeaseOptions extends KubernetesOptions {
    */
   readonly prefix?: string | undefined;
   /**
-   * How long a holder may run without renewing its lease. This is also the failover delay after a crash. Default
-   * 15,000; at least 100.
+   * How long a member may run a singleton without renewing its lease. This is also the failover delay after a crash.
+   * Default 15,000; at least 100.
    */
   readonly durationMs?: number | undefined;
 }
@@ -48,8 +48,8 @@ const PLAIN_NAME = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
 /** The annotation that stores the duration in milliseconds, because the Lease's own field holds only whole seconds. */
 const DURATION = "gossip/duration-ms";
 /**
- * The annotation that stores the previous revision, so that every write changes the object. Kubernetes keeps the
- * revision if an update changes nothing.
+ * The annotation that stores the Lease's previous `resourceVersion`, so that every write changes the object. Kubernetes
+ * does not assign a new `resourceVersion` if an update changes nothing.
  */
 const REPLACES = "gossip/replaces";
 const NOT_FOUND = 404;
@@ -107,7 +107,7 @@ export function kubernetesLease(options: KubernetesLeaseOptions = {}): Lease {
         holderIdentity: record.holder,
         leaseTransitions: record.token,
         leaseDurationSeconds: Math.ceil(record.durationMs / 1_000),
-        // This field is only informational. Its format requires microseconds.
+        // `renewTime` is only informational. Kubernetes requires microsecond precision in this timestamp.
         renewTime: new Date().toISOString().replace("Z", "000Z"),
       };
       const written = await client.call<LeaseObject>({

@@ -24,8 +24,8 @@ export interface PostgresLeaseOptions {
    */
   readonly table?: string | undefined;
   /**
-   * How long a holder may run without renewing its lease. This is also the failover delay after a crash. Default
-   * 15,000; at least 100.
+   * How long a member may run a singleton without renewing its lease. This is also the failover delay after a crash.
+   * Default 15,000; at least 100.
    */
   readonly durationMs?: number | undefined;
 }
@@ -36,8 +36,8 @@ const COLUMNS =
 const FIND_SCHEMA =
   "select relnamespace::regnamespace::text as schema from pg_class where oid = $1::text::regclass";
 /**
- * Forces a synchronous commit. An asynchronous commit can be lost if the server crashes, and its token would then be
- * issued twice.
+ * An SQL expression that forces a synchronous commit. An asynchronous commit can be lost if PostgreSQL crashes, and the
+ * same fencing token would then be issued twice.
  */
 const FLUSH =
   "set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'local'), true)";
@@ -48,8 +48,9 @@ const ALREADY_CREATED: readonly unknown[] = ["23505", "42P07", "42710"];
 const SERIALIZATION_FAILURE = "40001";
 const LOCK_TIMEOUT = "55P03";
 /**
- * Errors that the state of a pooled session can cause: a different search path or role, a read-only session, a failed
- * transaction, or a short statement timeout. They are retried on a fresh session.
+ * PostgreSQL error codes that the state of a pooled session can cause: a different search path or role, a read-only
+ * session, a failed transaction, or a short statement timeout. A statement that fails with such a code is retried on a
+ * fresh session.
  */
 const SESSION_FAULTS: readonly unknown[] = [
   UNDEFINED_TABLE,
@@ -58,7 +59,7 @@ const SESSION_FAULTS: readonly unknown[] = [
   "25P02",
   "57014",
 ];
-/** Errors of the probe that mean that PL/pgSQL is unavailable, or that the role may not use it. */
+/** PostgreSQL error codes with which a `do` block fails if PL/pgSQL is unavailable, or if the role may not use it. */
 const PROBE_REFUSED: readonly unknown[] = [INSUFFICIENT_PRIVILEGE, "42601", "42704", "0A000"];
 const MAX_PATIENCE_MS = 100;
 
@@ -68,8 +69,8 @@ interface Statement {
   readonly text: string;
   readonly values: unknown[];
   /**
-   * A statement that runs first, and fails if the table lock is not available in time. `text` cannot set a timeout for
-   * its own table lock.
+   * A statement that runs before `text`, and fails if the table lock is not available in time. It is needed because the
+   * statement in `text` cannot set a timeout for its own table lock.
    */
   readonly probe?: string;
 }
@@ -143,8 +144,8 @@ class LeaseTable {
     this.#name = name;
     this.#quoted = `"${name.replace(".", '"."')}"`;
     if (name.includes(".")) this.#qualified = this.#quoted;
-    // The wait for a pooled connection and the wait for a lock both end before the call's timeout, which is a quarter
-    // of the lease duration.
+    // Limit the waits for a pooled connection and for a table lock, so that both end before a lease read or write times
+    // out. That timeout is a quarter of the lease duration.
     this.#patienceMs = Math.min(MAX_PATIENCE_MS, durationMs / 16);
     this.#limitWait = `set_config('lock_timeout', '${Math.ceil(durationMs / 8)}', true)`;
     this.settings = `${this.#limitWait} || ${FLUSH} is not null`;

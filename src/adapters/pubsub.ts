@@ -52,7 +52,10 @@ export type PubSubCallback<Result> = (error: Error | null, result?: Result) => v
 /** The name of a channel, or a pattern. */
 export type PubSubName = string | Uint8Array;
 
-/** Names or lists of names, and an optional callback. */
+/**
+ * The arguments of the subscribe and unsubscribe methods: channel names or patterns, singly or in arrays, and an
+ * optional callback.
+ */
 export type PubSubArguments =
   | (PubSubName | readonly PubSubName[])[]
   | [...(PubSubName | readonly PubSubName[])[], PubSubCallback<number>];
@@ -67,7 +70,7 @@ export interface PubSubEvents {
   pmessage: [pattern: string, channel: string, message: string];
   /** Like `pmessage`, with the channel and the message as buffers. */
   pmessageBuffer: [pattern: string, channel: Buffer, message: Buffer];
-  /** Messages were missed, or may have been. */
+  /** This client has missed messages, or may have missed some. */
   gap: [gap: PubSubGap];
   /** The peer has started. */
   connect: [];
@@ -161,7 +164,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
         void this.#withPeer(async ({ logger }) => warnOnce(logger, OBJECT_WARNING));
       this.#published = this.#withHub((hub) => hub.publish(encoded));
       if (this.status !== "connecting") return this.#published;
-      // Wait for `ready`: in ioredis, a client is always ready by the time a call succeeds.
+      // Resolve only after the `ready` event, because an ioredis client is always ready by the time a call succeeds.
       return this.#published.then((count) => this.#connected.then(() => count));
     });
   }
@@ -179,8 +182,8 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     isBuffer: false,
   ): Promise<number>;
   /**
-   * Subscribes to channels. Resolves with the number of this client's subscriptions, after all responsive members have
-   * acknowledged them.
+   * Subscribes to channels. Waits until all responsive members have acknowledged the subscriptions, and resolves with
+   * the number of this client's subscriptions.
    */
   subscribe(...channels: PubSubArguments): Promise<number>;
   subscribe(...channels: unknown[]): Promise<number> {
@@ -264,8 +267,8 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
 
   async #connect(): Promise<void> {
     await this.#withHub(async (hub) => hub.add(this.#subscriber));
-    // Delay the events so that a caller can add listeners after an `await`, as with ioredis. The real `setImmediate`
-    // covers a simulator that is not advancing.
+    // Delay `connect` and `ready` by one event-loop iteration, so that a caller can add listeners after an `await`, as
+    // with ioredis. The real `setImmediate` ends the wait if the peer runs in a simulator whose clock is not advancing.
     await this.#withPeer(({ environment }) =>
       Promise.race([
         afterLoopIteration(environment, () => {}),
@@ -321,7 +324,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     });
   }
 
-  /** Runs a command given as a list of words. Only `PUBSUB NUMSUB` is supported. */
+  /** Runs a Redis command that is given as a list of its name and arguments. Only `PUBSUB NUMSUB` is supported. */
   #command(given: readonly unknown[]): Promise<(string | number)[]> {
     const words = wordsOf(given);
     const length = /^pubsub$/i.test(String(words[0])) ? 2 : 1;

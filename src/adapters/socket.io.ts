@@ -61,15 +61,19 @@ export function createAdapter(peer: Peer, options: AdapterOptions = {}): Adapter
 
 /** A pending request to the other servers. */
 interface Call {
-  /** The servers that had the namespace when the message was sent. */
+  /**
+   * The addresses of the other socket.io servers that had the namespace when the request was sent, and so are expected
+   * to respond.
+   */
   readonly asked: Promise<ReadonlySet<string>>;
   /** Called for each response. `response` is undefined if the server `from` is gone. */
   onResponse(from: string, response: ClusterResponse | undefined, askedCount: number): void;
 }
 
 /**
- * Uses `ClusterAdapter` for incoming messages, but replaces its sending side. The original acts on local sockets only
- * after a delay, which reorders events, and counts responses without tracking which servers have replied.
+ * The socket.io adapter of one namespace. It inherits the handling of incoming messages from `ClusterAdapter`, but
+ * replaces the sending side. `ClusterAdapter` acts on local sockets only after a delay, which reorders events, and
+ * counts responses without tracking which servers have replied.
  */
 class GossipAdapter extends ClusterAdapter implements Receiver {
   readonly #servers: SocketServers;
@@ -93,7 +97,8 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
       this.#sessions = Object.assign(new SessionAwareAdapter(namespace), { rooms, sids });
     }
     servers.add(namespace.name, this);
-    // Delay new connections until the other servers know of this server. Otherwise clients would miss their emits.
+    // Delay new connections until the other socket.io servers know of this server. Otherwise the new clients would miss
+    // events that those servers emit.
     if (servers.starting !== undefined)
       this.nsp.use((_socket: unknown, next: () => void) => this.#onceStarted(() => next()));
   }
@@ -263,8 +268,8 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
   }
 
   /**
-   * Collects one answer from each server, except servers that go away. After the timeout, resolves with an error and
-   * the answers so far.
+   * Sends a request to the other socket.io servers, and collects one answer from each server that does not leave or
+   * fail first. After the timeout, resolves with an error and the answers so far.
    */
   #gather(
     type: MessageType,

@@ -100,8 +100,8 @@ function authorityOf(backend: Backend): string {
 }
 
 /**
- * Returns the members that one request tries, in order: first a degraded member if its trial call is due, then the
- * healthy members, rotated by `turn`.
+ * Returns the members that one request tries, in order. A degraded member comes first if it is due for a call that
+ * tests its recovery. The healthy members follow in round-robin order, rotated by `turn`.
  */
 function inOrder(backends: readonly Backend[], turn: number, trials: TrialCalls): Backend[] {
   const trial = backends.find(({ isOnTrial, member }) => isOnTrial && trials.take(member.address));
@@ -112,8 +112,8 @@ function inOrder(backends: readonly Backend[], turn: number, trials: TrialCalls)
 }
 
 /**
- * Builds the `connect` options. undici gives them precedence over the agent's other options, so values that the user
- * set there are copied in place of our defaults.
+ * Builds the `connect` options of undici's `Agent`. They take precedence over the agent's top-level options, so
+ * timeouts that the user set at the top level are copied here in place of our defaults.
  */
 function connectorOf(peer: Peer, agent: Agent.Options = {}): NonNullable<Agent.Options["connect"]> {
   const { connect, connectTimeout, autoSelectFamilyAttemptTimeout } = agent;

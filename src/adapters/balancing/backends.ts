@@ -29,7 +29,10 @@ export interface BackendOptions {
 export interface Backend {
   readonly member: Member;
   readonly port: number;
-  /** Whether the member is degraded, and so gets only trial calls. */
+  /**
+   * Whether the member is degraded. Such a member receives only occasional trial calls, which test whether it has
+   * recovered.
+   */
   readonly isOnTrial: boolean;
 }
 
@@ -89,7 +92,7 @@ export function hostOf({ member }: Backend): string {
   return parseAddress(member.address)?.host ?? member.address;
 }
 
-/** Returns NaN if the member advertises no port. */
+/** Returns the backend port of a member, or NaN if the member's metadata has no port under the given key. */
 function portOf({ info }: Member, port: number | string): number {
   return Number(typeof port === "number" ? port : info.metadata?.[port]);
 }

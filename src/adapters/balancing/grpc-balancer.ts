@@ -15,7 +15,7 @@ export const ROUTES_KEY: string = `${experimental.SUBCHANNEL_ARGS_EXCLUDE_KEY_PR
 
 /** The information about the endpoints that the resolver passes to the balancer. */
 export interface Routes {
-  /** Keyed by subchannel address. */
+  /** The backend behind each gRPC subchannel, keyed by the subchannel's address. */
   readonly backends: ReadonlyMap<string, Backend>;
   readonly trials: TrialCalls;
 }
@@ -30,8 +30,8 @@ const FAILURES: ReadonlySet<status> = new Set([
 ]);
 
 /**
- * Identifies a request that the client failed to serialize. grpc-js reports this as INTERNAL, but the server is not at
- * fault.
+ * The start of the error text for a request that the client failed to serialize. grpc-js reports this failure as
+ * INTERNAL, but the server is not at fault.
  */
 const UNSENDABLE = "Request message serialization failure";
 

@@ -43,8 +43,8 @@ export class HostAddresses {
     this.#peer.environment.lookup(host, (found) => {
       this.#pendingLookups.delete(host);
       const before = this.#answers.get(host)?.addresses;
-      // If the lookup finds nothing, keep the previous addresses or pass on the name itself. The code that connects may
-      // be able to resolve the name, or else reports the error.
+      // If the DNS lookup finds nothing, keep the previous addresses. If there are none, return the unresolved host
+      // name: the code that connects may be able to resolve it, or else reports the error.
       const addresses = found.length > 0 ? found : (before ?? [host]);
       this.#answers.set(host, { addresses, atMs: this.#peer.environment.now() });
       if (addresses.join() !== before?.join()) this.#onFound();

@@ -1,4 +1,5 @@
-// Lets a degraded member recover: a router periodically sends it a trial call, and reports the outcome.
+// Lets a degraded member recover. The gRPC or HTTP load balancer periodically sends that member one real call as a
+// trial, and reports the outcome.
 
 import { setLatest } from "../../base/core/collections/latest-entries.js";
 import { type FailureReason, GossipError } from "../../base/core/errors.js";
@@ -8,7 +9,10 @@ import { TRIAL_PERIOD_MS } from "../../routing/core/routing-timing.js";
 
 /** A request name that no member handles. A "no handler" reply proves that the member's event loop is running. */
 const PING = "gossip/ping";
-/** Ping failures that still allow a trial call: the member replied, or it does not support requests. */
+/**
+ * The reasons for a failed ping after which a degraded member may still receive a trial call: the member replied that
+ * it has no handler, or it does not support requests.
+ */
 const NOT_SILENT: ReadonlySet<FailureReason | undefined> = new Set(["no-handler", "unsupported"]);
 
 interface Trial {
@@ -17,7 +21,7 @@ interface Trial {
   readonly endsAtMs: number;
 }
 
-/** Decides when one router may send a trial call to a degraded member. */
+/** Decides when a load balancer may send a real call to a degraded member, to test whether the member has recovered. */
 export class TrialCalls {
   readonly #peer: Peer;
   readonly #trials = new Map<string, Trial>();
@@ -42,8 +46,8 @@ export class TrialCalls {
   }
 
   /**
-   * Reports the outcome of a call to any member, degraded or not. After a success, the next trial call is allowed
-   * immediately.
+   * Reports the outcome of a call to the peer, whether or not the called member is degraded. After a success, a
+   * degraded member may receive its next trial call immediately.
    */
   report(address: string, outcome: CallOutcome): void {
     this.#peer.report(address, outcome);

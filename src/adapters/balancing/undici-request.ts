@@ -26,14 +26,17 @@ const CALLERS_CODES: ReadonlySet<string | undefined> = new Set([
   "UND_ERR_RES_EXCEEDED_MAX_SIZE",
 ]);
 
-/** Adapts a handler with the older interface. Only undici 8 exports and requires this wrapper. */
+/**
+ * undici's wrapper that converts a handler from the older callback interface (`onConnect`, `onHeaders`) to the newer
+ * interface. Only undici 8 exports and requires it.
+ */
 const WRAPPER = Reflect.get(undici, "Dispatcher1Wrapper") as
   | { wrapHandler(handler: Handler): Handler }
   | undefined;
 
 /**
- * Wraps a handler with the older interface for undici 8, and disables HTTP/2 for it. The global `fetch` of Node 24 and
- * earlier uses that interface and does not support HTTP/2.
+ * On undici 8, wraps a handler that has the older callback interface (`onConnect`, `onHeaders`), and disables HTTP/2
+ * for its request. The global `fetch` of Node 24 and earlier uses that interface and does not support HTTP/2.
  */
 export function supportedHandler(options: Options, handler: Handler): [Options, Handler] {
   if (WRAPPER === undefined || handler.onRequestStart !== undefined) return [options, handler];
@@ -95,8 +98,9 @@ export class RoutedRequest {
   }
 
   /**
-   * Wraps a streamed body to detect errors of its source. undici propagates an error of the body or the connection to
-   * both, so only the code that reads the body can tell which failed first.
+   * Wraps a streamed request body to detect errors of the stream that supplies it. When either the body or the
+   * connection fails, undici fails both with the same error. So only the code that reads the body can tell which failed
+   * first.
    */
   #watchedBody(body: unknown): unknown {
     if (typeof body !== "object" || body === null) return body;
@@ -129,7 +133,9 @@ export class RoutedRequest {
     if (this.#outcome !== "failed") this.#trials.report(this.#address, "ok");
   }
 
-  /** Returns true if the request is being retried at the next member. */
+  /**
+   * Reports a failed attempt, and retries the request at the next member if that is safe. Returns true if it retries.
+   */
   #onError(error: Error, isAborted: boolean): boolean {
     // An abort is attributed to the caller, except for a timeout, which counts as a failure of the member.
     const isOwn = isAborted

@@ -34,11 +34,15 @@ export function started(peer: PeerOrPromise): Promise<Peer> {
   return start;
 }
 
-/** Runs `call` with a value, after waiting for the value if necessary. */
+/**
+ * A function that passes a lazily fetched value to `call`. If the value is not available yet, it waits for the value
+ * first.
+ */
 export type WithValue<Value> = <Result>(call: (value: Value) => Promise<Result>) => Promise<Result>;
 
 /**
- * Fetches a value with `ask` on the first call. Calls run in order, and run synchronously after the value has resolved.
+ * Returns a function that passes the result of `ask` to a callback. `ask` runs only on first use. Callbacks run in the
+ * order in which they were passed, and run synchronously once the result is available.
  */
 export function onceResolved<Value>(ask: () => Promise<Value>): WithValue<Value> {
   let asked: Promise<Value> | undefined;

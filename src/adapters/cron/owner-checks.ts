@@ -1,4 +1,4 @@
-// Warns if a job's owner has no coordinator, because then no member runs that job.
+// Warns if the member that owns a scheduled job has not called `runCoordinator`, because then no member runs that job.
 
 import { kept } from "../../base/callbacks.js";
 import { setLatest } from "../../base/core/collections/latest-entries.js";
@@ -8,27 +8,30 @@ import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
 
 /**
- * How long a job's owner may lack a coordinator before a warning is logged. A member that started before this peer has
- * usually finished starting, so its grace period is short and counts from the creation of our coordinator. A newer
- * member, as in a deploy, may still be starting.
+ * How long a job's owner has to call `runCoordinator` before a warning is logged. An owner that started before this
+ * peer has usually finished starting, so its grace period is short, and counts from this peer's own `runCoordinator`
+ * call. An owner that started later, as in a deploy, may still be starting.
  */
 const GRACE_MS = { older: 3_000, newer: 60_000 };
 const MAX_CONFIRMED = 1_024;
 
 export interface CoordinatorView {
   ownerOf(job: string): string | undefined;
-  /** Sends a request that only a member with a coordinator handles. */
+  /** Sends a request that a member handles only if it has called `runCoordinator`. */
   probe(address: string): Promise<unknown>;
 }
 
-/** Checks that the owners of the jobs that this member skips have a coordinator. */
+/** When this member skips a job because another member owns it, checks that the owner has called `runCoordinator`. */
 export class OwnerChecks {
   readonly #peer: Peer;
   readonly #coordinator: CoordinatorView;
   readonly #createdAtMs: number;
-  /** Maps each owner whose check is scheduled or in flight to the latest job that was skipped in its favor. */
+  /**
+   * For each job owner whose check is scheduled or in flight, the name of the latest job that this member left to that
+   * owner.
+   */
   readonly #pending = new Map<string, string>();
-  /** Maps each owner that is known to have a coordinator to the start time of its process. */
+  /** For each job owner that is known to have called `runCoordinator`, the start time of its process. */
   readonly #confirmed = new Map<string, number>();
   #hasWarned = false;
 
@@ -60,7 +63,8 @@ export class OwnerChecks {
       setLatest(this.#confirmed, owner, startedAtMs, MAX_CONFIRMED);
     } catch (error) {
       if (!(error instanceof GossipError)) throw error;
-      // Any other failure is inconclusive, so the next run repeats the check.
+      // Other failures do not show whether the owner has a coordinator, so the check is repeated when a job is next
+      // due.
       if (error.reason === "no-handler" || error.reason === "unsupported")
         this.#onMissing(owner, startedAtMs);
     }

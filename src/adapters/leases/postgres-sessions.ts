@@ -30,7 +30,10 @@ interface PgPool extends PostgresPool, EventEmitter {
 
 interface PgClient extends PostgresClient {
   readonly readyForQuery?: boolean;
-  /** Missing in older versions of `pg`. */
+  /**
+   * Returns the connection's transaction status, which is "T" inside a transaction. Older versions of `pg` lack this
+   * method.
+   */
   getTransactionStatus?(): string | null;
 }
 
@@ -38,7 +41,10 @@ const SPARE_CONNECT_TIMEOUT_MS = 10_000;
 const MAX_PREPARING_STATEMENTS = 16;
 const SPARES = new WeakMap<PostgresPool, PostgresPool>();
 
-/** Acquires a connection from the pool, or the spare connection if the pool is still exhausted after `patienceMs`. */
+/**
+ * Acquires a connection from the application's pool. If that pool is still exhausted after `patienceMs`, also tries a
+ * spare connection outside the pool, and uses whichever is ready first.
+ */
 export async function anySession(pool: PostgresPool, patienceMs: number): Promise<PostgresClient> {
   const spare = spareOf(pool);
   if (spare === undefined) return await pool.connect();
@@ -49,7 +55,8 @@ export async function anySession(pool: PostgresPool, patienceMs: number): Promis
       if ((pool as PgPool).waitingCount > 0) resolve(spare.connect());
     }, patienceMs);
   });
-  // If the server rejects the spare connection, keep waiting for the pool, which may still provide one in time.
+  // If PostgreSQL rejects the extra connection outside the pool, keep waiting for the pool, which may still provide a
+  // connection in time.
   const first = Promise.race([shared, own.catch(() => shared)]).finally(() => clearTimeout(timer));
   for (const request of [shared, own])
     request.then(async (each) => {
@@ -63,7 +70,8 @@ export async function anySession(pool: PostgresPool, patienceMs: number): Promis
 }
 
 /**
- * Acquires the spare connection, which the application has never used. Falls back to the pool if no spare is available.
+ * Acquires a connection outside the application's pool, so that the application has never used it. Falls back to the
+ * pool if such a connection cannot be opened.
  */
 export function freshSession(pool: PostgresPool): Promise<PostgresClient> {
   const spare = spareOf(pool);
@@ -71,8 +79,8 @@ export function freshSession(pool: PostgresPool): Promise<PostgresClient> {
 }
 
 /**
- * Waits for the statements of a `connect` listener, which may set the search path. The pool hands out a client without
- * waiting for them.
+ * Waits until the client has finished the statements that the pool's `connect` listeners sent, which may set the search
+ * path. The pool hands out a client without waiting for those statements.
  */
 export async function untilPrepared(client: PgClient): Promise<void> {
   for (let count = 0; client.readyForQuery === false && count < MAX_PREPARING_STATEMENTS; count++)
@@ -92,7 +100,8 @@ function spareOf(pool: PostgresPool): PostgresPool | undefined {
   const original = pool as PgPool;
   const spare = new (owner.constructor as new (options: object) => PgPool)({
     ...original.options,
-    // Bind the original options, because a copy lacks the password: it is not enumerable, and may be replaced later.
+    // Create clients from the original options object, because a copy of it would lack the password. The password
+    // property is not enumerable, and the application may replace it later.
     Client: original.Client.bind(undefined, original.options),
     min: 0,
     max: 1,

@@ -1,5 +1,5 @@
-// The counters of all rate limiters. Each is a fixed window in a store, and limiters with different rules use different
-// keys.
+// The hit counters behind all rate limiter adapters. Each counter is a key in a store that expires at the end of a
+// fixed time window. Limiters with different settings use different keys.
 
 import { kept } from "../../base/callbacks.js";
 import { optionText } from "../../base/input/wrong-input.js";
@@ -26,8 +26,8 @@ import { RecentBlocks } from "./recent-blocks.js";
  */
 export interface RateLimitOptions extends Omit<StoreAdapterOptions, "ttlMs"> {
   /**
-   * Limiters with the same prefix share their counters. Without a prefix, a limiter's keys depend on its rule and on
-   * the peer's other limiters.
+   * Limiters with the same prefix share their counters. Without a prefix, a limiter's keys depend on its settings, such
+   * as its window, and on the peer's other limiters.
    */
   readonly prefix?: string | undefined;
   /**
@@ -43,13 +43,15 @@ interface Group {
   hasOtherRules: boolean;
   unknownRuleCount: number;
   /**
-   * The key suffix of the first rule. It is fixed on first use, so that creating another limiter later does not reset
-   * any counter.
+   * The key suffix for limiters that have the same settings as the group's first limiter. It is fixed on first use, so
+   * that creating another limiter later does not reset any counter.
    */
   firstSuffix?: string;
 }
 
-/** The in-process state of a limiter that has a tolerance. */
+/**
+ * The in-process state of a limiter whose `tolerance` option is above 0, and which therefore counts some hits locally.
+ */
 interface LocalState {
   readonly peer: Peer;
   readonly host: AdapterHost;
@@ -70,7 +72,10 @@ export class Counters {
   readonly #peer: Promise<Peer>;
   readonly #hasPrefix: boolean;
   readonly #tolerance: number;
-  /** Set after the peer has started, and only if there is a tolerance. */
+  /**
+   * The state for counting hits locally. It is set after the peer has started, and only if the `tolerance` option is
+   * above 0.
+   */
   #local: LocalState | undefined;
 
   constructor(peer: PeerOrPromise, { prefix, tolerance = 0, ...options }: RateLimitOptions) {
@@ -93,7 +98,7 @@ export class Counters {
 
   /**
    * Registers a limiter, and provides the suffix to append to its key prefix. The suffix is empty unless a limiter with
-   * a different rule has the same prefix, so a single limiter uses the same keys as version 0.3.0. Limiters with
+   * different settings has the same prefix, so a single limiter uses the same keys as version 0.3.0. Limiters with
    * unknown settings are numbered in order of registration.
    */
   register(prefix: string, settings: readonly unknown[] | "unknown"): WithValue<string> {
@@ -129,7 +134,10 @@ export class Counters {
     return this.#local?.counts.withUnsent(stored, hits) ?? hits;
   }
 
-  /** Reads a client's block. With a tolerance the result is cached, so it may be a block that was just removed. */
+  /**
+   * Reads the key that records that a client is blocked. If the `tolerance` option is above 0, the result is cached, so
+   * it may show a block that was just removed.
+   */
   readBlock(key: string): Promise<Hits> {
     return this.#local?.blocks.read(key) ?? this.read(key);
   }
@@ -138,8 +146,8 @@ export class Counters {
   hit(key: string, windowMs: number, limit = 0, isBlocking = false): Promise<Hits> {
     if (this.#local === undefined || !(windowMs > 0)) return this.add(key, windowMs);
     const { peer, host, counts } = this.#local;
-    // Count exactly before the join, when the number of members is unknown, and during shutdown, when local hits would
-    // be lost.
+    // Send every hit to the store before the peer has joined, when the number of members is unknown. Do the same during
+    // shutdown, when locally counted hits would be lost.
     const isSteady = host.hasJoined && !host.isClosing;
     const allowance = isSteady ? allowanceOf(limit, this.#tolerance, peer.members().size) : 0;
     const rule = { limit, windowMs: lifetimeOf(windowMs), allowance, isBlocking };
@@ -179,7 +187,10 @@ export class Counters {
   }
 }
 
-/** Returns the local counts for a store. All limiters of a peer share them, so that each key has only one allowance. */
+/**
+ * Returns the peer's locally counted hits for a store. All limiters of the peer share this object, so that using
+ * several limiters does not multiply the hits that a key may be granted locally.
+ */
 function localCountsOf(peer: Peer, storeName: string): LocalCounts {
   const byStore = localCountsByPeer.get(peer) ?? new Map<string, LocalCounts>();
   const counts = byStore.get(storeName) ?? new LocalCounts(peer.environment);
@@ -196,8 +207,8 @@ export function ruleOf(settings: readonly unknown[]): string {
 }
 
 /**
- * Converts a window to a valid lifetime. Limiter libraries pass on strings and NaN from environment variables, and
- * their own stores treat a window of NaN as endless.
+ * Converts a rate-limit window to a valid `ttlMs` for the store. Limiter libraries pass on strings and NaN from
+ * environment variables, and their own stores treat a window of NaN as endless.
  */
 function lifetimeOf(windowMs: number): number {
   return windowMs < Number.MAX_SAFE_INTEGER ? Math.max(1, windowMs) : Number.MAX_SAFE_INTEGER;

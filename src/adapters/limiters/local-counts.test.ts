@@ -27,7 +27,7 @@ function world(isFailing = () => false) {
   };
   const advance = async (random = () => 0) => {
     steps.splice(Math.floor(random() * steps.length), 1)[0]?.();
-    // The store, the process and the caller each take a microtask.
+    // Wait three microtasks: one each for the fake store, `LocalCounts` and the caller of `hit`.
     for (let turn = 0; turn < 3; turn += 1) await Promise.resolve();
   };
   const finish = async (random?) => {
@@ -38,8 +38,8 @@ function world(isFailing = () => false) {
 }
 
 /**
- * Sends bursts and sparse hits over several windows, with calls and replies in random order. For every third seed, some
- * calls fail.
+ * Sends bursts and sparse hits over several rate-limit windows, with store calls and replies in random order. For every
+ * third random seed, some calls fail.
  */
 async function randomRun(seed: number) {
   const random = seededRandom(seed);
@@ -68,7 +68,7 @@ async function randomRun(seed: number) {
   return { rounds, windows, limit, error: limit * tolerance };
 }
 
-test("with 1 to 20 processes, neither admits too many hits nor rejects too early by more than the tolerance in any window", async () => {
+test("a rate limiter on 1 to 20 processes stays within its tolerance in every window, both in hits admitted over the limit and in hits rejected too early", async () => {
   for (let seed = 0; seed < 200; seed += 1) {
     const { rounds, windows, limit, error } = await randomRun(seed);
     const sum = (name, fromMs, toMs) =>
@@ -89,7 +89,7 @@ test("with 1 to 20 processes, neither admits too many hits nor rejects too early
   }
 });
 
-test("unsent hits expire with their window, but count against the allowance for a full window after the last of them", async () => {
+test("hits that a rate limiter never sent to the store expire with their window, but still reduce how many hits it admits locally at the start of the next window", async () => {
   const { clock, store, steps } = world();
   const counts = new LocalCounts(clock);
   const seen = [];
@@ -102,7 +102,7 @@ test("unsent hits expire with their window, but count against the allowance for 
   expect(steps).toHaveLength(1);
 });
 
-test("admits at most one allowance of hits while every store call fails", async () => {
+test("while every store call fails, a rate limiter admits only as many hits as it may count locally", async () => {
   const { clock, store, finish } = world(() => true);
   const counts = new LocalCounts(clock);
   const all = Promise.allSettled(Array.from({ length: 50 }, () => counts.hit(store, "ada", RULE)));
@@ -110,7 +110,7 @@ test("admits at most one allowance of hits while every store call fails", async 
   expect((await all).filter(({ status }) => status === "fulfilled")).toHaveLength(RULE.allowance);
 });
 
-test("a full table keeps its existing tallies, and counts new clients locally only after a window has expired", async () => {
+test("a rate limiter that tracks 50,000 clients locally keeps their counts, and tracks a new client only after a window has expired", async () => {
   const { clock, store } = world();
   const counts = new LocalCounts(clock);
   for (let client = 0; client < 50_000; client += 1) void counts.hit(store, `${client}`, RULE);

@@ -1,12 +1,15 @@
-// Keeps one peer's hit tallies for one store, and sends them to the store. Each key has at most one call in flight, and
-// further hits on that key wait for it.
+// Keeps one peer's per-client hit counts for the rate limiters of one store, and writes them to that store. Each key
+// has at most one store call in flight, and further hits on that key wait for the call.
 
 import type { Clock } from "../../base/time/clock.js";
 import type { Store } from "../../store/store.js";
 import { type HitRule, type Hits, HitTally } from "./core/hit-tally.js";
 
 const MAX_TALLIES = 50_000;
-/** The number of tallies that are checked for expiry whenever a client is added, so that the table needs no timer. */
+/**
+ * The number of existing per-client counts that are checked for expiry whenever a client is added, so that cleanup
+ * needs no timer.
+ */
 const SWEEP_STEPS = 2;
 
 interface WaitingHit {
@@ -19,7 +22,7 @@ interface WaitingHit {
 export class LocalCounts {
   readonly #clock: Clock;
   readonly #tallies = new Map<string, HitTally>();
-  /** For each tally with a call in flight, the hits that are waiting for that call to complete. */
+  /** For each client's count that has a store call in flight, the hits that are waiting for that call to complete. */
   readonly #waiting = new Map<HitTally, WaitingHit[]>();
   #sweep = this.#tallies.entries();
 
@@ -28,8 +31,8 @@ export class LocalCounts {
   }
 
   /**
-   * Adds a hit. Returns undefined if the client has no tally and cannot get one, so the caller must count the hit in
-   * the store.
+   * Adds a hit. Returns undefined if the client is not counted locally and cannot be, because the table is full or
+   * `rule.allowance` is 0. The caller must then count the hit in the store.
    */
   hit(store: Store, key: string, rule: HitRule): Promise<Hits> | undefined {
     const now = this.#clock.now();
@@ -83,8 +86,8 @@ export class LocalCounts {
   }
 
   /**
-   * Sends `batch` and the tally's unsent hits in one call. Hits that arrive during the call and cannot be counted
-   * locally form the next batch.
+   * Adds the hits in `batch`, and the client's locally admitted hits, to the store's counter in one call. Hits that
+   * arrive during the call and cannot be counted locally form the next batch.
    */
   async #send(store: Store, key: string, tally: HitTally, batch: WaitingHit[]): Promise<void> {
     const [first] = batch;
@@ -92,8 +95,8 @@ export class LocalCounts {
     const waiting: WaitingHit[] = [];
     this.#waiting.set(tally, waiting);
     try {
-      // A new window in the store starts with this call. If it started at the first local hit, it could overlap the
-      // previous window and grant the limit twice.
+      // If the store has no counter for the key, this call starts a new rate-limit window. A window that was backdated
+      // to the first local hit could overlap the previous window and grant the limit twice.
       const ttlMs = first.rule.windowMs;
       const by = tally.startCall(this.#clock.now()) + batch.length;
       const { value, expiresAt } = await store.increment(key, by, { ttlMs });

@@ -16,7 +16,8 @@ const RULE = [
 ];
 
 /**
- * Options that enable refunds. With them another process may lower a count at any time, so hits are counted exactly.
+ * The express-rate-limit options that subtract a hit after the response. With them another process may lower a count at
+ * any time, so the `tolerance` option is ignored.
  */
 const REFUNDS = ["skipFailedRequests", "skipSuccessfulRequests"];
 
@@ -69,8 +70,8 @@ export function expressRateLimitStore(
     call: (stored: string) => Promise<Result>,
   ): Promise<Result> =>
     withSuffix((suffix) => {
-      // Expose the suffix, because express-rate-limit compares the prefixes of its limiters to detect a request that is
-      // counted twice.
+      // Append the key suffix to the public `prefix`. express-rate-limit compares the prefixes of its limiters, and
+      // would otherwise report that a request is counted twice.
       if (suffix !== "" && !store.prefix.endsWith(suffix)) store.prefix += suffix;
       return call(`express:${store.prefix}:${key}`);
     });
@@ -102,8 +103,8 @@ export function expressRateLimitStore(
       // The limiter calls this after the response, and most of its versions would leave a rejection unhandled.
       await withKey(key, (stored) => counters.refund(stored)).catch(onFailure);
     },
-    // Applications often do not await these calls, because the limiter's default store cannot fail. So failures are
-    // reported here.
+    // Applications often do not await `resetKey` and `resetAll`, because the limiter's default store cannot fail. So
+    // failures are reported here.
     resetKey: (key) => kept(withKey(key, reset), onFailure),
     resetAll: () => kept(withKey("", resetAll), onFailure),
   };

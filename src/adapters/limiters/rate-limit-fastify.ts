@@ -108,8 +108,9 @@ export function fastifyRateLimitStore(
 }
 
 /**
- * Whether the tolerance must be ignored. A function option may return a different value for each hit, and a penalty
- * depends on the exact number of rejected hits.
+ * Whether every hit must be counted in the store, regardless of the `tolerance` option. That is the case if a setting
+ * is a function, which may return a different value for each hit, or if a ban or backoff depends on the exact number of
+ * rejected hits.
  */
 function needsExactCounts(settings: FastifySettings): boolean {
   const { max, timeWindow, ban = -1, continueExceeding, exponentialBackoff } = settings;

@@ -10,7 +10,7 @@ import { type RateLimitOptions, ruleOf } from "./counters.js";
 
 /** The exports of rate-limiter-flexible that {@link flexibleRateLimiter} needs. */
 export interface FlexibleLibrary<Settings, Limiter> {
-  /** Used only to reach its base class, which the library does not export. */
+  /** The library's Redis limiter. It is used only to reach its base class, which the library does not export. */
   readonly RateLimiterRedis: new (
     settings: Settings,
   ) => Limiter;

@@ -55,8 +55,8 @@ export function nestThrottlerStorage(
       }
       if (blockDuration > 0) {
         const block = await counters.add(blockKey, blockDuration);
-        // Expire the counter halfway through the block: it must still reject requests in flight, and must be gone when
-        // the block ends.
+        // Make the hit counter expire halfway through the time for which the client is blocked. The counter must still
+        // reject requests that are in flight, and must be gone when the block ends.
         await counters.endWindowIn(hitsKey, block.ttl / 2);
         return refusal(block.ttl);
       }

@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { RecentBlocks } from "./recent-blocks.js";
 
-test("caches an active block until it ends, but not a failed read or the absence of a block", async () => {
+test("a rate limiter caches that a client is blocked until the block ends, but caches neither a failed read nor that a client is not blocked", async () => {
   const clock = { ms: 0, now: () => clock.ms };
   const read = vi
     .fn(async () => ({ current: 1, ttl: 100 }))

@@ -1,11 +1,12 @@
-// Briefly caches blocks that were read from the store, so that a flood from a blocked client causes few store calls.
+// Briefly caches which clients a rate limiter has blocked, so that a flood from a blocked client causes few store
+// calls.
 
 import type { Clock } from "../../base/time/clock.js";
 import { type Hits, REFUSAL_MS } from "./core/hit-tally.js";
 
 /**
- * Shares reads that are in flight, and caches reads that found a block. The whole cache is cleared every `REFUSAL_MS`,
- * which bounds its size.
+ * Reads from the store whether a client is blocked. Concurrent reads of a key share one store call, and a result is
+ * cached only if the client is blocked. The whole cache is cleared every `REFUSAL_MS`, which bounds its size.
  */
 export class RecentBlocks {
   readonly #clock: Clock;

@@ -71,7 +71,7 @@ export function nextCacheHandler(
     return new SharedCache(peer, store, reporter(peer, options), { serverDistDir, disk, manifest });
   };
 
-  // Next.js makes a handler for each request.
+  // Next.js creates an instance of this class for each request.
   return class implements CacheHandler {
     readonly #cache: CacheHandler;
 
@@ -159,7 +159,8 @@ class SharedCache {
     const shared = await this.#tags;
     await this.#manifest.revalidate([tags].flat(), durations);
     await shared.publish([tags].flat()).catch((error) => {
-      // An unresponsive member must not fail the request: the revalidation still propagates.
+      // An unresponsive member must not fail the request, because the revalidation continues to replicate after this
+      // error.
       if (error.code !== "NOT_READY") throw error;
       this.#report("a revalidation has not reached all members yet", error);
     });
@@ -172,7 +173,10 @@ class SharedCache {
       throw new GossipError("NOT_READY", "the peer has not joined its cluster: check its seeds");
   }
 
-  /** Checks only for expiry. Next.js itself checks whether an entry is stale. */
+  /**
+   * Whether the entry is older than `TAG_LIFETIME_MS`, or one of its tags has expired it. Next.js itself checks whether
+   * an entry is merely stale.
+   */
   #hasExpired({ value, lastModified }: CacheEntry, { tags, softTags }: ReadContext): boolean {
     if (this.#nowMs() - lastModified > TAG_LIFETIME_MS) return true;
     const header = value?.headers?.["x-next-cache-tags"];
@@ -184,7 +188,10 @@ class SharedCache {
     await this.#store.set(await this.#keyOf(key), await encodeEntry(entry));
   }
 
-  /** Keys include the build, because a page from another build references scripts that this server does not have. */
+  /**
+   * Returns the store key for a cache key. It includes a hash of the build, because a page from another build
+   * references scripts that this server does not have.
+   */
   async #keyOf(key: string): Promise<string> {
     return toStoreKey(`${await this.#build}:${key}`);
   }

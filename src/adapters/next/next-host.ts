@@ -34,7 +34,10 @@ export type TagTimes = number | { readonly stale?: number; readonly expired?: nu
 /** The table of tag revalidations. All caches in the process consult it, including the `"use cache"` cache. */
 export interface TagManifest {
   get(tag: string): TagTimes | undefined;
-  /** Accepts both forms of `TagTimes`, because servers with Next.js 15 and 16 run side by side during an upgrade. */
+  /**
+   * Records when a tag was revalidated. Accepts both the number of Next.js 15 and the object of Next.js 16, because
+   * both versions run side by side during an upgrade.
+   */
   set(tag: string, times: TagTimes): void;
   revalidate(tags: string[], durations?: object): Promise<void>;
   hasExpired(tags: string[], lastModified: number): boolean;
@@ -42,7 +45,7 @@ export interface TagManifest {
 
 interface TagModule {
   readonly tagsManifest: Map<string, TagTimes>;
-  /** Exists in Next.js 16 and later. */
+  /** Returns whether any of the tags has expired an entry. Exists in Next.js 16 and later. */
   readonly areTagsExpired: TagManifest["hasExpired"];
   /** The Next.js 15 equivalent of `areTagsExpired`. */
   readonly isStale: TagManifest["hasExpired"];
@@ -126,8 +129,9 @@ export function lifetimeSetter(
 }
 
 /**
- * Returns the clock that Next.js uses to compare entries with tags. The clock changed within version 16, and can only
- * be detected from the handler's source text.
+ * Returns the clock that Next.js uses to compare a cache entry's age with the revalidation times of its tags. Next.js
+ * changed that clock within version 16, and the only way to detect which one it uses is the source text of its cache
+ * handler.
  */
 export function clockOf(disk: CacheHandler): () => number {
   if (String(disk.revalidateTag).includes("Date.now()")) return () => Date.now();

@@ -1,4 +1,4 @@
-// Loads internal modules of Next.js, and warns if an expected one is missing.
+// Loads internal modules of Next.js, and warns if an expected module is missing.
 
 import { kept } from "../../base/callbacks.js";
 import { warnOnce } from "../../base/logger.js";

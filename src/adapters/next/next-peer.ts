@@ -46,9 +46,9 @@ export function nextPeer(
 }
 
 /**
- * Next.js has no shutdown hook. Its signal listener closes the server, waits for `after` callbacks, and calls
- * `process.exit`. So run that listener as one step of our shutdown, and intercept its `process.exit` to complete the
- * step.
+ * Shuts the peer down together with the Next.js server, which has no shutdown hook. The signal listener of Next.js
+ * closes the server, waits for `after` callbacks, and calls `process.exit`. So this function calls that listener during
+ * the peer's shutdown, and intercepts `process.exit` to detect that the server has closed.
  */
 function shutDownWithServer(peer: Promise<Peer>, options: ShutdownOptions): void {
   const cleanUp = process
@@ -62,7 +62,7 @@ function shutDownWithServer(peer: Promise<Peer>, options: ShutdownOptions): void
       warnOfMissing(peer, process.cwd(), "signal listener", "a stop hands no keys over");
     return;
   }
-  // Before Next.js 16.2, the listener has no signal parameter and exits with 0.
+  // Before Next.js 16.2, its signal listener takes no parameter and exits the process with code 0.
   const closedCode = cleanUp.length === 0 ? 0 : SIGTERM_CODE;
   const close = (onClosed: () => void): void => {
     const { exit } = process;

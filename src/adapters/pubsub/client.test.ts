@@ -1,4 +1,4 @@
-// Tests the client together with its real hub.
+// Tests the pub/sub client together with the real `ChannelHub`, which routes the messages of all clients of a peer.
 
 import { expect, test, vi } from "vitest";
 import { ScriptedPeer } from "../../../test/support/pubsub-peer.js";
@@ -35,7 +35,7 @@ function rig() {
   return { peer, client: pubSubClient(peer), after, receive };
 }
 
-test("counts a subscription only once per client, and announces the counts in the registry", async () => {
+test("the pub/sub client counts a repeated subscription only once, and the peer announces each channel's subscriber count in the registry", async () => {
   const { peer, client, after } = rig();
   const calls = [
     client.subscribe(["a", "b"], "a", "c"),
@@ -54,7 +54,7 @@ test("counts a subscription only once per client, and announces the counts in th
 });
 
 test.each(["local", "remote"])(
-  "delivers a %s message to each matching subscription in a separate buffer",
+  "the pub/sub client delivers a %s message to each matching subscription in a separate buffer",
   async (origin) => {
     const { peer, client, after, receive } = rig();
     const events = eventsOf(client, ["message", "pmessage", "gap", ...BUFFERS]);
@@ -72,7 +72,7 @@ test.each(["local", "remote"])(
   },
 );
 
-test("accepts a 5,000-byte name as a channel, but rejects it as a pattern", async () => {
+test("the pub/sub client accepts a 5,000-byte name as a channel, but rejects it as a pattern", async () => {
   const { client, after } = rig();
   const name = "x".repeat(5_000);
   expect(await after(client.psubscribe(name))).toHaveProperty("code", "INVALID_VALUE");
@@ -85,7 +85,7 @@ test.each([
   ["quit", ["message news early"]],
   ["disconnect", []],
 ])(
-  "after a call to %s, the messages in flight that are still delivered are %j",
+  "after %s() is called on a pub/sub client with a message in flight, the client emits the events %j",
   async (method, expected) => {
     const { peer, client, after, receive } = rig();
     const events = eventsOf(client, ["message"]);
@@ -101,9 +101,9 @@ test.each([
 test.each([
   ["quit", ({ client }) => client.quit(), "Connection is closed"],
   ["disconnect", ({ client }) => client.disconnect(), "Connection is closed"],
-  ["the peer's stop", ({ peer }) => peer.inbox.end(), "stop"],
+  ["the end of its peer", ({ peer }) => peer.inbox.end(), "stop"],
 ])(
-  "a client is ready until %s, and then emits close and end exactly once",
+  "a pub/sub client is ready until %s, and then emits close and end exactly once",
   async (_, end, words) => {
     const { peer, client, after } = rig();
     const events = eventsOf(client, LIFE);
@@ -121,7 +121,7 @@ test.each([
   },
 );
 
-test("a client never becomes ready if it is closed immediately or its peer is stopping", async () => {
+test("a pub/sub client does not become ready if it is closed immediately or its peer is stopping", async () => {
   const { peer, client, after } = rig();
   const events = eventsOf(client, LIFE);
   client.disconnect();
@@ -133,7 +133,7 @@ test("a client never becomes ready if it is closed immediately or its peer is st
   expect(() => pubSubClient({})).toThrow("Peer.start");
 });
 
-test("quit waits for the last publish", async () => {
+test("quit() on a pub/sub client waits for the last publish to complete", async () => {
   const { peer, client, after } = rig();
   peer.knowsSubscribers = false;
   void client.publish("news", "x");
@@ -142,7 +142,7 @@ test("quit waits for the last publish", async () => {
   expect(await peer.outcomeOf(client.quit(), 10)).toBe("OK");
 });
 
-test("passes a call's outcome to its callback, and logs listener errors and unsupported commands", async () => {
+test("the pub/sub client passes a call's outcome to its callback, and logs listener errors and unsupported commands", async () => {
   const { peer, client, after, receive } = rig();
   const callback = vi.fn();
   await after(client.subscribe("news", "more", callback));
@@ -163,13 +163,13 @@ test("passes a call's outcome to its callback, and logs listener errors and unsu
   expect(peer.logger.warn).not.toHaveBeenCalled();
 });
 
-test("logs a failed call that has no callback, and logs nothing for a successful call", async () => {
+test("the pub/sub client logs a failed call that has no callback, and logs nothing for a successful call", async () => {
   const { peer, client, after } = rig();
   await after([client.ping(), client.subscribe()]);
   expect(peer.errors).toEqual([expect.stringContaining("give at least one")]);
 });
 
-test("an unsupported command fails with an error that names its replacement, and libraries can overwrite its method", async () => {
+test("an unsupported Redis command fails with an error that names its replacement, and libraries can overwrite the command's method on the pub/sub client", async () => {
   const { client } = rig();
   for (const [name, refuse] of unsupportedCommands())
     expect(refuse, name).toThrow(/has no \w+: use \w/);
@@ -179,7 +179,7 @@ test("an unsupported command fails with an error that names its replacement, and
   expect(Object.assign(client, { get: 1 }).get).toBe(1);
 });
 
-test("warns only when a published object would be sent as [object Object]", async () => {
+test("the pub/sub client warns when a published object would be sent as [object Object], but not for strings, buffers, arrays or null", async () => {
   const { peer, client, after } = rig();
   for (const value of [String({}), Buffer.from(String({})), [1], null])
     await after(client.publish("news", value));
@@ -193,7 +193,7 @@ test.each([
   ["publisher-restarted", 0, [], []],
   ["publisher-restarted", 1, ["have missed"], []],
 ])(
-  "reports a gap that occurs between two pieces of a message (reason %s, %i missed)",
+  "the pub/sub client emits a gap event for a gap between two fragments of a message (reason %s, %i missed)",
   async (reason, missed, losses, messages) => {
     const { peer, client, after, receive } = rig();
     const [events, onGap] = [eventsOf(client, ["message"]), vi.fn()];
@@ -207,7 +207,7 @@ test.each([
   },
 );
 
-test("emits a declared-failed gap after the peer refutes its failure, but only if the client has subscriptions", async () => {
+test("the pub/sub client emits a declared-failed gap after its peer was wrongly declared failed, but only if the client has subscriptions", async () => {
   const { peer, client, after } = rig();
   const onGap = vi.fn();
   client.on("gap", onGap);
@@ -221,7 +221,7 @@ test("emits a declared-failed gap after the peer refutes its failure, but only i
   expect(peer.logger.warn).toHaveBeenCalledOnce();
 });
 
-test("logs an unsupported command exactly once, even if its caller swallows the error", async () => {
+test("the pub/sub client logs an unsupported command exactly once, even if the caller swallows the error", async () => {
   const { peer, client, after } = rig();
   expect(() => client.defineCommand("lock")).toThrow();
   await after([client.call("GET", "key", () => {}), client.pubsub("CHANNELS")]);
@@ -229,7 +229,7 @@ test("logs an unsupported command exactly once, even if its caller swallows the 
   expect(commands).toEqual(["defineCommand", "get", "pubsub channels"]);
 });
 
-test("emits ready in a later event-loop iteration, even if the peer's simulated clock does not advance", async () => {
+test("the pub/sub client emits ready in a later event-loop iteration, even if the peer's simulated clock does not advance", async () => {
   const { client } = rig();
   await new Promise(process.nextTick);
   const events = eventsOf(client, LIFE);
@@ -237,7 +237,7 @@ test("emits ready in a later event-loop iteration, even if the peer's simulated 
   expect(events).toEqual(["connect", "ready"]);
 });
 
-test("a client is ready by the time its first publish resolves", async () => {
+test("a pub/sub client is ready by the time its first publish resolves", async () => {
   const { client, after } = rig();
   await after(client.publish("news", "first"));
   const fresh = client.duplicate();
@@ -245,7 +245,7 @@ test("a client is ready by the time its first publish resolves", async () => {
   expect(fresh.status).toBe("ready");
 });
 
-test("NUMSUB waits until the subscribers are known, and does not count pattern subscriptions", async () => {
+test("PUBSUB NUMSUB waits until the peer knows the other members' subscriptions, and does not count pattern subscriptions", async () => {
   const { peer, client, after } = rig();
   await after([client.subscribe("é"), client.psubscribe("*"), client.subscribe("news")]);
   peer.knowsSubscribers = false;
@@ -257,7 +257,7 @@ test("NUMSUB waits until the subscribers are known, and does not count pattern s
   expect(await after(client.send_command("PUBSUB", ["numsub", "news"]))).toEqual(["news", 3]);
 });
 
-test("a node-redis listener receives each message exactly once until it is removed", async () => {
+test("a listener passed to subscribe() in the node-redis style receives each message exactly once until it is removed", async () => {
   const { peer, client, after, receive } = rig();
   const [onBytes, onText] = [vi.fn(), vi.fn()];
   await after([client.subscribe("news", onBytes, true), client.subscribe("news", onBytes, true)]);

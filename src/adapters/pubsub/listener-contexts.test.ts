@@ -12,7 +12,7 @@ function wrappingEmitter() {
 }
 
 test.each(["on", "addListener", "prependListener", "once"])(
-  "a listener added with %s is wrapped, but is listed and removed as the original function",
+  "an emitter that preserves async contexts wraps a listener added with %s(), but lists and removes it as the original function",
   (add) => {
     const [emitter, listener] = [wrappingEmitter(), vi.fn()];
     for (const event of ["a", "b"]) emitter[add](event, listener);
@@ -23,13 +23,13 @@ test.each(["on", "addListener", "prependListener", "once"])(
   },
 );
 
-test("a listener added with once is removed after its first event", () => {
+test("an emitter that preserves async contexts removes a listener added with once() after its first event", () => {
   const [emitter, listener] = [wrappingEmitter(), vi.fn()];
   emitter.once("a", listener).emit("a", 1);
   expect([listener.mock.calls, emitter.eventNames()]).toEqual([[[1]], []]);
 });
 
-test("the emitter still rejects a listener that is not a function, and its methods stay overwritable", () => {
+test("an emitter that preserves async contexts still rejects a listener that is not a function, and its on() method stays overwritable", () => {
   const emitter = wrappingEmitter();
   expect(() => emitter.on("a", "text")).toThrow("must be of type function");
   expect(Object.getOwnPropertyDescriptor(emitter, "on")).toMatchObject({

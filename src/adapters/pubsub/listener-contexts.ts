@@ -7,12 +7,16 @@ import { keepContext } from "../../base/empty-context.js";
 type Listener = ((...given: unknown[]) => void) & { readonly listener?: Listener };
 
 /**
- * Maps each wrapper that `once` creates to our wrapper around it. `once` later removes its own wrapper, and we must
- * remove ours instead.
+ * `EventEmitter.once` wraps a listener, and this module wraps that wrapper again. This map leads from the inner wrapper
+ * to the outer wrapper, because `once` later asks to remove the inner wrapper, while the emitter holds the outer
+ * wrapper.
  */
 const OUTER_WRAPPERS = new WeakMap<Listener, Listener>();
 
-/** Overrides the methods that add and remove listeners. */
+/**
+ * Overrides an emitter's methods for adding and removing listeners, so that each listener runs in the async context in
+ * which it was added.
+ */
 export function keepListenerContexts(prototype: object): void {
   for (const name of ["on", "addListener", "prependListener", "off", "removeListener"] as const) {
     const isRemoval = name === "off" || name === "removeListener";
@@ -25,7 +29,7 @@ export function keepListenerContexts(prototype: object): void {
 }
 
 function wrapped(given: Listener): Listener {
-  // Pass it on unwrapped, so that EventEmitter throws its usual error.
+  // Return a value that is not a function unchanged, so that EventEmitter throws its usual error.
   if (typeof given !== "function") return given;
   const wrapper = Object.assign(keepContext(given), { listener: given.listener ?? given });
   if (given.listener !== undefined) OUTER_WRAPPERS.set(given, wrapper);

@@ -5,8 +5,8 @@ import type { Peer } from "../../peer/peer.js";
 import { ChannelHub } from "../../pubsub/channel-hub.js";
 
 /**
- * The hub is stored under a global symbol. A bundler may load this file twice, and two hubs would overwrite each
- * other's registry entries.
+ * The key under which a peer stores its `ChannelHub`, which all its pub/sub clients share. The symbol is global because
+ * a bundler may load this file twice, and two hubs would overwrite each other's registry entries.
  */
 const HUB = Symbol.for("gossip.pubsub");
 

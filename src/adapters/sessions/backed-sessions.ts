@@ -1,12 +1,14 @@
-// Keeps each session in two places: as a row in a backing store, and as a copy in the cluster.
+// Keeps each session in two places: as a row in a backing store such as a database, and as a copy in the cluster's
+// store.
 //
 // Invariant: a save writes the row first. It then writes the copy only if the copy has not changed since before the row
 // was written, and otherwise retries. So among successful saves, the last to write the copy is also the last to write
-// the row. An existing copy is guarded by its version, and a missing copy by a load token. A failed save may still have
-// changed the row, so the session is repaired afterwards.
+// the row. A change to an existing copy is detected by its version, and a write to a missing copy by the token that
+// `Store.fill` holds while it loads. A failed save may still have changed the row, so the row and the copy are brought
+// back in sync afterwards.
 //
-// A logout also leaves a marker in the cluster, because an @fastify/session save that is in flight may write the row
-// again after the logout. The marker makes loads ignore that row, and makes the save delete it again.
+// A logout also writes a marker key to the cluster, because an @fastify/session save that is in flight may write the
+// row again after the logout. The marker makes loads ignore that row, and makes the save delete the row again.
 
 import { isDeepStrictEqual } from "node:util";
 import { GossipError } from "../../base/core/errors.js";
@@ -24,7 +26,10 @@ import { SessionRepairs } from "./session-repairs.js";
 import { generationOf, type SessionStorage, type StoredSession } from "./session-saves.js";
 
 export const MARKER_PREFIX = "gossip/ended/";
-/** How long a logout marker is kept. It must outlast any save in flight, and a short database outage. */
+/**
+ * How long the cluster keeps the key that records a session's logout. It must outlast any save in flight, and a short
+ * database outage.
+ */
 const MARKER_TTL_MS = 600_000;
 /** The lifetime given to a loaded session whose cookie has expired and has no `maxAge`. */
 const UNKNOWN_TTL_MS = 10_000;
@@ -79,8 +84,8 @@ export class BackedSessions implements SessionStorage {
   }
 
   /**
-   * Saves a session. If `keepsTouches` is true, the lifetime that touches have added to the cluster's copy is
-   * preserved.
+   * Saves a session to the backing store and the cluster. If `keepsTouches` is true, the session keeps any extra
+   * lifetime that earlier calls of `touch` added in the cluster.
    */
   save(id: string, session: HostObject, keepsTouches: boolean): Promise<void> {
     const sessionFor = (entry: Entry | undefined): HostObject => {
@@ -139,8 +144,8 @@ export class BackedSessions implements SessionStorage {
       return stored.version === undefined || (await this.#setCopy(id, session, stored.version));
     }
     if (await this.#replaceUnlessEnded(id, session, stored.version)) return true;
-    // If the conflict was a regeneration, this save will not be retried. So repair the row here, because it holds the
-    // old generation.
+    // The session changed concurrently. If it was regenerated, this save will not be retried, and has left the old
+    // session in the backing store. So bring the backing store back in sync with the cluster here.
     const copy = await this.#store.get(toStoreKey(id));
     if (copy && generationOf(copy, id) !== generationOf(stored.value, id)) await this.#repair(id);
     return false;
@@ -165,7 +170,10 @@ export class BackedSessions implements SessionStorage {
     }
   }
 
-  /** Saves a session that has no copy in the cluster. Returns false after a conflict. */
+  /**
+   * Saves a session that the cluster's store does not have yet. Returns false if a concurrent write or load interfered,
+   * so that the caller must retry.
+   */
   async #create(id: string, session: HostObject): Promise<boolean> {
     let hasRow = false;
     const writeRow = async (): Promise<HostObject> => {
@@ -184,8 +192,8 @@ export class BackedSessions implements SessionStorage {
   }
 
   /**
-   * Writes the row and removes the logout marker, because an unconditional save may recreate a session after its
-   * logout.
+   * Writes the session to the backing store, and deletes the cluster key that records its logout. An unconditional save
+   * is allowed to recreate a session after a logout.
    */
   async #writeRowAndUnmark(id: string, session: HostObject): Promise<void> {
     await this.backing.set(id, session);
@@ -193,12 +201,13 @@ export class BackedSessions implements SessionStorage {
   }
 
   /**
-   * Writes the row and then the copy. Returns false after a conflict or a logout. Without a `version`, the copy is
-   * deleted instead of written.
+   * Writes the session to the backing store and then to the cluster. Returns false if the session was changed
+   * concurrently or logged out. Without a `version`, the session is deleted from the cluster instead of written.
    */
   async #replaceUnlessEnded(id: string, session: HostObject, version?: number): Promise<boolean> {
     await this.backing.set(id, session);
-    // A logout that begins after this check destroys the row after the write above.
+    // Check for a logout only after the write. A logout that begins after this check will itself delete the session
+    // that was just written to the backing store.
     if (await this.#hasLogoutMarker(id)) {
       await this.#end(id);
       return false;
@@ -233,8 +242,8 @@ export class BackedSessions implements SessionStorage {
   }
 
   /**
-   * Deletes the copy. Returns false if it was not the expected copy: a concurrent save replaced it, and may have
-   * written the row again.
+   * Deletes a session from the cluster's store. Returns false if the stored entry differed from `expected`. In that
+   * case a concurrent save replaced it, and may also have written the session to the backing store again.
    */
   async #deleteCopy(key: string, expected: Entry | undefined): Promise<boolean> {
     if (expected !== undefined && (await this.#store.deleteIf(key, expected.version))) return true;
@@ -242,7 +251,10 @@ export class BackedSessions implements SessionStorage {
     return expected === undefined && !wasPresent;
   }
 
-  /** Brings the row and the copy back in sync after a write whose effect on the row is unknown. */
+  /**
+   * Makes the backing store and the cluster agree on a session again, after a write to the backing store that may or
+   * may not have been applied.
+   */
   async #repair(id: string): Promise<void> {
     if (await this.#hasLogoutMarker(id)) return await this.#end(id);
     if (this.readFrom === "backing") return void (await this.#store.delete(toStoreKey(id)));
@@ -252,9 +264,13 @@ export class BackedSessions implements SessionStorage {
     }
   }
 
-  /** Returns false after a conflict. */
+  /**
+   * Makes one attempt to bring a session's copy in the cluster and its row in the backing store in sync. Returns false
+   * if the session changed concurrently.
+   */
   async #reconcile(id: string, entry: Entry): Promise<boolean> {
-    // With `readFrom: "both"` the row wins, because it may hold a later save by a process that writes no copies.
+    // With `readFrom: "both"`, the session in the backing store takes precedence. It may hold a later save by a process
+    // that does not write to the cluster.
     const row = this.readFrom === "both" ? await this.#readRow(id) : undefined;
     if (row === undefined || generationOf(row, id) !== generationOf(entry.value, id))
       return await this.#replaceUnlessEnded(id, sessionOf(entry), entry.version);
@@ -265,14 +281,15 @@ export class BackedSessions implements SessionStorage {
     const row = await this.backing.get(id);
     if (row === undefined) return undefined;
     if (await this.#hasLogoutMarker(id)) {
-      // The row survived a logout. That logout may have failed in a process that has since exited, so repair it here.
+      // The backing store still has a session that was logged out. That logout may have failed in a process that has
+      // since exited, so this process deletes the session.
       this.#repairs.add(id);
       this.#repairs.start();
       return undefined;
     }
     if (!hasExpired(row)) return row;
-    // The cookie has expired, but touches have kept the row alive until a time that only the backing store knows. Touch
-    // it again to set a known expiry.
+    // The cookie has expired, but calls of `touch` have extended the session in the backing store, to a time that only
+    // that store knows. Touch the session again to set a known expiry.
     const extended = withTtl(row, maxAgeOf(row) > 0 ? maxAgeOf(row) : UNKNOWN_TTL_MS);
     void this.forwardTouch(id, extended);
     return extended;
@@ -287,8 +304,8 @@ export class BackedSessions implements SessionStorage {
       const value = await load();
       return value && { value, ...lifetimeOf(value) };
     };
-    // Allow twice the timeout: the loader makes one call to each store, and their own timeout errors identify the cause
-    // better.
+    // Allow twice the backing store's timeout. The loader makes one call to the backing store and one to the cluster,
+    // and the timeout errors of those calls identify the cause better.
     return this.#store.fill(toStoreKey(id), loadEntry, 2 * this.backing.timeoutMs);
   }
 
@@ -301,8 +318,8 @@ export class BackedSessions implements SessionStorage {
   }
 
   /**
-   * Handles a save that wrote the row but failed to write the copy. The save still succeeds if the stale copy can be
-   * deleted and the next read will load the row.
+   * Handles a save that reached the backing store but not the cluster. The save still succeeds if the cluster's stale
+   * copy can be deleted and the next read will fall back to the backing store.
    */
   async #dropCopy(id: string, cause: unknown): Promise<true> {
     try {
@@ -332,15 +349,15 @@ function hasExpired(session: HostObject): boolean {
 }
 
 /**
- * Returns the store lifetime for a session. It is at least 1 ms, because the cookie may expire while the row is being
- * written.
+ * Returns the `ttlMs` for storing a session in the cluster. It is at least 1 ms, because the cookie may expire while
+ * the session is being written to the backing store.
  */
 function lifetimeOf(session: HostObject): { ttlMs?: number } {
   const ttlMs = ttlOf(session);
   return ttlMs === undefined ? {} : { ttlMs: Math.max(1, ttlMs) };
 }
 
-/** Whether the store is full, or the session is too large for it. */
+/** Whether the error means that the cluster's store is full, or that the session is too large for it. */
 function isRefusal(error: unknown): boolean {
   return thrownCode(error) === "STORE_FULL" || thrownCode(error) === "INVALID_VALUE";
 }

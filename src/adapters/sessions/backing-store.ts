@@ -48,7 +48,7 @@ export class Backing {
   /** Resolves with a deep copy of the stored session, or undefined if there is none. */
   async get(id: string): Promise<HostObject> {
     const session = await this.call("get", [id]).catch((error: unknown) => {
-      // For express-session, this code means that the session does not exist.
+      // By the convention of express-session, `ENOENT` means that the session does not exist.
       if (thrownCode(error) !== "ENOENT") throw error;
     });
     if (!session) return undefined;

@@ -17,13 +17,13 @@ export interface BackingStore {
   destroy(id: string, callback: (error?: HostObject) => void): unknown;
   /** Extends a session's lifetime. Without this method, only a save extends the session in the backing store. */
   touch?(id: string, session: HostObject, callback: (error?: HostObject) => void): unknown;
-  /** Needed only for the adapter's `all`. */
+  /** Lists all sessions. Needed only if the application calls `all` on the session store. */
   all?(callback: SessionCallback<HostObject>): unknown;
-  /** Needed only for the adapter's `ids`. */
+  /** Lists the IDs of all sessions. Needed only if the application calls `ids` on the session store. */
   ids?(callback: SessionCallback<HostObject>): unknown;
-  /** Needed only for the adapter's `length`. */
+  /** Counts the sessions. Needed only if the application calls `length` on the session store. */
   length?(callback: SessionCallback<HostObject>): unknown;
-  /** Needed only for the adapter's `clear`. */
+  /** Deletes all sessions. Needed only if the application calls `clear` on the session store. */
   clear?(callback: (error?: HostObject) => void): unknown;
 }
 

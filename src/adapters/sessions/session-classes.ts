@@ -9,8 +9,8 @@ export interface SessionClasses {
 }
 
 /**
- * Returns the classes from the module cache if possible. `generate` is the function that express-session has assigned
- * to the store.
+ * Returns the `Session` and `Cookie` classes of express-session, from the module cache if possible. `generate` is the
+ * function that express-session has assigned to the store to create sessions.
  */
 export function sessionClasses(
   generate: (request: object) => void,

@@ -41,8 +41,8 @@ export function areMaxAgesApart(aMs: number, bMs: number): boolean {
 }
 
 /**
- * Returns the entry's remaining lifetime if touches have extended it beyond the expiry of the session's cookie, and
- * otherwise undefined.
+ * Returns the store entry's remaining lifetime if calls of `touch` have extended it beyond the expiry of the session's
+ * cookie, and otherwise undefined.
  */
 export function extendedTtlOf(
   entry: StoreEntry<unknown> | undefined,
@@ -55,8 +55,9 @@ export function extendedTtlOf(
 }
 
 /**
- * Returns the entry's session, with its cookie's expiry moved up to the key's. A touch extends only the key, and with
- * the old expiry a later `session.save()` would expire the session.
+ * Returns the session in a store entry. If the entry expires later than the session's cookie, the cookie gets the
+ * entry's expiry. A touch extends only the entry, so a later `session.save()` with the cookie's old expiry would end
+ * the session early.
  */
 export function sessionOf(entry: StoreEntry<HostObject> | undefined): HostObject {
   const { value: session = null, expiresAt = 0 } = entry ?? {};
@@ -74,8 +75,8 @@ export function withTtl(session: HostObject, ttlMs: number): HostObject {
 /** Remembers each cookie's expiry, to detect whether the application has changed it. */
 export class SeenExpiries {
   /**
-   * A string is stored unparsed, because parsing is slow. A Date is stored as a number, because it may be modified in
-   * place.
+   * The last seen `expires` of each cookie. A string is stored unparsed, because parsing is slow. A Date is stored as a
+   * number, because the Date may be modified in place.
    */
   readonly #byCookie = new WeakMap<object, string | number>();
 

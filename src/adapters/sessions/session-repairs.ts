@@ -1,12 +1,15 @@
 // Remembers the sessions whose row in the backing store may differ from their copy in the cluster, and repairs them
 // when the database responds again.
 
-/** Sessions beyond this limit are not repaired, so their rows may differ until their next save. */
+/**
+ * The maximum number of sessions that wait to be resynchronized with the backing store. Further sessions are not
+ * queued, so they may differ between the cluster and the backing store until their next save.
+ */
 const MAX_PENDING = 10_000;
 
 /**
- * The sessions that need a repair. They are repaired one at a time, to limit the load on a database that has just
- * recovered.
+ * The sessions that may differ between the cluster and the backing store. They are resynchronized one at a time, to
+ * limit the load on a database that has just recovered.
  */
 export class SessionRepairs {
   readonly #pending = new Set<string>();

@@ -13,14 +13,17 @@ interface Save {
 /** The stored session and its version, as read by a conditional save. */
 export interface StoredSession {
   readonly value: unknown;
-  /** Undefined if only a backing store has the session. */
+  /** The version of the session's entry in the cluster's store. Undefined if only a backing store has the session. */
   readonly version: number | undefined;
 }
 
-/** Where conditional saves read and write. */
+/**
+ * The storage that the conditional saves of @fastify/session use: the cluster's store alone, or together with a backing
+ * store.
+ */
 export interface SessionStorage {
   read(id: string): Promise<StoredSession | undefined>;
-  /** Resolves with false if the session has changed since it was read. */
+  /** Writes the session unless it has changed since `stored` was read. Resolves with false if it has changed. */
   write(id: string, session: unknown, stored: StoredSession): Promise<boolean>;
 }
 
@@ -89,7 +92,10 @@ export function generationOf(session: unknown, id: string): string {
   return Object(session).__fastifySessionMetadata?.generation ?? id;
 }
 
-/** @fastify/session recognises the code `ENOENT`. */
+/**
+ * Returns the error for saving a session that was destroyed or regenerated. @fastify/session recognises the code
+ * `ENOENT`.
+ */
 function sessionEnded(): Error {
   const message = "the session was destroyed or regenerated, so this change is not saved";
   return Object.assign(new Error(message), { code: "ENOENT" });

@@ -1,6 +1,6 @@
-// Defers session touches, so that responses do not wait for them. Each touch is conditional on the version that its
-// request read, so it never overrides a later logout or lifetime change at any member. After any other save, the touch
-// is retried.
+// Defers touches, the calls that extend a session's lifetime, so that responses do not wait for them. Each touch is
+// conditional on the store version that its request read, so it never overrides a later logout or lifetime change at
+// any member. After any other save, the touch is retried.
 
 import { AdapterHost } from "../../peer/adapter-host.js";
 import type { Peer } from "../../peer/peer.js";
@@ -11,17 +11,21 @@ import type { Report } from "../stores/adapter-store.js";
 import { areMaxAgesApart, maxAgeOf, TOLERANCE_MS } from "./session-lifetimes.js";
 
 const DELAY_MS = 900;
-/** A larger batch would delay the store calls that are queued behind it. */
+/**
+ * The maximum number of session touches that are sent together. A larger batch would delay the store calls that are
+ * queued behind it.
+ */
 const MAX_BATCH = 1_000;
 /** A touch is deferred only if the session has this much time left, enough to outlast the delay and a failover. */
 const MIN_LEFT_MS = 30_000;
 /**
- * A touch is not deferred if its read is older than this: the request may have missed a save, and would then lose its
- * extension.
+ * A touch is not deferred if its request read the session longer ago than this. The session may have been saved since
+ * that read, and the deferred touch would then fail to extend it.
  */
 const MAX_READ_AGE_MS = 1_000;
 /**
- * The allowed drift between equal expiries. A save that keeps the expiry still shifts it by the save's network latency.
+ * Two expiry times of a session count as equal if they differ by at most this much. A save that is meant to keep the
+ * expiry still shifts it by the save's network latency.
  */
 const SAVE_DRIFT_MS = 1_000;
 /** The maximum number of retries of a touch. Each save between the read and the touch causes one retry. */
@@ -33,8 +37,8 @@ interface Lifetime {
 }
 
 /**
- * A deferred touch. It holds no reference to the session, which would otherwise survive young-generation garbage
- * collection.
+ * A deferred extension of a session's lifetime. It holds no reference to the session, which would otherwise survive
+ * young-generation garbage collection.
  */
 interface Touch extends Lifetime {
   readonly version: number;
@@ -91,8 +95,8 @@ export class SessionTouches {
   }
 
   /**
-   * Sends a session's deferred touch before that session is saved. After the save the touch would need a retry, which a
-   * leaving peer cannot make.
+   * Sends a session's deferred touch immediately; call it before saving that session. If the touch were sent after the
+   * save, it would need a retry, which a leaving peer cannot make.
    */
   sendNow(key: string): void {
     const touch = this.#batch.get(key);
@@ -101,8 +105,8 @@ export class SessionTouches {
   }
 
   /**
-   * Repeats a touch after a save, provided that the session still has the lifetime `untouched`. Returns true if the
-   * session was extended.
+   * Extends a session by `ttlMs` again after a save has replaced it, provided that the stored session still has the
+   * expiry and `maxAge` in `untouched`. Returns true if the session was extended.
    */
   async repeat(key: string, untouched: Lifetime, ttlMs: number): Promise<boolean> {
     const expiresAt = Date.now() + ttlMs;
@@ -122,8 +126,8 @@ export class SessionTouches {
   }
 
   /**
-   * Sends the batch. Lifetimes count from the time of sending, so a late batch never shortens a lifetime that another
-   * member has extended.
+   * Sends all deferred touches. Each new lifetime counts from the time of sending, so a late touch never shortens a
+   * lifetime that another member has extended.
    */
   readonly #send = (): void => {
     this.#cancelTimer();

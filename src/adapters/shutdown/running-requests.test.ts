@@ -30,7 +30,7 @@ async function serve(server = createServer(), listener = server) {
 }
 
 test.each(["end", "destroy"])(
-  "waits until a running response is closed by %s, but not for a request that starts later",
+  "a shutdown waits until a running HTTP response is closed with %s(), but not for a request that starts later",
   async (end) => {
     const { begin, finished, isWaiting } = await serve();
     const running = await begin();
@@ -45,27 +45,33 @@ test.each(["end", "destroy"])(
 
 test.each([
   ["writeHead", (response) => response.writeHead(200, { "Content-Type": "text/event-stream" })],
-  ["an array", (response) => response.writeHead(200, ["content-type", "text/event-stream"])],
+  [
+    "writeHead with an array of headers",
+    (response) => response.writeHead(200, ["content-type", "text/event-stream"]),
+  ],
   [
     "setHeader",
     (response) => response.setHeader("content-type", "text/event-stream; charset=utf-8"),
   ],
-])("stops waiting for a response that becomes an event stream through %s", async (_, open) => {
-  const { begin, finished } = await serve();
-  const response = await begin();
-  const wait = finished();
-  open(response);
-  await wait;
-  expect(response.destroyed).toBe(false);
-});
+])(
+  "a shutdown stops waiting for an HTTP response that is marked as an event stream through %s",
+  async (_, open) => {
+    const { begin, finished } = await serve();
+    const response = await begin();
+    const wait = finished();
+    open(response);
+    await wait;
+    expect(response.destroyed).toBe(false);
+  },
+);
 
-test("waits for an event stream that is the response to a POST", async () => {
+test("a shutdown waits for an event stream that is the response to a POST", async () => {
   const { begin, isWaiting } = await serve();
   (await begin("POST")).writeHead(200, { "content-type": "text/event-stream" });
   expect(await isWaiting()).toBe(true);
 });
 
-test("waits until the last of several pipelined requests has finished", async () => {
+test("a shutdown waits until the last of several pipelined HTTP requests has finished", async () => {
   const { server, port, isWaiting } = await serve();
   const responses = [];
   server.on("request", (_, response) => responses.push(response));
@@ -77,7 +83,7 @@ test("waits until the last of several pipelined requests has finished", async ()
   expect(await isWaiting()).toBe(false);
 });
 
-test("ignores a server that does not listen itself but is handed its connections, like the admin server", async () => {
+test("a shutdown does not wait for requests to a server that never listens itself and is handed its connections, like the admin server", async () => {
   const server = createServer();
   const listener = createListener((socket) => server.emit("connection", socket));
   const { begin, isWaiting } = await serve(server, listener);
@@ -86,7 +92,7 @@ test("ignores a server that does not listen itself but is handed its connections
   response.destroy();
 });
 
-test("unsubscribes from the diagnostics channel when its last user releases it", async () => {
+test("the tracker of running HTTP requests unsubscribes from Node's diagnostics channel when its last user releases it", async () => {
   const { requests, server } = await serve();
   requests.retain(test);
   requests.release(server);
@@ -95,7 +101,7 @@ test("unsubscribes from the diagnostics channel when its last user releases it",
   expect(hasSubscribers("http.server.request.start")).toBe(false);
 });
 
-test("waits for a connection's first request even if it arrives after the server was closed", async () => {
+test("a shutdown waits for a connection's first request even if the request arrives after the server was closed", async () => {
   const { server, port, isWaiting } = await serve();
   const client = connect(port, "127.0.0.1").on("error", () => {});
   client.write("GET / HTTP/1.1\r\n");

@@ -10,7 +10,10 @@ const STARTED = "http.server.request.start";
 const FINISHED = "http.server.response.finish";
 const POLL_PERIOD_MS = 50;
 
-/** The message that Node publishes on both diagnostics channels. */
+/**
+ * The message that Node publishes on the diagnostics channels for the start of an HTTP request and the end of its
+ * response.
+ */
 interface Exchange {
   readonly response: ServerResponse;
   readonly socket: Socket;
@@ -18,8 +21,8 @@ interface Exchange {
 }
 
 /**
- * Tracks the running requests of all listening servers. It subscribes to the diagnostics channels only while a shutdown
- * has retained it.
+ * Tracks the running requests of all listening HTTP servers in this process. It subscribes to Node's diagnostics
+ * channels from the first `retain` until the last `release`.
  */
 export class RunningRequests {
   /** The last unfinished response of each open connection. Pipelined responses are sent in order. */

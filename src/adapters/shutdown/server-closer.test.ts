@@ -16,14 +16,14 @@ async function serve(handler) {
   return { server, port, request, closer: new ServerCloser(await startPeer(), server) };
 }
 
-test("delivers the complete body of a response that has ended but is still being sent", async () => {
+test("draining a server delivers the complete body of a response that has ended but is still being sent", async () => {
   const { closer, request } = await serve((_, response) => response.end(Buffer.alloc(30e6)));
   const download = await request();
   const [body] = await Promise.all([buffer(download), closer.drain()]);
   expect(body.length).toBe(30e6);
 });
 
-test("closes a connection that has sent nothing", async () => {
+test("draining a server closes a connection that has sent nothing", async () => {
   const { server, port, closer } = await serve(() => {});
   const socket = connect(port, "127.0.0.1");
   await once(server, "connection");
@@ -32,19 +32,22 @@ test("closes a connection that has sent nothing", async () => {
 });
 
 test.each([
-  ["a long poll of socket.io", "/socket.io/?EIO=4&transport=polling&t=1", {}],
-  ["a stream of events", "/events", { accept: "text/event-stream" }],
-])("does not wait for %s, and leaves it open for a final message", async (_, path, headers) => {
-  const { server, closer, request } = await serve(() => {});
-  const answered = request(path, headers);
-  const [, response] = await once(server, "request");
-  await closer.drain();
-  closer.cutRequests();
-  response.end("farewell");
-  expect(await text(await answered)).toBe("farewell");
-});
+  ["a socket.io long poll", "/socket.io/?EIO=4&transport=polling&t=1", {}],
+  ["a stream of server-sent events", "/events", { accept: "text/event-stream" }],
+])(
+  "draining a server does not wait for %s, and leaves it open for a final message",
+  async (_, path, headers) => {
+    const { server, closer, request } = await serve(() => {});
+    const answered = request(path, headers);
+    const [, response] = await once(server, "request");
+    await closer.drain();
+    closer.cutRequests();
+    response.end("farewell");
+    expect(await text(await answered)).toBe("farewell");
+  },
+);
 
-test("responses have Connection: close after endKeepAlive is called", async () => {
+test("a server's responses have Connection: close after ServerCloser.endKeepAlive() is called", async () => {
   const { closer, request } = await serve((_, response) => response.end());
   expect((await request()).resume().headers.connection).toBe("keep-alive");
   closer.endKeepAlive();
@@ -52,7 +55,7 @@ test("responses have Connection: close after endKeepAlive is called", async () =
   await closer.drain();
 });
 
-test("leaves a response open for a final message if it becomes an event stream during the drain", async () => {
+test("draining a server leaves a response open for a final message if it becomes an event stream during the drain", async () => {
   const { server, closer, request } = await serve(() => {});
   const answered = request();
   const [, response] = await once(server, "request");

@@ -9,8 +9,8 @@ import { isLongLived, responseOf } from "./lasting-connections.js";
 
 const POLL_PERIOD_MS = 50;
 /**
- * Connections that have sent nothing by this time after the server was closed, such as a browser's preconnected
- * sockets, are destroyed.
+ * A connection that has sent nothing, such as a browser's preconnected socket, is destroyed this long after the server
+ * was closed.
  */
 const SILENT_MS = 500;
 
@@ -76,8 +76,8 @@ export class ServerCloser {
         () => void this.#guard.callOut("closing idle connections", look),
         POLL_PERIOD_MS,
       );
-      // Bypass the HTTP server's own `close` while a response is being flushed, because it first calls
-      // `closeIdleConnections`.
+      // While a response is still being flushed, use the `close` of `net.Server`. The HTTP server's own `close` first
+      // calls `closeIdleConnections`, which would truncate that response.
       if (this.#http !== undefined && this.#isFlushing)
         Server.prototype.close.call(this.#http, () => onDone());
       else this.#server.close(() => onDone());

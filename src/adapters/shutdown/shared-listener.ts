@@ -2,7 +2,10 @@
 
 type Handler = (signal: NodeJS.Signals) => void;
 
-/** One listener for one signal. It is installed while it has handlers. */
+/**
+ * One process listener for one signal, which calls any number of handlers. The listener is installed only while there
+ * is at least one handler.
+ */
 export class SharedListener {
   readonly #signal: NodeJS.Signals;
   readonly #mustYield: () => boolean;
@@ -20,14 +23,14 @@ export class SharedListener {
   };
 
   /**
-   * Adds a handler, and moves the listener to the front, because another listener may raise the signal again
-   * immediately.
+   * Adds a handler, and puts this object's listener first among the process's listeners for the signal. It must run
+   * first because another listener may raise the signal again immediately.
    */
   add(handler: Handler): void {
     const isInstalled = process.listeners(this.#signal).includes(this.listener);
     process.prependListener(this.#signal, this.listener);
-    // If the listener was already installed, remove its older registration. Otherwise the program has removed it, so
-    // its previous handlers are dropped too.
+    // If the listener was already installed, it is now registered twice, so remove the older registration. If it was
+    // not, the application may have removed it, so drop the previous handlers too.
     if (isInstalled) process.removeListener(this.#signal, this.listener);
     else this.#handlers.clear();
     this.#handlers.add(handler);

@@ -13,13 +13,19 @@ import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.
 import type { RunningRequests } from "./running-requests.js";
 import { type ClosableServer, ServerCloser } from "./server-closer.js";
 
-/** The default deadline of each step, counted from the end of `noticeMs`. Kubernetes kills a pod after 30 s. */
+/**
+ * The default deadline of each shutdown step, counted from the end of the `noticeMs` wait. Kubernetes kills a pod after
+ * 30 s.
+ */
 const DEADLINES_MS = { requests: 13_000, handOver: 17_000, onShutdown: 21_000, leave: 28_000 };
-/** If `timeoutMs` is set, the fraction of the hand-over's timeout that running handlers may use. */
+/**
+ * If the option `timeoutMs` is set, the fraction of it for which the hand-over of shards waits for running request
+ * handlers.
+ */
 const HANDLERS_SHARE = 0.75;
 /**
- * The shorter wait for the requests of unlisted servers that applies while some store keys can only be saved by the
- * leave. It fits in a grace period of 5 s.
+ * The maximum wait for running HTTP requests if the option `servers` is not set and some store keys would be lost
+ * unless the peer leaves before it is killed. It fits in a termination grace period of 5 s.
  */
 const URGENT_REQUESTS_MS = 2_500;
 const OPTIONS = ["servers", "noticeMs", "timeoutMs", "onShutdown"];
@@ -41,9 +47,9 @@ export interface ShutdownOptions {
    */
   readonly noticeMs?: number | undefined;
   /**
-   * The timeout of each step, in milliseconds: closing the servers, finishing the request handlers,
-   * handing over shards, and `onShutdown`. By default the steps and the leave share 28 s, of which
-   * running requests get 13 s.
+   * The timeout of each shutdown step, in milliseconds: closing the servers, finishing the request handlers, handing
+   * over shards, and `onShutdown`. By default these steps and leaving the cluster share 28 s, of which running requests
+   * get 13 s.
    */
   readonly timeoutMs?: number | undefined;
   /** The application's clean-up, which runs before the peer leaves. */
@@ -66,7 +72,8 @@ export async function shutDown(
 }
 
 /**
- * The shutdown of one peer and its servers. If the peer has not started, the application's steps still run.
+ * The graceful shutdown of one peer and its servers. Even if the peer has not started, the servers are closed and
+ * `onShutdown` runs.
  *
  * @internal
  */
@@ -120,10 +127,10 @@ export class Shutdown {
     const drains = this.#closers.map((closer) => closer.drain(isHurried ? 0 : undefined));
     await this.#withDeadline(Promise.all([this.#starting, ...drains]), DEADLINES_MS.requests);
     for (const closer of this.#closers) closer.cutRequests();
-    // Hand over before `onShutdown`, which may close the database that a shard's `close` writes to.
+    // Hand over the shards before `onShutdown`, which may close the database that a shard's `close` callback writes to.
     if (this.peer !== undefined) await this.#handOver(this.peer);
-    // Wait for these requests only after the hand-over, which goes first because the platform's grace period may be
-    // short.
+    // Wait for the running HTTP requests only after the shards have been handed over. The hand-over goes first because
+    // the platform may kill the process soon.
     await answered;
     const cleanUp = this.callOut("onShutdown", async () => await onShutdown?.());
     await this.#withDeadline(cleanUp, DEADLINES_MS.onShutdown);

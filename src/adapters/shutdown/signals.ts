@@ -18,13 +18,13 @@ import { Shutdown, type ShutdownOptions } from "./shutdown.js";
  */
 const ECHO_MS = 500;
 /**
- * A timer that raises the signal sooner than this is not a watchdog. It has only waited for a clean-up, such as
- * flushing the logs.
+ * If another library's timer raises the signal again sooner than this, the timer is not a watchdog that means to kill a
+ * hung process. It has only waited for a clean-up, such as flushing the logs.
  */
 const SHORTEST_WATCHDOG_MS = 1_500;
 /**
- * The property of the peer that holds the remove functions of earlier calls. It is a global symbol because each reload
- * may have its own copy of this module.
+ * The property of the peer that holds, for each earlier `shutDownOnSignal` call, the function that removes its
+ * listeners. It is a global symbol because each hot reload may have its own copy of this module.
  */
 const REMOVERS = Symbol.for("gossip.shutdown.removers");
 
@@ -32,8 +32,8 @@ const REMOVERS = Symbol.for("gossip.shutdown.removers");
 const runningShutdowns = new Set<Promise<void>>();
 const sharedListeners = new Map<NodeJS.Signals, SharedListener>();
 /**
- * The default SIGINT listener. If there are other listeners, it runs first and removes itself, so that they behave as
- * if it had never been installed.
+ * The SIGINT listener that is used if the option `signals` is not set. If SIGINT has other listeners, this listener
+ * runs first and removes itself, so that they behave as if it had never been installed.
  */
 const defaultInterrupt = new SharedListener("SIGINT", () => process.listenerCount("SIGINT") > 1);
 const runningRequests = new RunningRequests();
@@ -91,8 +91,8 @@ export function shutDownOnSignal(peer: PeerOrPromise, options: ShutdownOptions =
 }
 
 /**
- * For a shared peer in development, removes an earlier call with the same signals and number of servers. Such a
- * repeated call comes from a reloaded module.
+ * For a `sharedPeer` in development, removes the listeners of an earlier `shutDownOnSignal` call with the same signals
+ * and number of servers. Such a repeated call comes from a hot-reloaded module.
  */
 function replaceEarlierCall(peer: Peer, options: ShutdownOptions, remove: () => void): void {
   if (!new AdapterHost(peer).expectsReloads) return;
@@ -112,10 +112,10 @@ function listenerFor(signal: NodeJS.Signals): SharedListener {
 }
 
 /**
- * Suppresses the signal that frameworks such as Nest raise again after their hooks have run. A listener cannot tell who
- * sent a signal, so this wraps `process.kill`. A call counts as that repeat if another listener has removed itself, as
- * a framework does to get the signal's default action. A call from a timer is judged by its delay instead: a late call
- * is from a watchdog, and is let through.
+ * Suppresses the signal that frameworks such as Nest raise again after their shutdown hooks have run. A listener cannot
+ * tell who sent a signal, so this function wraps `process.kill`. A `process.kill` call is suppressed if another
+ * listener has removed itself, as a framework does to get the signal's default action. A call from a timer is judged by
+ * its delay instead: a late call comes from a watchdog, and is let through.
  */
 function dropRepeat(signal: NodeJS.Signals): void {
   const own: unknown[] = [listenerFor(signal).listener, defaultInterrupt.listener];

@@ -16,34 +16,40 @@ import { decodeMessage, encodeMessage } from "./socket-json.js";
 const TABLE = "socket.io";
 const TOPIC = "socket.io/direct";
 const RESPONSE = "socket.io response";
-/** Servers of release 070bc21 use this retained topic, and discover each other with the question `HAS_NAMESPACE`. */
+/**
+ * The topic, with retained messages, that socket.io servers on the older gossip release 070bc21 use. Those servers
+ * discover each other with the question `HAS_NAMESPACE`.
+ */
 const OLDER_TOPIC = "socket.io";
 const HAS_NAMESPACE = "socket.io has namespace";
 /**
- * The uid prefix of servers newer than 070bc21. They publish duplicates on the older topic, which other newer servers
- * skip by this prefix.
+ * The uid prefix of socket.io servers on gossip releases after 070bc21. For the sake of older servers, they also
+ * publish each message on `OLDER_TOPIC`. Newer servers recognise these duplicates by the prefix, and skip them.
  */
 const UID_PREFIX = "gossip ";
 
 /**
- * The key under which a peer's current server is stored. A reload may replace that server with one from another
- * copy of this module.
+ * The key under which a peer stores its current socket.io server. The symbol is global because a hot reload may create
+ * the next server with another copy of this module.
  */
 const LATEST = Symbol.for("gossip.socket.io");
 
 const NOTHING = new Uint8Array(0);
 /**
- * How long a new server waits for all members to learn of it. The wait is limited so that a busy member cannot block
- * it.
+ * How long a new socket.io server waits for all members to confirm its subscription. The wait is limited so that a busy
+ * member cannot block the server's start.
  */
 const START_TIMEOUT_MS = 2_000;
 const RESPONSE_TIMEOUT_MS = 60_000;
 /** The maximum number of queued responses to one member that are sent as one batch. */
 const MAX_BATCH = 256;
-/** The limit for queued messages. It is large because `emit` cannot apply backpressure. */
+/**
+ * The maximum total size of the messages that wait to be sent to other socket.io servers. It is large because `emit`
+ * cannot apply backpressure.
+ */
 const MAX_QUEUED_BYTES = 512 * 1_048_576;
 
-/** The adapter of one namespace. */
+/** The callbacks through which the socket.io adapter of one namespace receives messages from other servers. */
 export interface Receiver {
   /** Handles a message from another server. Its `uid` has been set to the sender's address. */
   receive(message: ClusterMessage): void;
@@ -76,7 +82,10 @@ export class SocketServers {
   #lastId = 0;
   #queuedBytes = 0;
   #hasGreeted = false;
-  /** Undefined while the server is closed. */
+  /**
+   * Aborted when this socket.io server closes, which removes its handlers and subscriptions. Undefined while the server
+   * is closed.
+   */
   #open: AbortController | undefined;
 
   constructor(peer: Peer) {
@@ -90,7 +99,8 @@ export class SocketServers {
 
   add(name: string, receiver: Receiver): void {
     this.#receivers.set(keyOf(name), receiver);
-    // Only report a failure: after its peer has left, the server keeps working on its own.
+    // Report a failure instead of throwing it, because the socket.io server keeps serving its own clients after its
+    // peer has left.
     void this.#peer.callOut("announcing a socket.io namespace", () => {
       if (this.#open === undefined) this.#begin();
       this.#announce(keyOf(name), true);
@@ -136,8 +146,8 @@ export class SocketServers {
   }
 
   /**
-   * Sends a response. Only one batch per member is in flight, which preserves the order and keeps a flood of
-   * acknowledgements below the limit on requests.
+   * Sends a response to another socket.io server. Only one batch of responses per member is in flight. This preserves
+   * their order, and keeps a flood of acknowledgements below the peer's limit on concurrent requests.
    */
   async respond(address: string, response: ClusterResponse): Promise<void> {
     const what = "answering another socket.io server";
@@ -191,7 +201,8 @@ export class SocketServers {
   }
 
   #announce(key: string, isPresent: boolean): void {
-    // A replaced server must not withdraw the namespaces of its successor.
+    // A socket.io server that a newer server on this peer has replaced must not remove the newer server's namespaces
+    // from the registry.
     if (this.#peer.isEnding || this.#host.getShared(LATEST) !== this) return;
     if (isPresent) this.#namespaces.set(key, NOTHING);
     else this.#namespaces.delete(key);
@@ -231,8 +242,8 @@ export class SocketServers {
   }
 
   /**
-   * Sends an empty message. A new peer's first message waits for a confirmation from all members, and this spares the
-   * first real emit that delay.
+   * Sends an empty message on the topic. A new peer's first message waits for a confirmation from all members, so
+   * sending one in advance spares the application's first `emit` that delay.
    */
   #warmUpTopic(): void {
     if (this.#hasGreeted) return;
@@ -275,8 +286,8 @@ export class SocketServers {
 }
 
 /**
- * Hashes long namespace names. Clients choose the names of dynamic namespaces, and must not be able to fill the
- * registry.
+ * Returns the registry key of a namespace: its name, or a hash if the name is long. Clients choose the names of dynamic
+ * namespaces, and must not be able to fill the registry.
  */
 function keyOf(name: string): string {
   return name.length <= 64 ? name : createHash("sha256").update(name).digest("base64");

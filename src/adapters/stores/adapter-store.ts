@@ -48,8 +48,8 @@ export interface StoreAdapterOptions extends Omit<StoreOptions, "schema" | "code
 }
 
 /**
- * Reports a failure in the same way as a store error. `foreignCode` is the error code to use if `cause` is not a
- * GossipError.
+ * Reports an adapter's failure in the same way as an error of its store, for example to the option `onError`.
+ * `foreignCode` is the error code to use if `cause` is not a GossipError.
  */
 export type Report = (what: string, cause: unknown, foreignCode?: GossipErrorCode) => void;
 

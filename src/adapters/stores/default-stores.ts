@@ -1,4 +1,5 @@
-// The store that each adapter opens by default. An agent that holds one must have the same options.
+// The name and options of the store that each adapter opens by default. An agent that holds one of these stores must
+// open it with the same options.
 
 export const DEFAULT_STORES = {
   sessions: { name: "sessions", ttlMs: 86_400_000 },

@@ -3,12 +3,12 @@ import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
 import { hashOf, toStoreKey } from "./store-keys.js";
 
-test("truncates a long key to well-formed text, even if the cut splits a surrogate pair", () => {
+test("toStoreKey truncates a long key to well-formed text, even if the cut splits a surrogate pair", () => {
   const key = `\ufeff${"😀".repeat(1_000)}`;
   expect(toStoreKey(key)).toBe(`\ufeff${"😀".repeat(149)}\ufffd#${hashOf(key)}`);
 });
 
-test("a shortened key does not keep the original key in memory", () => {
+test("a key shortened by toStoreKey does not keep the long original string in memory", () => {
   setFlagsFromString("--expose-gc");
   const heapBytes = () => {
     runInNewContext("gc()");

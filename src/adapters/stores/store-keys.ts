@@ -14,7 +14,8 @@ export function toStoreKey(given: string): string {
   // Fast path: a UTF-16 code unit takes at most three bytes in UTF-8.
   const isShort = 3 * key.length <= MAX_KEY_BYTES || Buffer.byteLength(key) <= MAX_KEY_BYTES;
   if (key !== "" && isShort && key.isWellFormed()) return key;
-  // The copy is well formed, and unlike a slice it does not keep the whole key in memory.
+  // Copy the start of the key through a Buffer. The copy is well-formed Unicode, and unlike a string slice it does not
+  // keep the whole key in memory.
   const start = Buffer.from(key.slice(0, 300)).toString();
   return `${start}#${hashOf(key)}`;
 }

@@ -18,7 +18,10 @@ import { plainApi } from "./protocols/plain-api.js";
 import { plainRoutes } from "./protocols/plain-routes.js";
 import { RpcHandler } from "./protocols/rpc-handler.js";
 
-/** The parts that exist before the first client connects. */
+/**
+ * The parts of the admin service that are created at startup, before the first client connects and the HTTP servers are
+ * loaded.
+ */
 export interface ServersSetup
   extends Omit<AdminServiceParts, "members" | "reach" | "slots" | "handlers"> {
   readonly callers: CertifiedCallers;
@@ -26,7 +29,7 @@ export interface ServersSetup
   readonly shutdownSignal: AbortSignal;
 }
 
-/** Creates the servers. `shutdownSignal` releases their resources. */
+/** Creates the HTTP servers of the admin service. They release their resources when `setup.shutdownSignal` aborts. */
 export function newServers(setup: ServersSetup): HttpServers {
   const { peer, options, logger, callers, calls, shutdownSignal } = setup;
   const { limits, token, allowedHosts } = options;

@@ -121,7 +121,7 @@ export class Admin implements AsyncDisposable {
     return kept(this.#tls?.reload(tls) ?? Promise.resolve());
   }
 
-  /** Ends all streams, and stops listening. It is safe to call more than once. */
+  /** Closes the admin service: ends all streams, and stops listening. It is safe to call more than once. */
   close(): Promise<void> {
     this.#closing ??= kept(this.#close());
     return this.#closing;

@@ -10,7 +10,7 @@ import type { AdminRequest, AdminResponse } from "./http/http-messages.js";
 
 /** Files under this path have a content hash in their name, so they can be cached forever. */
 const HASHED = "/assets/";
-/** Forbids other origins, inline code and framing. */
+/** The dashboard's Content-Security-Policy, which forbids other origins, inline code and framing. */
 const SECURITY_POLICY =
   "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; object-src 'none'";
 

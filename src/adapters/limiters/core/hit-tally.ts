@@ -1,7 +1,8 @@
-// Counts one client's hits in one process, for a rate limiter with a tolerance.
+// Counts one client's hits in one process, for a rate limiter with the `tolerance` option. The allowance is the number
+// of hits that the process may admit without writing them to the store.
 //
-// Invariant: in any window of the store, the hits that this process has admitted but not written to the store do not
-// exceed one allowance. No hit is sent twice, and a client is rejected only on the basis of a recent count from the
+// Invariant: in any rate-limit window, the hits that this process has admitted but not written to the store do not
+// exceed the allowance. No hit is sent twice, and a client is rejected only on the basis of a recent count from the
 // store.
 
 /**
@@ -10,7 +11,7 @@
  */
 export const REFUSAL_MS = 500;
 
-/** The hits in a window, and the milliseconds until it ends. */
+/** The number of hits in a rate-limit window, and the milliseconds until that window ends. */
 export interface Hits {
   readonly current: number;
   readonly ttl: number;
@@ -23,15 +24,15 @@ export interface HitRule {
   /** The number of hits that this process may admit without a call to the store. */
   readonly allowance: number;
   /**
-   * Whether exceeding the limit starts a block. If so, hits are never rejected locally, because a stale count could
-   * renew a block that has just ended.
+   * Whether a client that exceeds the limit is blocked for some time. If so, hits are never rejected locally, because a
+   * stale count could block the client again just after its block has ended.
    */
   readonly isBlocking: boolean;
 }
 
 /**
- * Returns the number of hits that one process may admit locally: its share of the tolerance. Returns 0 if the limit is
- * not a finite number.
+ * Returns how many hits of one client a process may admit without calling the store: `limit * tolerance`, divided among
+ * the members. Returns 0 if the limit is not a finite number.
  */
 export function allowanceOf(limit: number, tolerance: number, memberCount: number): number {
   const allowance = Math.floor((limit * tolerance) / memberCount);
@@ -48,14 +49,20 @@ export class HitTally {
   #askedAtMs = 0;
   #endsAtMs = -Infinity;
   #unsent = 0;
-  /** The time by which every window of the store that the unsent hits may belong to has ended. */
+  /**
+   * The time until which the hits that were not yet sent to the store may still belong to the store's current
+   * rate-limit window.
+   */
   #unsentMatterUntilMs = -Infinity;
   #sending = 0;
-  /** Hits that were rejected locally. They are never sent, because they would undo a reset of the counter. */
+  /**
+   * The number of hits that were rejected locally. They are never sent to the store, because they would undo a reset of
+   * the store's counter.
+   */
   #refused = 0;
   /**
-   * Admitted hits that expired before they were sent, or whose store call failed. They still count against the
-   * allowance.
+   * The number of admitted hits that may be missing from the store, because their window ended before they were sent or
+   * their store call failed. They still count against the hits that this process may admit locally.
    */
   #dropped = 0;
   #droppedMatterUntilMs = -Infinity;
@@ -109,7 +116,10 @@ export class HitTally {
     return isLocal;
   }
 
-  /** Estimates the total by adding the unsent hits to `read`, or to the store's last reply if `read` is not given. */
+  /**
+   * Estimates the client's total hits by adding the hits not yet sent to the store to a stored count. That count is
+   * `read` if it is given, and otherwise the store's last reply.
+   */
   estimate(now: number, read?: Hits): Hits {
     this.#expire(now);
     if (read !== undefined && this.#unsent === 0) return read;
@@ -117,7 +127,7 @@ export class HitTally {
     return { current: stored + this.#unsent, ttl: read?.ttl || this.#ttlAt(now) };
   }
 
-  /** Whether all state has expired, so that the tally can be discarded. */
+  /** Whether all hits that this object counts have expired, so that the object can be discarded. */
   isOver(now: number): boolean {
     this.#expire(now);
     return now >= this.#endsAtMs && this.#dropped === 0;

@@ -46,8 +46,8 @@ export async function* watchEvents(
 }
 
 /**
- * Returns the log position from which the last `count` wanted events follow. If the log has fewer, all of them are
- * included.
+ * Returns the log position of the oldest of the last `count` events that pass `isWanted`. If the log has fewer such
+ * events, returns the position of the first.
  */
 function startOfLatest(
   log: WatchBuffer<LoggedEvent>,

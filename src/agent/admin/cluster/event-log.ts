@@ -23,7 +23,7 @@ export interface LoggedEvent {
   readonly event: PeerEvent | StoreEvent;
   readonly at: number;
   readonly member: MemberDetail | undefined;
-  /** The member's new work state, if the event changed it. */
+  /** Whether the member takes work after this event, and if not, why. Set only if the event changed that state. */
   readonly change?: WorkState | undefined;
 }
 
@@ -45,14 +45,17 @@ function workStateOf({ phase, health, reason = "" }: Availability): WorkState {
 
 /** Subscribes to the peer's events, and buffers them for all admin clients. */
 export class EventLog {
-  /** Distinguishes this service's cursors from those of an earlier one. */
+  /**
+   * A random ID that is part of each cursor. It identifies cursors that an earlier instance of the admin service
+   * issued, for example before a restart.
+   */
   readonly epoch = randomBytes(6).toString("hex");
   readonly changes: WatchBuffer<LoggedEvent>;
-  /** Resolves after the last event. */
+  /** Resolves when the peer's event stream has ended and its last event has been recorded. */
   readonly ended: Promise<void>;
   onEvent: (event: PeerEvent) => void = () => {};
   readonly #source: ReturnType<Peer["events"]>;
-  /** The work state of each live member. */
+  /** For each live member's address, whether the member takes work, and if not, why. */
   readonly #states = new Map<string, WorkState>();
 
   constructor(peer: Peer, maxEvents: number, logger: Logger) {
@@ -93,7 +96,7 @@ export class EventLog {
         });
         this.onEvent(event);
       } catch (error) {
-        // One bad event must not stop the later ones.
+        // An event that cannot be recorded must not stop later events from being recorded.
         const reason = thrownText(error);
         logger.error({ type: event.type, reason }, `an event cannot be sent: ${reason}`);
       }

@@ -9,8 +9,8 @@ import {
 import { SAMPLE_KEYS } from "../common/limits.js";
 
 /**
- * Computes the owners of the sample keys. The result is cached per epoch, because each key costs a pass over all
- * members.
+ * Computes which member owns each key of a fixed sample. The result is cached until `peer.epoch` changes, because each
+ * key costs a pass over all members.
  */
 export class KeySpread {
   #latest: GetKeySpreadResponse | undefined;

@@ -27,7 +27,7 @@ test.each([
   [0, true],
   [1, false],
 ])(
-  "members that exceed the part size by %i bytes are sent in a single part: %s",
+  "when two members exceed the size limit of a WatchMembers response by %i bytes, the snapshot fits in one response: %s",
   async (more, isOne) => {
     const half = MAX_PART_BYTES / 2 - MEMBER_BYTES;
     const feed = feedOf([member(1, half), member(2, half + more)]);
@@ -37,7 +37,7 @@ test.each([
   },
 );
 
-test("polls the member list every refreshPeriodMs while a client watches, and stops when it disconnects", () => {
+test("the admin service polls the member list every refreshPeriodMs while a client watches it, and stops when the client disconnects", () => {
   useFakeTimers();
   const members = vi.fn(() => []);
   const feed = new MemberFeed({ details: members, detail: () => undefined }, "e", LIMITS);
@@ -53,7 +53,7 @@ test("polls the member list every refreshPeriodMs while a client watches, and st
   expect(members).toHaveBeenCalledTimes(2);
 });
 
-test("reports a removal to a filtered watch when a member stops matching, and ignores members that never matched", async () => {
+test("a filtered WatchMembers stream reports a removal when a member stops matching, and ignores members that never matched", async () => {
   const [alice, bob] = [member(1, 1), member(2, 1)];
   const members = [alice, bob];
   const feed = feedOf(members);

@@ -18,15 +18,15 @@ const MAX_PART_BYTES = 262_144;
 type Listing = Pick<Peer, "detail" | "details">;
 
 /**
- * Tracks the member list through events. While clients are watching, it also polls the list for changes that cause no
- * event.
+ * Supplies the `WatchMembers` streams. It tracks the member list through the peer's events. While clients are watching,
+ * it also polls the list for changes that cause no event.
  */
 export class MemberFeed {
   readonly #peer: Listing;
   readonly #refreshPeriodMs: number;
   /** The addresses of the members that changed. */
   readonly #log: WatchBuffer<string>;
-  /** The members as last reported to watchers. */
+  /** The state of each member as it was last reported to admin clients. */
   #known = new Map<string, MemberDetail>();
   #watchers = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -41,7 +41,7 @@ export class MemberFeed {
     this.#log = new WatchBuffer(epoch, limits.maxLoggedChanges);
   }
 
-  /** Logs a change if this member differs from its last reported state. */
+  /** Queues an update for admin clients if the member at `address` differs from its last reported state. */
   touch(address: string): void {
     const member = this.#peer.detail(address);
     const known = this.#known.get(address);
@@ -51,7 +51,10 @@ export class MemberFeed {
     this.#log.append(address);
   }
 
-  /** Compares the whole list with the last reported state. */
+  /**
+   * Compares the whole member list with the state last reported to admin clients, and queues an update for each
+   * difference.
+   */
   refresh(): void {
     const members = this.#peer.details();
     const known = this.#known;
@@ -68,7 +71,10 @@ export class MemberFeed {
     this.#log.close();
   }
 
-  /** Yields a snapshot and changes until the watcher disconnects. `isPicked` filters the members. */
+  /**
+   * Yields a snapshot of the member list, and then its changes until the client disconnects. `isPicked` filters the
+   * members.
+   */
   async *watch(
     cursor: string,
     signal: AbortSignal,
@@ -92,7 +98,7 @@ export class MemberFeed {
   }
 
   #begin(signal: AbortSignal): void {
-    // Changes without an event may have been missed while there was no watcher.
+    // The member list is not polled while no client is watching, so catch up on changes that caused no event.
     this.refresh();
     this.#watchers += 1;
     this.#timer ??= setInterval(() => this.refresh(), this.#refreshPeriodMs);
@@ -114,7 +120,8 @@ export class MemberFeed {
       const snapshot = { members: part.map(memberMessage), first: index === 0, last };
       yield create(WatchMembersResponseSchema, {
         kind: { case: "snapshot", value: snapshot },
-        // A watcher that received only part of the snapshot has to start again.
+        // Only the last response of a snapshot has a cursor, so a client that received only part of the snapshot has to
+        // start again.
         cursor: last ? this.#log.cursorOf(position) : "",
       });
     }
@@ -170,7 +177,10 @@ class Selection {
   }
 }
 
-/** Whether watchers already know the member's current state, or its absence. */
+/**
+ * Whether `known`, the state last reported to admin clients, matches the member's current state. Undefined stands for
+ * an unlisted member.
+ */
 function isKnown(member: MemberDetail | undefined, known: MemberDetail | undefined): boolean {
   if (member === undefined || known === undefined) return member === known;
   return isSameMember(member, known);

@@ -4,7 +4,7 @@ import { MemberMessages } from "./member-messages.js";
 
 const MEMBER = memberDetail();
 
-test("reuses the cached message of an unchanged member", () => {
+test("the admin service reuses the cached protobuf message of an unchanged member", () => {
   const messages = new MemberMessages();
   const [first] = messages.ofList([MEMBER]);
   const [second] = messages.ofList([{ ...MEMBER }]);
@@ -14,21 +14,24 @@ test("reuses the cached message of an unchanged member", () => {
 test.each([
   ["its info", { version: 2, info: { name: "b" } }],
   ["its status", { status: "failed" }],
-  ["its health alone", { health: "not-serving" }],
-  ["its reason alone", { reason: "most callers fail" }],
-  ["a suspicion", { isSuspected: true }],
-  ["its round trip", { roundTripMs: 1 }],
+  ["only its health", { health: "not-serving" }],
+  ["only its reason text", { reason: "most callers fail" }],
+  ["its suspected flag", { isSuspected: true }],
+  ["its round-trip time", { roundTripMs: 1 }],
   ["its incarnation", { incarnation: 1 }],
-  ["its start", { startedAtMs: 1_001 }],
-  ["our clock", { knownSinceMs: 2_001 }],
-] as const)("builds a new message for a member after a change of %s", (_what, change) => {
-  const messages = new MemberMessages();
-  const [first] = messages.ofList([MEMBER]);
-  const [second] = messages.ofList([{ ...MEMBER, ...change }]);
-  expect(second).not.toEqual(first);
-});
+  ["its start time", { startedAtMs: 1_001 }],
+  ["the time since which it is known", { knownSinceMs: 2_001 }],
+] as const)(
+  "the admin service builds a new protobuf message for a member after a change of %s",
+  (_what, change) => {
+    const messages = new MemberMessages();
+    const [first] = messages.ofList([MEMBER]);
+    const [second] = messages.ofList([{ ...MEMBER, ...change }]);
+    expect(second).not.toEqual(first);
+  },
+);
 
-test("evicts the cached message of a member that is missing from the list", () => {
+test("the admin service evicts the cached protobuf message of a member that is missing from the member list", () => {
   const messages = new MemberMessages();
   const [first] = messages.ofList([MEMBER]);
   messages.ofList([]);

@@ -1,4 +1,4 @@
-// Caches the messages of unchanged members: most of a large list is the same on each request, and
+// Caches the protobuf messages that describe members. Most of a large member list is the same on each request, and
 // building its messages is most of the cost of a response.
 
 import { MANY_KEYS, type MemberDetail } from "gossip/internal/peer.js";
@@ -10,7 +10,10 @@ interface Kept {
   readonly message: Member;
 }
 
-/** Converts members to messages. The messages are shared: do not modify them. */
+/**
+ * Converts members to protobuf messages, and caches them. The messages are shared between responses: do not modify
+ * them.
+ */
 export class MemberMessages {
   #kept = new Map<string, Kept>();
 

@@ -7,7 +7,10 @@ const MEMBER_BYTES = 200;
 /** The maximum UTF-8 size of one UTF-16 code unit. */
 const MOST_UNIT_BYTES = 3;
 
-/** Yields at least one part. A part exceeds `maxBytes` only if it is a single member. */
+/**
+ * Splits `members` into lists of at most `maxBytes` each, and always yields at least one list. A list exceeds
+ * `maxBytes` only if it has a single member.
+ */
 export function* inParts(
   members: readonly MemberDetail[],
   maxBytes: number,

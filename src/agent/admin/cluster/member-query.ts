@@ -4,7 +4,7 @@ import { type MemberDetail, predicateOf } from "gossip/internal/peer.js";
 import type { ListMembersRequest } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { statusOf } from "../common/messages.js";
 
-/** The filters of a request; an empty one matches all members. */
+/** The member filters of an admin request. An empty filter matches all members. */
 type Wanted = Pick<ListMembersRequest, "statuses" | "contains" | "where">;
 
 /**

@@ -1,4 +1,4 @@
-// Definitions shared by `gossip doctor` and the store list, which both request reports from the members.
+// Definitions shared by `gossip doctor` and the `ListStores` method, which both request reports from the members.
 
 import * as v from "valibot";
 

@@ -36,7 +36,7 @@ function addresses(count: number): string[] {
   return Array.from({ length: count }, (_, index) => `10.0.1.${index}:7946`);
 }
 
-test("reports at most maxReachMembers members, and omits the rest", async () => {
+test("WatchReach reports at most maxReachMembers members, and omits the rest", async () => {
   for (const count of [4, 5]) {
     const feed = feedThat(() => Promise.reject(SILENT), { maxReachMembers: 4 });
     const told: (string | undefined)[] = [];
@@ -47,18 +47,18 @@ test("reports at most maxReachMembers members, and omits the rest", async () => 
   }
 });
 
-test("limits queries to maxReachAsksPerSecond across all watching clients", async () => {
+test("WatchReach limits its queries to maxReachAsksPerSecond across all watching clients", async () => {
   const ask = vi.fn(() => Promise.reject(SILENT));
   const feed = feedThat(ask, { maxReachAsksPerSecond: 4 });
   const watchers = [addresses(3), addresses(2)].map((asked) => feed.watch(asked, NEVER));
   for (const watcher of watchers) await watcher.next();
-  // Ignore the 2 s pause between the rounds of each client.
+  // Ignore the 2 s pause between one client's polls of all its members.
   const waits = delaysMs.filter((delayMs) => delayMs !== 2_000);
   expect(ask).toHaveBeenCalledTimes(5);
   expect(waits).toEqual([250, 500, 750, 1_000]);
 });
 
-test("rejects a round-trip measurement that would wait more than two seconds for the rate limit", async () => {
+test("the admin service rejects a round-trip measurement that would wait more than two seconds for the rate limit", async () => {
   const feed = feedThat(() => Promise.reject(SILENT), { maxReachAsksPerSecond: 4 });
   const asked = Array.from({ length: 12 }, () => feed.roundTrip("10.0.1.1:7946"));
   const outcomes = await Promise.allSettled(asked);
@@ -68,7 +68,7 @@ test("rejects a round-trip measurement that would wait more than two seconds for
   expect(refused).toEqual([...Array(9).fill(false), true, true, true]);
 });
 
-test("queries up to eight members concurrently with a 2 s timeout, and starts the next query when one completes", async () => {
+test("WatchReach queries up to eight members concurrently with a 2 s timeout, and starts the next query when a query completes", async () => {
   const answer: ((error: GossipError) => void)[] = [];
   const ask = vi.fn(() => new Promise<never>((_, reject) => answer.push(reject)));
   const feed = feedThat(ask);

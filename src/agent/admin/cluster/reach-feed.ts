@@ -1,5 +1,5 @@
-// Collects reachability and round-trip times from the members. Members are queried in rounds, at a limited rate, and
-// only while a client is watching.
+// Collects reachability and round-trip times from the members. The members are polled repeatedly, at a limited rate,
+// and only while an admin client is watching.
 
 import { create } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -15,7 +15,7 @@ import { type Reach, reachMessage } from "../common/messages.js";
 const MAX_PENDING = 8;
 /** How long a member may take to answer. */
 const ASK_TIMEOUT_MS = 2_000;
-/** The minimum time between the starts of two rounds. */
+/** The minimum time between the starts of two polls of all members. */
 const ROUND_PERIOD_MS = 2_000;
 
 /** The longest time that a round-trip measurement may wait for the rate limit. */
@@ -109,7 +109,7 @@ export class ReachFeed {
     try {
       return { address, links: await this.#peer.askLinks(address, { timeoutMs: ASK_TIMEOUT_MS }) };
     } catch {
-      // Undefined links show the client that the member did not answer.
+      // The query failed. An undefined `links` reports to the client that the member did not answer.
       return { address, links: undefined };
     }
   }

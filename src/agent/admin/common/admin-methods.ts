@@ -1,4 +1,5 @@
-// The type of the methods of `gossip.admin.v1.AdminService`, which both the RPC handler and the plain HTTP routes call.
+// The type of the methods of `gossip.admin.v1.AdminService`. Both the RPC handler and the HTTP routes under `/v1` call
+// these methods.
 
 import type { ServiceImpl } from "@connectrpc/connect";
 import type { AdminService } from "../../gen/gossip/admin/v1/admin_pb.js";
@@ -6,8 +7,8 @@ import type { AdminService } from "../../gen/gossip/admin/v1/admin_pb.js";
 type Methods = ServiceImpl<typeof AdminService>;
 
 /**
- * The service's methods. They need only `signal` and `protocolName` from the RPC context, and plain HTTP routes omit
- * `protocolName`.
+ * The methods of the admin service. They need only `signal` and `protocolName` from the RPC context. The HTTP routes
+ * under `/v1`, which are not RPCs, omit `protocolName`.
  */
 export type AdminMethods = {
   readonly [Name in keyof Methods]: (

@@ -19,15 +19,18 @@ const FIRST_METHODS: ReadonlySet<string> = new Set([
   "GetHealth",
 ]);
 
-/** The methods of the first release, which ignore unknown JSON fields. Later methods reject them. */
+/**
+ * The admin service, reduced to the methods of the first release. These methods ignore unknown JSON fields in a
+ * request, while methods added later reject such fields.
+ */
 export const LENIENT_SERVICE: typeof AdminService = {
   ...AdminService,
   methods: AdminService.methods.filter(({ name }) => FIRST_METHODS.has(name)),
 };
 
 /**
- * Returns the old names of renamed figures, which `flatFigures` omits. Old names of per-kind counters are left out,
- * because sums would count them twice.
+ * Returns renamed statistics under their old names, which `flatFigures` omits. Counters that are broken down by kind
+ * are left out, because a client that sums all kinds would count them twice.
  */
 export function deprecatedFigures({ queues }: PeerStats): Record<string, number> {
   const { length, limit } = queues.deadMembers;

@@ -6,7 +6,10 @@ const MINUTE_MS = 60 * SECOND_MS;
 const HOUR_MS = 60 * MINUTE_MS;
 const START_MS = 1_000 * HOUR_MS;
 
-/** Creates a history in which each sample records whether the costly figures were requested. */
+/**
+ * Creates a statistics history in which each sample records whether the statistics that are expensive to measure were
+ * requested.
+ */
 function newHistory() {
   return new FigureHistory((all) => [Number(all)]);
 }
@@ -22,7 +25,7 @@ function agesOf(history: FigureHistory, nowMs: number, cursor = ""): number[] {
   return history.since(cursor).samples.map(({ atMs }) => (nowMs - atMs) / SECOND_MS);
 }
 
-test("keeps one sample per second for ten minutes, and one per ten seconds for an hour", () => {
+test("the statistics history keeps one sample per second for ten minutes, and one per ten seconds for an hour", () => {
   const history = newHistory();
   const nowMs = run(history, START_MS, 3 * 3_600);
   const ages = agesOf(history, nowMs).reverse();
@@ -32,13 +35,13 @@ test("keeps one sample per second for ten minutes, and one per ten seconds for a
   expect(older.every((age, index) => age === 609 + 10 * index)).toBe(true);
 });
 
-test("returns all samples shortly after startup", () => {
+test("the statistics history returns all its samples shortly after startup", () => {
   const history = newHistory();
   const nowMs = run(history, START_MS, 4);
   expect(agesOf(history, nowMs)).toEqual([3, 2, 1, 0]);
 });
 
-test("returns only the samples after a cursor, or all samples if the cursor is too old or unknown", () => {
+test("the statistics history returns only the samples after a cursor, or all samples if the cursor is too old or unknown", () => {
   const history = newHistory();
   let nowMs = run(history, START_MS, 100);
   const { cursor } = history.since("");
@@ -50,7 +53,7 @@ test("returns only the samples after a cursor, or all samples if the cursor is t
   expect(agesOf(history, nowMs, newHistory().since("").cursor)).toEqual(agesOf(history, nowMs));
 });
 
-test("reads the costly figures only for five seconds after a client's request", () => {
+test("the statistics history samples expensive statistics only for five seconds after a client's request", () => {
   const history = newHistory();
   let nowMs = run(history, START_MS, 21);
   const told = () => history.since("").samples.map(({ values: [all] }) => all);
@@ -59,14 +62,14 @@ test("reads the costly figures only for five seconds after a client's request", 
   expect(told().slice(21)).toEqual([1, 1, 1, 1, 1, 0, 0, 0]);
 });
 
-test("samples from before a system sleep keep their true age", () => {
+test("samples in the statistics history from before a system sleep keep their true age", () => {
   const history = newHistory();
   const asleepMs = run(history, START_MS, 3);
   const nowMs = run(history, asleepMs + 8 * HOUR_MS, 2);
   expect(agesOf(history, nowMs)).toEqual([28_803, 28_802, 28_801, 1, 0]);
 });
 
-test("samples keep their age when the wall clock is set back", () => {
+test("samples in the statistics history keep their age when the wall clock is set back", () => {
   const history = newHistory();
   run(history, START_MS, 3);
   const nowMs = run(history, START_MS - HOUR_MS, 2);

@@ -23,7 +23,10 @@ interface FigureSample {
   readonly values: readonly number[];
 }
 
-/** Reads the current figures. Figures that need continuous measurement are read only while a client is watching. */
+/**
+ * Reads the current statistics. Statistics that need continuous measurement, such as the event-loop delay, are read
+ * only while a client is watching.
+ */
 type ReadFigures = (isWatched: boolean) => readonly number[];
 
 /** Past samples, oldest first, and the cursor to resume from. */
@@ -32,7 +35,7 @@ export interface SamplePage {
   readonly cursor: string;
 }
 
-/** Keeps the figures of the last hour. */
+/** Keeps samples of the peer's statistics for the last hour. */
 export class FigureHistory {
   readonly #read: ReadFigures;
   readonly #latest: WatchBuffer<FigureSample>;
@@ -44,7 +47,7 @@ export class FigureHistory {
   #setBackMs = 0;
   #takenAtMs = Number.NEGATIVE_INFINITY;
   #coarseAtMs = Number.NEGATIVE_INFINITY;
-  /** How many more samples to take at the fast rate. */
+  /** How many more samples to take every `SAMPLE_PERIOD_MS`, before sampling slows to every `COARSE_PERIOD_MS`. */
   #fastSamplesLeft = 0;
   #timer: NodeJS.Timeout | undefined;
 

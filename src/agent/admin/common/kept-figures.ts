@@ -5,7 +5,7 @@ import { cpuSeconds } from "./process-figures.js";
 
 type Delay = Pick<EventLoopWatch, "p99Ms">;
 
-/** Keyed by their names in `GetStats`. */
+/** For each recorded statistic, the function that reads it. The keys are the names that `GetStats` uses. */
 const FIGURES: Readonly<Record<string, (stats: PeerStats) => number>> = {
   "process.cpuSeconds": cpuSeconds,
   liveMembers: (stats) => stats.liveMembers,
@@ -26,15 +26,15 @@ const FIGURES: Readonly<Record<string, (stats: PeerStats) => number>> = {
 const NAMES = [...Object.keys(FIGURES), "process.eventLoopDelayMs"];
 
 /**
- * Returns the current figures, followed by the event-loop delay if `delay` is given. It is a plain array to save
- * memory, because many samples are kept.
+ * Returns the current values of the recorded statistics, followed by the event-loop delay if `delay` is given. The
+ * result is an array without names to save memory, because many samples are kept.
  */
 export function keptFigures(stats: PeerStats, delay: Delay | undefined): number[] {
   const values = Object.values(FIGURES).map((read) => read(stats));
   return delay === undefined ? values : [...values, delay.p99Ms];
 }
 
-/** Names the values that `keptFigures` returned. */
+/** Converts an array that `keptFigures` returned to an object that is keyed by the name of each statistic. */
 export function namedFigures(values: readonly number[]): Record<string, number> {
   return Object.fromEntries(values.map((value, index) => [NAMES[index] ?? "", value]));
 }

@@ -20,13 +20,13 @@ export interface AdminLimits {
   readonly maxRequestBytes: number;
   /** The total size in bytes of all partly received requests. Default 32 MiB. */
   readonly maxBodyBytes: number;
-  /** Member changes kept for slow or resuming watchers. Default 4,096. */
+  /** Member changes kept for watching clients that are slow or resume from a cursor. Default 4,096. */
   readonly maxLoggedChanges: number;
-  /** Events kept for slow or resuming watchers. Default 1,024. */
+  /** Events kept for watching clients that are slow or resume from a cursor. Default 1,024. */
   readonly maxLoggedEvents: number;
-  /** Addresses in one `Join`. Default 64. */
+  /** The maximum number of addresses in one `Join` call. Default 64. */
   readonly maxJoinAddresses: number;
-  /** Members that `WatchReach` reports. Default 1,024. */
+  /** The maximum number of members that `WatchReach` reports. Default 1,024. */
   readonly maxReachMembers: number;
   /** How many members are queried for their links per second. Default 50. Further queries wait. */
   readonly maxReachAsksPerSecond: number;
@@ -35,7 +35,8 @@ export interface AdminLimits {
   /** The longest time that a long poll may wait. Default 25,000. */
   readonly maxPollWaitMs: number;
   /**
-   * How long a handler that was registered by polling is kept while it has no poll and no open request. Default 30,000.
+   * How long a request handler that a client registered through `PollRequests` stays registered while the client is
+   * neither polling nor working on a request. Default 30,000.
    */
   readonly handlerLeaseMs: number;
   /** The time a client has to send its first bytes. Default 10,000. */
@@ -85,7 +86,7 @@ export const MAX_LIST_BYTES = 3.5 * 1_048_576;
  */
 export const MAX_OWNER_INFO_BYTES = 1_048_576;
 
-/** A poll stops adding messages to its response when it reaches this size. */
+/** A long poll for topic messages stops adding messages to its response when the response reaches this size. */
 export const POLL_BATCH_BYTES = 262_144;
 
 /** The maximum number of publishers that `GetTopic` lists. */

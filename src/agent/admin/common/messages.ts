@@ -48,7 +48,10 @@ const STATUSES = {
   left: WireStatus.LEFT,
 } as const;
 
-/** A member's wire status, in which a live member under suspicion is SUSPECTED. */
+/**
+ * Returns a member's status as the admin API reports it. A live member that is under suspicion is reported as
+ * SUSPECTED.
+ */
 export function statusOf(member: MemberDetail): WireStatus {
   if (member.status === "live" && member.isSuspected) return WireStatus.SUSPECTED;
   return STATUSES[member.status];
@@ -132,7 +135,7 @@ export function reachMessage({ address, links }: Reach): WireReach {
   return create(ReachSchema, { address, answered: links !== undefined, reached });
 }
 
-/** Converts one step of a member's history, as shown by `gossip explain`. */
+/** Converts one entry of a member's history, as shown by `gossip explain`, to a protobuf message. */
 export function stepMessage(step: ExplainedStep): Step {
   const { text, other } = stepText(step);
   return create(StepSchema, {

@@ -31,8 +31,8 @@ export interface AdminOptions {
    */
   readonly allowedHosts?: readonly string[] | undefined;
   /**
-   * The bearer token that actions need, also on loopback: 16 to 1,024 characters without spaces.
-   * Default none. Without TLS it travels in plain text.
+   * The bearer token that a client needs for actions, such as leaving or cordoning, even on loopback: 16 to 1,024
+   * characters without spaces. Default none. Without TLS it travels in plain text.
    */
   readonly token?: string | undefined;
   /**
@@ -40,7 +40,7 @@ export interface AdminOptions {
    * perform actions.
    */
   readonly tls?: TlsOptions | undefined;
-  /** Whether to refuse all actions. Default false. */
+  /** Whether to refuse all actions, such as leaving or cordoning, and allow only reading. Default false. */
   readonly isReadOnly?: boolean | undefined;
   /** Whether callers that are authorized for actions can also read and write the keys of stores. Default false. */
   readonly hasStoreAccess?: boolean | undefined;

@@ -1,4 +1,4 @@
-// Resource figures of the whole process, not only of the peer.
+// Resource usage statistics of the whole process, not only of the peer.
 
 import type { EventLoopWatch } from "gossip/internal/peer.js";
 

@@ -1,8 +1,8 @@
-// Describes the steps of a member's history in human-readable text.
+// Describes the entries of a member's history, such as a missed probe or a suspicion, in human-readable text.
 
 import type { HistoryStep } from "gossip/internal/peer.js";
 
-/** The description of a step, and the address of the other member involved, if any. */
+/** The description of an entry in a member's history, and the address of the other member involved, if any. */
 export interface StepText {
   readonly text: string;
   readonly other?: string | undefined;

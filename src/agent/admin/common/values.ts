@@ -14,19 +14,22 @@ import type {
 } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { copiedBytes } from "./messages.js";
 
-/** Accepts any value: only the applications know their schemas. */
+/**
+ * A schema that accepts any value. The admin service cannot validate values, because only the applications know their
+ * schemas.
+ */
 export const ANY_VALUE: StandardSchema = {
   "~standard": { version: 1, vendor: "gossip", validate: (value) => ({ value }) },
 };
 
-/** Converts an application's value to a message. */
+/** Converts an application's value, which is bytes, JSON or undefined, to a protobuf `Value` message. */
 export function valueMessage(value: unknown): MessageInitShape<typeof ValueSchema> {
   if (value === undefined) return {};
   if (isUint8Array(value)) return { kind: { case: "data", value: copiedBytes(value) } };
   try {
     return { kind: { case: "json", value: fromJson(JsonSchema, value as JsonValue) } };
   } catch {
-    // Too deeply nested for a message: send the JSON text instead.
+    // The value is nested too deeply for a protobuf message, so send its JSON text as bytes instead.
     const text = new TextEncoder().encode(JSON.stringify(value));
     return { kind: { case: "data", value: copiedBytes(text) } };
   }

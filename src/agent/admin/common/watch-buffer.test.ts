@@ -3,14 +3,14 @@ import { WatchBuffer } from "./watch-buffer.js";
 
 const NEVER = new AbortController().signal;
 
-test("returns the entries from a given position on", () => {
+test("WatchBuffer returns the entries from a given position on", () => {
   const log = new WatchBuffer<string>("e", 10);
   for (const entry of ["a", "b", "c"]) log.append(entry);
   expect(log.since(1)).toEqual(["b", "c"]);
   expect(log.since(log.end)).toEqual([]);
 });
 
-test("keeps only the latest maxEntries entries", () => {
+test("WatchBuffer keeps only the latest maxEntries entries", () => {
   const log = new WatchBuffer<number>("e", 10);
   for (let entry = 0; entry < 1_000; entry += 1) {
     log.append(entry);
@@ -21,7 +21,7 @@ test("keeps only the latest maxEntries entries", () => {
   }
 });
 
-test("converts its own cursors to positions, and rejects malformed cursors and those of another log", () => {
+test("WatchBuffer converts its own cursors to positions, and rejects malformed cursors and the cursors of another buffer", () => {
   const log = new WatchBuffer<string>("e", 10);
   log.append("a");
   expect(log.positionOf(log.cursorOf(1))).toBe(1);
@@ -40,7 +40,7 @@ test("converts its own cursors to positions, and rejects malformed cursors and t
   }
 });
 
-test("wakes a waiting reader when an entry is appended, the log closes, or the signal aborts", async () => {
+test("WatchBuffer wakes a waiting reader when an entry is appended, the buffer closes, or the signal aborts", async () => {
   const log = new WatchBuffer<string>("e", 10);
   const woken = log.reaches(0, NEVER);
   log.append("a");

@@ -31,7 +31,7 @@ export class WatchBuffer<T> {
 
   append(entry: T): void {
     this.#entries.push(entry);
-    // Drops half at a time, so that the amortized cost of an append is constant.
+    // Drop the oldest half of the entries at once, so that the amortized cost of an append is constant.
     if (this.#entries.length >= 2 * this.#maxEntries) {
       this.#first += this.#entries.length - this.#maxEntries;
       this.#entries = this.#entries.slice(-this.#maxEntries);
@@ -39,7 +39,7 @@ export class WatchBuffer<T> {
     this.#wake();
   }
 
-  /** Ends the log, and wakes all waiting watchers. */
+  /** Ends the log, and wakes all readers that are waiting for an entry. */
   close(): void {
     this.isClosed = true;
     this.#wake();

@@ -1,8 +1,9 @@
-// Limits concurrent streams: each takes a slot, and releases it however it ends.
+// Limits the number of concurrent streams of admin clients. Each stream takes a slot, and releases the slot when it
+// ends for any reason.
 
 import { Code, ConnectError } from "@connectrpc/connect";
 
-/** A bounded number of slots. */
+/** Counts the open streams and long polls of admin clients, and rejects new ones beyond `maxWatchers`. */
 export class WatcherSlots {
   readonly #maxWatchers: number;
   taken = 0;
@@ -30,7 +31,7 @@ export class WatcherSlots {
     }
   }
 
-  /** Holds a slot while a call waits. */
+  /** Runs `call`, which counts against `maxWatchers` until it settles. */
   async during<T>(call: () => Promise<T>): Promise<T> {
     this.#take();
     try {
