@@ -34,7 +34,11 @@ export class StoreValues {
     this.#checked = new StateValues(context, subject, options);
   }
 
-  /** @throws GossipError INVALID_VALUE */
+  /**
+   * Encodes a value as the text that the store keeps.
+   *
+   * @throws GossipError INVALID_VALUE if the value cannot be encoded or is too large.
+   */
   encode(value: unknown): string {
     const text = this.#textOf(value);
     if (text.length <= 1 + MAX_VALUE_BYTES) return text;
@@ -42,7 +46,11 @@ export class StoreValues {
     throw new GossipError("INVALID_VALUE", message);
   }
 
-  /** @throws GossipError INVALID_VALUE */
+  /**
+   * Decodes the stored text of a key into its value.
+   *
+   * @throws GossipError INVALID_VALUE if the text cannot be decoded or fails the schema.
+   */
   decode(key: string, text: string): unknown {
     const decoded =
       this.#checked?.decode(key, Buffer.from(text, "latin1")) ?? this.decodeQuietly(text);

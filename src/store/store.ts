@@ -78,8 +78,8 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /**
-   * @internal Like `entry`, but the expiry may not reflect conditional `touch` calls made in the last `lagMs`. The
-   * value and the version are always current.
+   * @internal Like `entry`, but the returned expiry time may be stale: it may miss the `touch` calls with `ifVersion`
+   * that were made in the last `lagMs` milliseconds. The value and the version are always current.
    */
   recentEntry(
     key: string,
@@ -151,8 +151,9 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /**
-   * @internal Like {@link getOrSet} after a miss, but the loader chooses the lifetime, and may return undefined if it
-   * finds nothing. `isStored` is true if this call's own loader ran and no concurrent write superseded its value.
+   * @internal Loads and stores a missing key, as {@link getOrSet} does after a miss. Here the loader chooses the TTL,
+   * and may return undefined if it finds nothing. `isStored` is true if this call's own loader ran and no concurrent
+   * write superseded its value.
    */
   async fill(
     key: string,
@@ -264,7 +265,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     options?: Pick<StoreSetOptions, "ifVersion">,
   ): Promise<boolean> {
     return this.#member.caller.call(() => {
-      // An invalid third argument causes a warning, not an error, because release 0.3.0 ignored that argument.
+      // Invalid options cause a warning, not an error, because `touch` ignored its third argument in release 0.3.0.
       const { ifVersion } = knownOptions(
         "store.touch",
         options ?? {},
@@ -304,9 +305,10 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
    * Deletes a key, and resolves with its value, or with undefined if the key is absent. If several callers take the
    * same key, only one gets the value.
    *
-   * In a network split one caller on each side may get the value, even with `minMembers`. Also, a member with old
-   * copies on its disk that starts more than ten seconds before the other members can return a value that was already
-   * taken. To prevent that, set a `recoveryMs` that covers your slowest start.
+   * In a network split one caller on each side may get the value, even with `minMembers`. A value that was already
+   * taken can also be returned again after a restart. That happens if a member with outdated shard copies on its disk
+   * starts more than ten seconds before the other members. To prevent it, set a `recoveryMs` that covers your slowest
+   * start.
    */
   take(key: string): Promise<ReceivedValue<Schema, Value> | undefined>;
   take(key: string, extra?: unknown): Promise<ReceivedValue<Schema, Value> | undefined> {
@@ -321,7 +323,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   clear(options: KeyFilter = {}): Promise<void> {
     const clear = async (): Promise<void> => {
       const prefix = this.#prefixOf("clear", options);
-      // A misspelt prefix must not delete everything.
+      // Reject unknown options. If a misspelt `prefix` option were ignored, the call would delete every key.
       const [other] = Object.keys(options).filter((name) => name !== "prefix");
       if (other !== undefined)
         throw invalidOption(`store.clear has no option ${other}: give prefix`);
@@ -355,11 +357,13 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /**
-   * Resolves once every shard is open, and has a backup if there are at least two holders. Calls need not wait for it.
+   * Resolves once every shard is open, and has a backup if there are at least two holders. Other store calls may be
+   * made before it resolves.
    *
-   * Await it before your server listens. During a deployment, once there are as many new replicas as old ones, it also
-   * waits until each shard has a copy at a new replica, so that the platform may kill all old replicas together. If
-   * those copies cannot be made, or take longer than `timeoutMs` (by default a minute), it logs a warning and resolves.
+   * Await it before your server listens. During a deployment, once there are as many new replicas of your service as
+   * old ones, it also waits until each shard has a copy at a new replica. The platform may then kill all old replicas
+   * together. If those copies cannot be made, or take longer than `timeoutMs` (by default a minute), it logs a warning
+   * and resolves.
    *
    * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
    */
@@ -468,8 +472,8 @@ function checkVersion(what: string, version: number): void {
 }
 
 /**
- * Formats a numeric argument for an error message. For any other type only the type is shown, because a caller used to
- * a Redis client may have passed a stored value or a field in this position.
+ * Formats an argument that should be a number for an error message. If it is not a number, only its type is shown. A
+ * caller who is used to a Redis client may have passed a stored value or a field name in this position.
  */
 function numberText(given: unknown): string {
   return typeof given === "number" ? String(given) : typeText(given);

@@ -1,4 +1,4 @@
-// What stores need from their peer.
+// The interfaces through which stores reach the rest of their peer, such as its registry, requests and shards.
 
 import type { AnyService } from "../mesh/core/mesh-core.js";
 import type { FeatureContext } from "../mesh/feature.js";
@@ -15,8 +15,8 @@ import type { CrashedHolders } from "./crashed-holders.js";
 import type { StoreFolder } from "./disk/store-folder.js";
 
 /**
- * The limit on stores that this peer tracks without having opened them. It bounds what other members can make this peer
- * keep in memory, watch, or search for on its disk.
+ * The maximum number of stores that this peer tracks because other members use them, although it has not opened them
+ * itself. The limit bounds how much other members can make this peer keep in memory, watch, or search for on its disk.
  */
 export const MAX_UNOPENED_STORES = 256;
 
@@ -30,8 +30,8 @@ export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, 
   readonly isDev: boolean;
   standing(): Standing;
   /**
-   * Whether the peer is stopping in a graceful shutdown or in production, where lost keys matter. Tests and scripts
-   * expect to lose their keys.
+   * Whether the peer is stopping as part of a graceful shutdown, or is stopping in production. Only then does losing
+   * the store's keys matter: tests and scripts expect to lose their keys.
    */
   isServiceEnding(): boolean;
   hasMinMembersWithout(addresses: ReadonlySet<string>): boolean;
@@ -40,7 +40,10 @@ export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, 
 
 /** `StoresContext` plus the objects that all stores of a peer share. */
 export interface MemberContext extends StoresContext {
-  /** The mesh service that runs the cores of all stores. */
+  /**
+   * The service that runs the protocol state machines (cores) of all this peer's stores, and carries their frames over
+   * the peer's links.
+   */
   readonly service: AnyService;
   readonly guard: MemoryGuard;
   readonly blockedMembers: BlockedMembers;

@@ -1,4 +1,4 @@
-// Malicious topic frames from a member, and their effects.
+// Tests how a peer handles malicious topic frames from another member.
 
 import { expect, it } from "vitest";
 import {
@@ -26,7 +26,7 @@ function rejectionsIn(effects): string[] {
   });
 }
 
-it("a peer stays within maxTopics when a member names 100,000 topics, and keeps those in use", () => {
+it("a peer stays within maxTopics when a member sends messages on 100,000 topics, and keeps delivering a topic that has a local subscriber", () => {
   const lone = new LoneMessagesCore({ maxTopics: 1_024 });
   lone.link();
   lone.hear(messages(runOf({ topic: "prices" })));
@@ -41,7 +41,7 @@ it("a peer stays within maxTopics when a member names 100,000 topics, and keeps 
   expect([reader.take(), reader.take()]).toMatchObject([{ type: "message" }, { type: "message" }]);
 });
 
-it("a full log table admits a new publisher by evicting a log of the member that filled it", () => {
+it("a full table of topic logs admits a new publisher by evicting a log of the member that filled the table", () => {
   const lone = new LoneMessagesCore({ maxPublishers: 100 });
   lone.statuses.set(THIRD, "live");
   lone.link();
@@ -54,7 +54,7 @@ it("a full log table admits a new publisher by evicting a log of the member that
   expect(lone.core.topics.table.size).toBe(100);
 });
 
-it("a publisher that is not a member cannot evict a member's log from a full table", () => {
+it("a publisher that is not a member cannot evict a member's log from a full table of topic logs", () => {
   const lone = new LoneMessagesCore({ maxPublishers: 2 });
   lone.link();
   for (const topic of ["a", "b"]) lone.hear(messages(runOf({ topic })));
@@ -63,7 +63,7 @@ it("a publisher that is not a member cannot evict a member's log from a full tab
   expect([...lone.core.topics.table.all()].map(({ id }) => id.origin)).toEqual([OTHER, OTHER]);
 });
 
-it("a sequence number far ahead is accepted only from the publisher itself", () => {
+it("a peer accepts a topic sequence number that is far ahead of its log from the publisher itself, but rejects it from a relay", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const origin = "10.0.0.3:7946";
@@ -75,7 +75,7 @@ it("a sequence number far ahead is accepted only from the publisher itself", () 
   expect(rejectionsIn(lone.hear(messages(runOf({ origin: OTHER, first }))))).toEqual([]);
 });
 
-it("a newly seen publisher is accepted at once, however high its sequence number", () => {
+it("a subscriber receives the first message of a newly seen publisher even if its sequence number is very high, after a gap for the earlier numbers", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const reader = lone.subscribe("t", "retained");
@@ -85,7 +85,7 @@ it("a newly seen publisher is accepted at once, however high its sequence number
   expect(reader.take()).toMatchObject({ type: "message", message: { sequence: first } });
 });
 
-/** `count` messages of `bytes` bytes each. */
+/** Builds `count` messages, each with a payload of `bytes` bytes. */
 function sentMessages(count: number, bytes: number): PlainMessage[] {
   const message = {
     clock: 1,
@@ -96,7 +96,7 @@ function sentMessages(count: number, bytes: number): PlainMessage[] {
   return Array.from({ length: count }, () => message);
 }
 
-it("empty and out-of-order messages stay within maxRetainedBytes", () => {
+it("topic logs stay within maxRetainedBytes when a member floods a peer with empty or out-of-order messages", () => {
   const lone = new LoneMessagesCore({ maxRetainedBytes: 1_048_576 });
   lone.link();
   const { table } = lone.core.topics;
@@ -115,7 +115,7 @@ it("empty and out-of-order messages stay within maxRetainedBytes", () => {
   expect(bytes).toBeLessThanOrEqual(1_048_576);
 });
 
-it("a peer asks another neighbour for missing messages if the first sends only duplicates", () => {
+it("a peer asks a second neighbour for missing topic messages if the first neighbour that it asked sends only duplicates", () => {
   const lone = new LoneMessagesCore();
   lone.neighbours = new Set([OTHER, THIRD]);
   lone.link();
@@ -141,7 +141,7 @@ it("a peer asks another neighbour for missing messages if the first sends only d
   expect([...asked]).toEqual([1, 2]);
 });
 
-it("a peer limits how often it sends the heads of all its logs to a neighbour", () => {
+it("a peer answers only a few of 1,000 mismatching topic hashes that a neighbour sends at once", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   lone.hear(messages(runOf()));
@@ -153,7 +153,7 @@ it("a peer limits how often it sends the heads of all its logs to a neighbour", 
   expect(told).toBeLessThan(50);
 });
 
-it("a member that treats us as its neighbour is accepted again each time it reconnects", () => {
+it("a peer accepts topic messages from a member that is not its neighbour but treats it as one, also after that member reconnects", () => {
   const lone = new LoneMessagesCore();
   lone.statuses.set(THIRD, "live");
   const hearsOf = (topic: string): boolean => {
@@ -166,14 +166,14 @@ it("a member that treats us as its neighbour is accepted again each time it reco
   expect([hearsOf("a"), hearsOf("b")]).toEqual([true, true]);
 });
 
-it("a publisher generation in the far future is rejected", () => {
+it("a peer rejects topic messages whose publisher generation is far in the future", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const effects = lone.hear(messages(runOf({ generation: 2 ** 52 })));
   expect(rejectionsIn(effects)).toEqual(["generation-out-of-range"]);
 });
 
-it("a publisher that is a known member is accepted even if its clock is more than a day ahead of ours", () => {
+it("a peer accepts topic messages with a generation far ahead of its own clock if the publisher's member record has that generation", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const generation = 2 ** 40;
@@ -194,7 +194,7 @@ it("a publisher starts a new generation when another member publishes in its nam
   expect(after.sequence).toBe(1);
 });
 
-it("a publisher starts above a generation that was forged before its first publish", () => {
+it("a publisher's first message gets a generation above the one that another member had already forged in the publisher's name", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const later = 50_000;
@@ -204,7 +204,7 @@ it("a publisher starts above a generation that was forged before its first publi
   expect(log.generation).toBeGreaterThan(later);
 });
 
-it("a publisher keeps few of its own generations, however many another member forges", () => {
+it("a publisher keeps at most five generations of its own topic log when another member forges messages in its name 50 times, and later expires the old ones", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const value = { encoding: "bytes", payload: Uint8Array.of(7) } as const;
@@ -221,7 +221,7 @@ it("a publisher keeps few of its own generations, however many another member fo
   expect(lone.core.topics.table.size).toBeLessThan(2);
 });
 
-it("only the publisher can lower the retention of its log", () => {
+it("a peer lowers the retention of a topic log when the log's publisher asks for it, but not when another member does", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   lone.link(2, THIRD);
@@ -243,7 +243,7 @@ function forge(net: MessagesNet, from: number, run: TopicRun): void {
   for (const to of net.nodes[from].pipes.keys()) net.deliver(from, to, messages(run));
 }
 
-it("subscribers soon receive a publisher's messages again after another member forged a high sequence number in its name", () => {
+it("subscribers receive a publisher's next message after another member forged a high sequence number in the publisher's name", () => {
   const net = new MessagesNet(8, "overlay", { seed: 7 });
   const readers = net.nodes.map((_, index) => net.subscribe(index));
   net.publish(0, "a1");
@@ -277,7 +277,7 @@ it("subscribers receive a publisher's messages even after another member forged 
     expect(heardBy(reader).filter((text) => text === "m")).toHaveLength(5);
 });
 
-it("logs that another member forged under our address are evicted to make space for real publishers", () => {
+it("a peer evicts topic logs that another member forged under the peer's own address, to make space for real publishers", () => {
   const lone = new LoneMessagesCore({ maxPublishers: 100 });
   lone.statuses.set(THIRD, "live");
   lone.link();
@@ -291,7 +291,7 @@ it("logs that another member forged under our address are evicted to make space 
   expect(heard).toHaveLength(20);
 });
 
-it("logs stay within maxRetainedBytes when a member names 100,000 topics, and delivery continues", () => {
+it("topic logs stay within about maxRetainedBytes when a member sends messages on 100,000 topics, and a local subscriber still receives its messages", () => {
   const lone = new LoneMessagesCore({ maxRetainedBytes: 1_048_576 });
   lone.link();
   const reader = lone.subscribe("prices", "now");

@@ -43,7 +43,8 @@ function run(seed: number): string[] {
   // The last node crashes now and then, and neither publishes nor subscribes.
   const lasting = NODES - 1;
   const readers = Array.from({ length: lasting }, (_, index) => net.subscribe(index));
-  // A peer that has just joined cannot tell lost messages from those published before it joined.
+  // Wait before publishing, because a peer that has just joined cannot distinguish lost messages from messages
+  // published before it joined.
   net.run(1_000);
   for (let step = 0; step < 60; step += 1) {
     const kind = random();
@@ -78,7 +79,7 @@ function run(seed: number): string[] {
   return problems;
 }
 
-it("every lost message is reported in a gap with the exact count", () => {
+it("under random link cuts, splits and crashes, a subscriber receives each topic message in order or gets a gap with the exact number of lost messages", () => {
   for (let seed = FIRST; seed < FIRST + RUNS; seed += 1) {
     const problems = run(seed);
     expect(problems.slice(0, 6), `seed ${seed}`).toEqual([]);

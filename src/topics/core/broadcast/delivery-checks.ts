@@ -1,33 +1,43 @@
-// Answers publishers' delivery checks. A check lists log heads, and this peer confirms it once its own logs have
-// reached those heads.
+// Answers the delivery checks with which a publisher asks whether its messages have arrived. A check lists the highest
+// sequence number (the head) of each of several topic logs. This peer confirms the check once its own copies of those
+// logs have reached these sequence numbers.
 
 import type { TopicCheck } from "../model/topic-frames.js";
 import { CHECK_STUCK_MS, UNPRESSURED_STALL_MS } from "../model/topic-timing.js";
 import type { PartsContext } from "../state/parts-context.js";
 import type { TopicOverlay } from "./topic-overlay.js";
 
-/** The limit on heads in unconfirmed checks, over all links together. Each check itself counts as one extra head. */
+/**
+ * The maximum number of log positions (heads) that unconfirmed delivery checks may list, over all links together. Each
+ * check itself counts as one extra position.
+ */
 const MAX_WAITING_HEADS = 524_288;
 
-/** The unconfirmed checks that arrived on one link, oldest first, and the progress of the oldest. */
+/**
+ * The delivery checks that arrived on one link and are not yet confirmed, oldest first. Also records how far this peer
+ * has got towards confirming the oldest check.
+ */
 interface PendingChecks {
   readonly checks: TopicCheck[];
   /**
-   * `index` is the position, in the oldest check, of the first head that we have not reached. `reached` is our own head
-   * in that log.
+   * The oldest delivery check lists a sequence number for each of several logs. `index` points to the first log in that
+   * list whose messages we have not all received. `reached` is the highest sequence number that we have of that log.
    */
   index: number;
   reached: number;
   movedAtMs: number;
   announceAtMs: number;
   /**
-   * Whether the oldest check's heads have been passed to the overlay as an announcement, to request the missing
-   * messages.
+   * Whether we have started to request the messages that are missing for the oldest delivery check. To do so, the
+   * check's sequence numbers are handled as if the publisher had announced them.
    */
   isAnnounced: boolean;
 }
 
-/** The delivery checks that this peer has received and not yet confirmed. */
+/**
+ * Holds the delivery checks that this peer has not yet confirmed. With such a check, a publisher asks whether its
+ * messages have arrived here.
+ */
 export class DeliveryChecks {
   readonly #context: PartsContext;
   readonly #overlay: TopicOverlay;
@@ -66,7 +76,9 @@ export class DeliveryChecks {
     this.#waiting.delete(linkId);
   }
 
-  /** Confirms the checks whose heads have been reached. Call it after each step. */
+  /**
+   * Confirms each delivery check whose messages have all arrived. Call it after each event that the core has handled.
+   */
   update(now: number): void {
     for (const [linkId, waiting] of this.#waiting) {
       const { checks } = waiting;
@@ -89,8 +101,8 @@ export class DeliveryChecks {
     const { table } = this.#context;
     for (let head = heads[waiting.index]; head !== undefined; head = heads[waiting.index]) {
       const reached = table.find(head)?.log.head;
-      // If the full table refuses a log, its head can never be reached, so treat it as done. The log's subscribers get
-      // a gap.
+      // If the log table is full and has refused this log, the log's messages can never be stored, so stop waiting for
+      // them. The log's subscribers get a gap.
       const isRefused = reached === undefined && waiting.isAnnounced && table.isFull;
       const isDone = (reached ?? 0) >= head.head || isRefused;
       if (isDone || (reached ?? 0) !== waiting.reached) {
@@ -100,12 +112,14 @@ export class DeliveryChecks {
       }
       if (isDone) waiting.index += 1;
       else if (now < waiting.announceAtMs) return false;
-      // The publisher stopped waiting for this check long ago. Confirm it, so that it does not block later checks.
+      // The publisher stopped waiting for this delivery check long ago. Confirm the check, so that it does not block
+      // later checks.
       else if (now - waiting.movedAtMs > UNPRESSURED_STALL_MS) return true;
       else {
         waiting.announceAtMs = now + CHECK_STUCK_MS;
         waiting.isAnnounced = true;
-        // Handle the missing heads as an announcement from the publisher, so that we request the messages from it.
+        // Handle the sequence numbers that we have not reached as if the publisher had announced them. That makes us
+        // request the missing messages from the publisher.
         const news = { heads: heads.slice(waiting.index), isUrgent: true, isAsking: false };
         this.#overlay.onFrame(linkId, { type: "topic-heads", ...news }, now);
       }

@@ -1,4 +1,5 @@
-// Announces our log heads to neighbours: for the logs that we do not push to them, and for all logs when a link opens.
+// Announces the highest sequence number (the head) of each of our topic logs to neighbours. A neighbour receives
+// announcements for the logs whose messages we do not push to it, and for all logs when its link opens.
 
 import { inFrames, type TopicHead } from "../model/topic-frames.js";
 import {
@@ -11,10 +12,13 @@ import type { PartsContext } from "../state/parts-context.js";
 import { headOf } from "../state/topic-runs.js";
 import type { TopicLink } from "./topic-links.js";
 
-/** How many heads of the initial exchange are sent on a link before checking for backpressure. */
+/**
+ * When a link opens, we list the latest sequence number of every log to the neighbour. This many logs are listed at a
+ * time, between checks for backpressure.
+ */
 const LISTED_AT_ONCE = 2_048;
 
-/** Sends the heads of a peer's logs to its neighbours. */
+/** Announces to this peer's neighbours the highest sequence number (the head) of each topic log that the peer has. */
 export class TopicHeads {
   readonly #context: PartsContext;
 
@@ -23,8 +27,8 @@ export class TopicHeads {
   }
 
   /**
-   * Schedules an announcement of a log's head. It is sent immediately if the neighbour may have no other source for the
-   * log.
+   * Schedules an announcement of a log's highest sequence number to a neighbour. The announcement is sent immediately
+   * if the neighbour may have no other source for the log.
    */
   later(link: TopicLink, held: HeldLog, now: number): void {
     link.toAnnounce.add(held);
@@ -34,7 +38,10 @@ export class TopicHeads {
     link.announceAtMs = isUrgent ? now : Math.min(link.announceAtMs, now + periodMs);
   }
 
-  /** Sends the announcements that are due. */
+  /**
+   * Sends the neighbour the pending announcements of our logs' highest sequence numbers. Retries later if the link has
+   * backpressure.
+   */
   announce(link: TopicLink, now: number): void {
     link.announceAtMs = now + FULL_LINK_RETRY_MS;
     if (!this.#context.hasRoom(link.id)) return;
@@ -59,7 +66,10 @@ export class TopicHeads {
     }
   }
 
-  /** Sends the heads of all logs, earlier generations first. It does so only once per link. */
+  /**
+   * Announces the highest sequence number of every log to the neighbour, starting with the logs of earlier publisher
+   * generations. Does nothing if that was already done on this link.
+   */
   sendAll(link: TopicLink, isAsking: boolean, now: number): void {
     if (link.hasOurHeads) return;
     link.hasOurHeads = true;

@@ -1,5 +1,5 @@
-// Processes the message runs and heads of retained logs that neighbours send, and prunes links that deliver only
-// duplicates.
+// Processes what neighbours send for topics with retention: ranges of consecutive messages (runs), and announcements of
+// each log's highest sequence number (heads). Also asks a neighbour to stop pushing if it delivers only duplicates.
 
 import { type Batch, batchOf, compacted } from "../model/message-batch.js";
 import type { LogBase, LogId, Retention, TopicHead, TopicRun } from "../model/topic-frames.js";
@@ -21,15 +21,21 @@ import type { LogProgress, TopicLink } from "./topic-links.js";
 import { TopicRepair } from "./topic-repair.js";
 
 export interface IntakeContext extends PartsContext {
-  /** Delivers messages, or notices of lost messages, to this peer's subscribers. */
+  /** Delivers a log's new messages to this peer's subscribers, or tells them which messages were lost. */
   deliver(id: LogId, updates: readonly LogUpdate[], now: number): void;
-  /** Called when a neighbour has a log under our address, with messages up to sequence number `last`. */
+  /**
+   * Called when a neighbour has a log whose publisher address is our own address. `last` is the highest sequence number
+   * that the neighbour has of that log.
+   */
   onOwnLogSeen(id: LogId, last: number): void;
 }
 
 type OnGrown = (held: HeldLog, before: number, now: number) => void;
 
-/** The receiving side of the broadcast of retained logs. */
+/**
+ * Stores the topic messages that neighbours push for retained logs, and starts a repair when a neighbour has messages
+ * that this peer lacks.
+ */
 export class TopicIntake {
   readonly repair: TopicRepair;
   readonly #context: IntakeContext;
@@ -59,7 +65,8 @@ export class TopicIntake {
       publisher.burstAtMs = Number.NEGATIVE_INFINITY;
       const { latest } = publisher;
       if (latest === undefined || now - latest.activeAtMs >= BUSY_MS) continue;
-      // Request a new parent, unless the log's messages are being sent over all links anyway as spare copies.
+      // The closed link delivered this publisher's messages, so ask another neighbour to push them. That is unnecessary
+      // if the messages are being sent redundantly over all links anyway.
       if (latest.spareHead < latest.log.head) this.repair.graft(latest);
     }
   }
@@ -67,8 +74,8 @@ export class TopicIntake {
   onHead(link: TopicLink, head: TopicHead, isUrgent: boolean, now: number): void {
     const { table, isRead, deliver } = this.#context;
     const isEmpty = head.base > head.head;
-    // Do not recreate an expired log. Release 070bc21 never forgets a live publisher's head, and announces it again on
-    // each new link.
+    // Do not recreate a log that has expired here. A peer of release 070bc21 never forgets the last sequence number of
+    // a live publisher's log, and announces it again on each new link.
     const isExpired = isEmpty && head.lostAgeMs > HEAD_KEPT_MS && !isRead(head.topic);
     if (!this.#isCredible(link, head, head.head, now)) return;
     const held = isExpired ? table.find(head) : table.take(head, now);
@@ -99,7 +106,10 @@ export class TopicIntake {
     if (pruned.length > 0) this.#context.send(link.id, { type: "topic-prune", logs: pruned });
   }
 
-  /** Stores a run. Returns true if the link should be pruned. */
+  /**
+   * Stores a range of consecutive messages that a neighbour sent. Returns true if the neighbour should be asked to stop
+   * pushing this publisher's messages, because another link delivers them.
+   */
   #onRun(link: TopicLink, run: TopicRun, isBurst: boolean, now: number): boolean {
     const { table, deliver } = this.#context;
     const last = lastIn(run);
@@ -111,8 +121,9 @@ export class TopicIntake {
     const { log, publisher } = held;
     held.copies += last - run.first + 1;
     const askedAtMs = this.repair.askedAtMs(held, link);
-    // For an answer, count the log's age from the time of our request. The answer was sent after that, so its network
-    // delay cannot make the log look younger.
+    // If these messages answer our request, subtract the log's reported age from the time of the request instead of
+    // from now. The answer was sent after the request, so its network delay cannot make the log look younger than it
+    // is.
     if (run.base > 1) log.bornAtMs ??= (askedAtMs ?? now) - run.bornAgeMs;
     log.retention = this.#retentionOf(held, link, run.retention);
     const isNew = last > log.head;
@@ -121,8 +132,9 @@ export class TopicIntake {
     else recordPositionNotAhead(link, held, last);
     if (!isNew && isFromOrigin) this.repair.onRepeated(held, link, last, now);
     const branch = link.branchOf(held);
-    // A publisher pushes everything to its neighbours. So during its burst, a relay that delivers first does not become
-    // the parent: that would only double the traffic.
+    // A publisher pushes all its messages directly to its neighbours. While it is sending us a burst, a relay that
+    // happens to deliver a message first therefore does not become our parent in the broadcast tree. That would only
+    // double the traffic.
     const isFirst = isNew && !this.#isFedByOrigin(held, now);
     const isParent =
       isFromOrigin || (isFirst && log.head >= last && branch.prunedAtMs === undefined);
@@ -165,7 +177,7 @@ export class TopicIntake {
     this.#context.deliver(held.id, updates, now);
   }
 
-  /** Returns the run's batches that contain messages after sequence number `head`. */
+  /** Returns those of the received batches that contain messages with a sequence number above `head`. */
   #batchesAfter(head: number, run: TopicRun, now: number): Batch[] {
     const batches: Batch[] = [];
     const isStripping = !run.isPacked && this.#sendsHeaders(run);
@@ -180,15 +192,18 @@ export class TopicIntake {
     return batches;
   }
 
-  /** Whether the log's publisher supports headers, and so marks messages that have them with an odd clock value. */
+  /**
+   * Whether the log's publisher supports message headers. Such a publisher gives each message that has headers an odd
+   * timestamp.
+   */
   #sendsHeaders({ origin, generation }: LogId): boolean {
     const { capabilitiesOf, generationOf } = this.#context.membership;
     return knowsBatches(capabilitiesOf(origin)) && generationOf(origin) <= generation;
   }
 
   /**
-   * Chooses a log's retention from the value that a neighbour sent. Only the publisher can lower it, or any other peer
-   * could make us drop the publisher's messages.
+   * Chooses a log's retention limits, given the limits that a neighbour sent (`told`). Only the log's publisher may
+   * lower the limits. Otherwise any peer could make us drop the publisher's messages.
    */
   #retentionOf({ id, log, publisher }: HeldLog, link: TopicLink, told: Retention): Retention {
     const floor = log.isFresh || link.address === id.origin ? told : log.retention;
@@ -198,18 +213,19 @@ export class TopicIntake {
       this.#context.limits.maxRetainedBytes,
     );
     const forMs = Math.max(told.forMs, floor.forMs);
-    // Reuse the existing object if possible, since most of a publisher's logs have the same retention.
+    // Reuse the retention object of the publisher's latest log if the limits are equal, since most of a publisher's
+    // logs have the same retention.
     const usual = publisher.latest?.log.retention ?? log.retention;
     const isUsual = usual.messages === messages && usual.bytes === bytes && usual.forMs === forMs;
     return isUsual ? usual : { messages, bytes, forMs };
   }
 
-  /** Whether a neighbour's claim that the log has messages up to `last` is plausible. */
+  /** Whether it is plausible that the log has messages up to sequence number `last`, as a neighbour reports. */
   #isCredible(link: TopicLink, id: LogId, last: number, now: number): boolean {
     const { membership, table, reject, latestGeneration, onOwnLogSeen } = this.#context;
     const { address } = membership;
-    // Be stricter about a log under our own address: we will continue with a higher generation, which other peers must
-    // still accept.
+    // Use a lower upper bound for the generation if the log's publisher address is our own. We would have to publish
+    // under a still higher generation afterwards, and other peers must accept that generation too.
     const slackMs = id.origin === address ? OWN_GENERATION_SLACK_MS : 0;
     if (id.generation > latestGeneration(id.origin, now) - slackMs) {
       reject("generation-out-of-range", id.origin);
@@ -217,8 +233,8 @@ export class TopicIntake {
     }
     if (id.origin === address) onOwnLogSeen(id, last);
     if (last <= MAX_LEAD || link.address === id.origin) return true;
-    // Reject a relayed sequence number far beyond our head. If it were forged, all genuine later messages would be
-    // dropped as duplicates.
+    // Reject a relayed sequence number that is far beyond the highest that we have. If it were forged, all genuine
+    // later messages would be dropped as duplicates.
     const head = table.find(id)?.log.head ?? 0;
     if (head === 0 || last <= head + MAX_LEAD) return true;
     reject("sequence-out-of-range", id.origin);
@@ -226,10 +242,14 @@ export class TopicIntake {
   }
 }
 
-/** Marks a link as pruned. Returns false if it was pruned recently, in which case no further prune frame is needed. */
+/**
+ * Records that the neighbour on this link is asked to stop pushing a publisher's messages. Returns false if it was
+ * asked recently, in which case no further prune frame is needed.
+ */
 function prune(link: TopicLink, held: HeldLog, now: number): boolean {
   const branch = link.branchOf(held);
-  // Release 070bc21 has a tree for each log, so each needs its own prune.
+  // A peer of release 070bc21 keeps a broadcast tree for each log rather than for each publisher, so it must be sent a
+  // prune frame for each log.
   if (link.takesBatches && now - (branch.prunedAtMs ?? -Infinity) < ANSWER_TIMEOUT_MS) return false;
   branch.prunedAtMs = now;
   return true;
@@ -239,13 +259,19 @@ function idOf({ topic, origin, generation }: LogId): LogId {
   return { topic, origin, generation };
 }
 
-/** Records that a neighbour has the log up to `has`, which is at or below our head. */
+/**
+ * Records that a neighbour has a log's messages up to sequence number `has`, in the case where we have at least as
+ * many.
+ */
 function recordPositionNotAhead(link: TopicLink, held: HeldLog, has: number): void {
   const progress = link.logs.get(held);
   if (progress !== undefined) progress.has = Math.max(progress.has, has);
 }
 
-/** Records that a neighbour has the log up to `has`, which is beyond our head. */
+/**
+ * Records that a neighbour has a log's messages up to sequence number `has`, in the case where the neighbour is ahead
+ * of us.
+ */
 function recordPositionAhead(
   link: TopicLink,
   held: HeldLog,

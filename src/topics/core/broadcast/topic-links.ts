@@ -1,5 +1,5 @@
-// The topic state for one neighbour: which publishers' messages it wants pushed, and its position in each log in which
-// it differs from us.
+// The state that topics keep for each neighbour: which publishers' messages the neighbour wants pushed, and how far it
+// has got in each log where it is ahead of us or behind us.
 
 import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
 import {
@@ -16,7 +16,10 @@ export interface Branch {
    * whether the neighbour gets the messages sooner from another peer.
    */
   mode: "untried" | "eager" | "lazy";
-  /** When an unrequested message was first pushed or announced on this link. */
+  /**
+   * When we first pushed or announced one of this publisher's messages on this link without the neighbour having
+   * requested it.
+   */
   triedAtMs: number | undefined;
   /** When we asked the neighbour to stop pushing this publisher's messages. Undefined while we want them. */
   prunedAtMs: number | undefined;
@@ -28,13 +31,16 @@ export interface LogProgress {
   has: number;
   /** The lowest sequence number that the neighbour can supply. */
   base: number;
-  /** When the latest message below `base` was published, if the neighbour reported that. */
+  /**
+   * The publish time of the newest message that the neighbour has already dropped, which is the message just below
+   * `base`. Undefined if the neighbour did not report it.
+   */
   lostAtMs: number | undefined;
   /** The neighbour has requested the messages up to this sequence number. */
   askedTo: number;
   /**
-   * The first sequence number offered to a neighbour that had nothing of the log. Earlier messages are not retained,
-   * and the neighbour does not need them.
+   * The first sequence number that we offered to a neighbour that had none of the log's messages. Earlier messages are
+   * outside the log's retention, so the neighbour does not need them.
    */
   givenFrom: number;
   /** The number of our requests that the neighbour did not answer in time. */
@@ -46,20 +52,26 @@ export class TopicLink {
   readonly address: string;
   /** When the link was established. */
   readonly sinceMs: number;
-  /** Whether the neighbour supports batches. Release 070bc21 does not. */
+  /** Whether the neighbour supports messages that are packed into batches. A peer of release 070bc21 does not. */
   readonly takesBatches: boolean;
   readonly logs = new Map<HeldLog, LogProgress>();
   /** Logs with messages that the neighbour may lack. */
   readonly toPush = new Set<HeldLog>();
   readonly toAnnounce = new Set<HeldLog>();
-  /** The logs whose heads are still to be sent in the initial exchange. They are taken from the end of the array. */
+  /**
+   * When a link opens, we announce the highest sequence number of every log. These are the logs still to be announced,
+   * and they are taken from the end of the array.
+   */
   toList: HeldLog[] = [];
   readonly pushTokens: RateLimit;
   nextPushAtMs = 0;
   announceAtMs = Number.POSITIVE_INFINITY;
   /** When the neighbour last delivered messages that we had requested. */
   answeredAtMs = Number.NEGATIVE_INFINITY;
-  /** Whether the initial exchange, which sends the heads of all our logs, has been started on this link. */
+  /**
+   * Whether we have started to announce the highest sequence number of every log to this neighbour, as is done when a
+   * link opens.
+   */
   hasOurHeads = false;
   readonly #branches = new WeakMap<Publisher, Branch>();
   #hashes: RateLimit | undefined;
@@ -91,14 +103,14 @@ export class TopicLink {
     return progress;
   }
 
-  /** Drops the neighbour's position unless it is ahead of ours. */
+  /** Deletes the record of how far the neighbour has got in a log, unless the neighbour has messages that we lack. */
   settle(held: HeldLog): void {
     if ((this.logs.get(held)?.has ?? 0) <= held.log.head) this.logs.delete(held);
   }
 
   /**
-   * Rate-limits the neighbour's hash frames, because comparing a hash costs a pass over all logs. Returns false above
-   * the limit.
+   * Rate-limits the frames in which the neighbour sends the hash of its logs, because comparing a hash costs a pass
+   * over all our logs. Returns false if the neighbour has exceeded the limit.
    */
   takeHash(now: number): boolean {
     this.#hashes ??= new RateLimit(HASHES_PER_SECOND, now);

@@ -1,4 +1,5 @@
-// Topic messages go to the neighbours that support topics, and to members that consider us their neighbour.
+// Tests which links carry topic messages: the links to neighbours that support topics, and to members that consider
+// this peer their neighbour.
 
 import { expect, it } from "vitest";
 import { LoneMessagesCore, OTHER, runOf } from "../../../../test/support/lone-messages-core.js";
@@ -13,7 +14,7 @@ function linksUsed(lone: LoneMessagesCore): number[] {
   return [...new Set(used)];
 }
 
-it("a peer sends messages only to neighbours that support topics", () => {
+it("a peer sends topic messages only to neighbours that support topics", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, OTHER, 3);
   lone.link(2, "10.0.0.3:7946", 3);
@@ -23,7 +24,7 @@ it("a peer sends messages only to neighbours that support topics", () => {
   expect(linksUsed(older)).toEqual([]);
 });
 
-it("a peer temporarily uses the link of a member that considers it a neighbour", () => {
+it("a peer temporarily sends topic messages to a member that treats it as a neighbour, although the member is not among its own neighbours", () => {
   const lone = new LoneMessagesCore();
   lone.statuses.set("10.0.0.3:7946", "live");
   lone.link(2, "10.0.0.3:7946");
@@ -35,7 +36,7 @@ it("a peer temporarily uses the link of a member that considers it a neighbour",
   expect(linksUsed(lone)).toEqual([]);
 });
 
-it("a peer uses the newest link to a neighbour, and falls back to the older link when the newest closes", () => {
+it("a peer sends topic messages on the newest of two links to a neighbour, and falls back to the older link when the newest closes", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, OTHER, 3);
   lone.link(2, OTHER, 3);
@@ -45,13 +46,13 @@ it("a peer uses the newest link to a neighbour, and falls back to the older link
   expect(new Set(linksUsed(lone))).toEqual(new Set([1]));
 });
 
-it("a peer sends the hash of its logs on a new link", () => {
+it("a peer sends the hash of its topic logs when a new link opens", () => {
   const lone = new LoneMessagesCore();
   expect(linksUsed(lone)).toEqual([]);
   expect(lone.link()).toMatchObject([{ message: { type: "topics-hash" } }]);
 });
 
-it("a peer accepts only a few self-declared neighbours, and only if they are members", () => {
+it("a peer sends topic messages to at most 16 members that treat it as a neighbour without being its neighbours, and never to a non-member", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, "10.0.9.9:7946");
   lone.hear({ type: "topic-messages", runs: [runOf()] }, 1);
@@ -74,7 +75,7 @@ it("a peer whose neighbour does not support topics opens a link to a member that
   expect(lone.wait(100)).toContainEqual({ type: "use-link", address: OTHER, isAwaited: false });
 });
 
-it("a peer does not resynchronise with a neighbour when an unused link to it ends", () => {
+it("a peer does not resynchronise its topic logs with a neighbour when a second, unused link to that neighbour closes", () => {
   const lone = new LoneMessagesCore();
   lone.link(1);
   lone.link(2);

@@ -15,15 +15,21 @@ import type { TopicSpread } from "./topic-spread.js";
  */
 const MAX_GUESTS = 16;
 
-/** Decides which links carry a peer's topics, and reports changes to `TopicSpread`. */
+/**
+ * Decides which links carry a peer's topic messages, and notifies `TopicSpread` when a link starts or stops being used
+ * for them.
+ */
 export class TopicOverlay {
   readonly #context: ServiceContext;
   readonly #spread: TopicSpread;
   /** The links to peers that support topics, and when each became ready. */
   readonly #ready = new Map<number, ReadyLink & { readonly sinceMs: number }>();
-  /** The links in use, by address. */
+  /** For each member's address, the ID of the link that carries topic messages to that member. */
   readonly #used = new Map<string, number>();
-  /** Members that treat us as their neighbour although they are not ours, and the time until which we serve each. */
+  /**
+   * For each member that treats us as its neighbour although it is not ours, the time until which we send it topic
+   * messages.
+   */
   readonly #guests = new Map<string, number>();
   readonly #members: CapableMembers;
   #neighbours: ReadonlySet<string> | undefined;
@@ -72,14 +78,14 @@ export class TopicOverlay {
     if (used !== undefined) this.#spread.onFrame(used, frame, now);
   }
 
-  /** Starts using links. Called before this peer publishes. */
+  /** Starts using the links to neighbours for topic messages. Called before this peer publishes. */
   activate(now: number): void {
     if (this.#isActive) return;
     this.#isActive = true;
     this.update(now);
   }
 
-  /** Call when members may have changed. */
+  /** Selects again which links carry topic messages. Call it whenever the member list may have changed. */
   update(now: number): void {
     if (!this.#isActive) return;
     const present = this.neighbours(now);
@@ -88,7 +94,8 @@ export class TopicOverlay {
     const isUsed = (address: string): boolean => {
       return present.has(address) || (this.#guests.get(address) ?? 0) > now;
     };
-    // Use the newest link to each member: if one hangs, a second is opened beside it.
+    // Use the newest link to each member. A member can have two links, because a second link is opened when the first
+    // hangs.
     const usable = [...this.#ready.values()].filter(({ address }) => isUsed(address));
     const latest = new Map(usable.map((link) => [link.address, link]));
     for (const [address, linkId] of this.#used) {

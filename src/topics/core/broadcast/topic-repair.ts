@@ -18,8 +18,8 @@ import type { HeldLog } from "../state/log-table.js";
 import type { LogProgress, TopicLink } from "./topic-links.js";
 
 /**
- * The pause between passes over the incomplete logs is this many milliseconds per log, so that the passes use little
- * CPU time.
+ * The pause between two scans of the logs that have missing messages, in milliseconds for each such log. It grows with
+ * the number of logs so that the scans use little CPU time.
  */
 const PASS_PAUSE_MS_PER_LOG = 0.005;
 
@@ -30,13 +30,13 @@ export interface RepairContext extends Pick<TopicsContext, "membership"> {
   lose(held: HeldLog, end: number, lostAtMs: number | undefined, now: number): void;
 }
 
-/** A neighbour that claims to have more of a log than we have. */
+/** A neighbour that reports having messages of a log that we lack, and its position in that log. */
 interface Claim {
   readonly link: TopicLink;
   readonly progress: LogProgress;
 }
 
-/** The repair of one log. */
+/** The state of the attempt to fetch one log's missing messages from neighbours. */
 interface Repair {
   /** When we noticed that messages are missing. */
   sinceMs: number;
@@ -44,8 +44,9 @@ interface Repair {
   /** No message is declared lost before this time. */
   keptUntilMs: number;
   /**
-   * The pending request: the neighbour that was asked, when it was asked or last made progress, and the last sequence
-   * number that it sent as a duplicate.
+   * The pending request for the missing messages. `link` leads to the neighbour that was asked. `atMs` is when the
+   * request was sent or last made progress. `repeated` is the last sequence number that the neighbour sent although we
+   * already had it.
    */
   asked: { readonly link: TopicLink; atMs: number; repeated: number } | undefined;
 }
@@ -58,8 +59,8 @@ export class TopicRepair {
   #dueAtMs = Number.POSITIVE_INFINITY;
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
   /**
-   * Set when our own timer fires late. Until this time this peer counts as busy and uses a longer timeout, because
-   * answers may be waiting unread.
+   * Until this time, requests for missing messages use a longer timeout. It is set when our own timer fires late,
+   * because this process is then busy and answers may be waiting unread.
    */
   #busyUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -75,8 +76,8 @@ export class TopicRepair {
   }
 
   /**
-   * When the pending request for the log was sent on this link, or last made progress. Undefined if there is no such
-   * request.
+   * Returns when our pending request for the log's missing messages was sent on this link, or last made progress.
+   * Returns undefined if no such request is pending on the link.
    */
   askedAtMs(held: HeldLog, link: TopicLink): number | undefined {
     const asked = this.#repairs.get(held)?.asked;
@@ -102,8 +103,8 @@ export class TopicRepair {
   }
 
   /**
-   * Handles an answer from the neighbour that we asked. It either supplied the next messages (`hasGiven`), or may have
-   * dropped them already.
+   * Handles the answer of the neighbour that we asked for missing messages. `hasGiven` is true if the neighbour
+   * supplied the next messages. If it has already dropped them, the request is abandoned.
    */
   onAnswer(held: HeldLog, progress: LogProgress, hasGiven: boolean, now: number): void {
     const repair = this.#repairs.get(held);
@@ -116,8 +117,9 @@ export class TopicRepair {
   }
 
   /**
-   * Called when the publisher sends duplicates. If they advance, it is working through a repeated request and will
-   * reach the missing messages, so the timeout restarts.
+   * Called when the publisher sends messages that we already have. If their sequence numbers are rising, the publisher
+   * is still answering a request that we sent twice, and will reach the missing messages. So the request's timeout
+   * restarts.
    */
   onRepeated(held: HeldLog, link: TopicLink, last: number, now: number): void {
     const asked = this.#repairs.get(held)?.asked;
@@ -126,7 +128,7 @@ export class TopicRepair {
     asked.repeated = last;
   }
 
-  /** Ends the repair if the log is complete. */
+  /** Stops requesting messages for the log if none are missing any more. */
   onProgress(held: HeldLog): void {
     if (!this.#repairs.has(held)) return;
     if (held.log.firstEarly === undefined && this.#claims(held).length === 0) this.forget(held);
@@ -145,8 +147,8 @@ export class TopicRepair {
   onLinkClosed(link: TopicLink, now: number): void {
     this.#wanted.delete(link);
     for (const [held, repair] of this.#repairs) {
-      // The neighbour's claim to have the messages is lost with the link. Allow time for it to be repeated on a new
-      // link.
+      // Closing the link discards our record that this neighbour has the missing messages. Before declaring them lost,
+      // allow time for the neighbour to announce them again on a new link.
       if (link.logs.has(held)) {
         repair.keptUntilMs = now + RELINK_MS;
         if (link.address === held.id.origin) held.publisher.unlinkedAtMs = now;
@@ -186,9 +188,9 @@ export class TopicRepair {
   #repair(held: HeldLog, repair: Repair, now: number): void {
     const { log, publisher } = held;
     const { asked } = repair;
-    // Allow more time while a neighbour is answering our requests or delivering a burst, because a second sender would
-    // double the load. But if the parent itself claims messages that we lack, there is a hole that its burst will not
-    // fill.
+    // Wait longer before asking another neighbour while a neighbour is answering our requests or delivering a burst,
+    // because a second sender would double the traffic. A burst is no reason to wait if its sender (our parent in the
+    // broadcast tree) has announced messages that we lack. The burst will not fill that hole.
     const isHole = this.#claims(held).some(({ link }) => link.id === publisher.parent);
     const heardAtMs = Math.max(
       asked === undefined
@@ -229,8 +231,8 @@ export class TopicRepair {
   }
 
   /**
-   * Whether to wait for a live publisher to reconnect. It keeps the messages that we have not confirmed, and offers
-   * them again on its next link.
+   * Whether to wait for a live publisher to reconnect before declaring its messages lost. The publisher keeps the
+   * messages that we have not confirmed, and offers them again on its next link.
    */
   #awaitsPublisher({ id, publisher }: HeldLog, claims: readonly Claim[], now: number): boolean {
     const { statusOf, generationOf } = this.#context.membership;
@@ -240,8 +242,8 @@ export class TopicRepair {
   }
 
   /**
-   * Declares messages lost because no neighbour has the next one. The log continues at the first message that is still
-   * available.
+   * Declares a log's missing messages lost, because no neighbour has the next message that we need. The log continues
+   * at the first message that is still available.
    */
   #lose(held: HeldLog, claims: readonly Claim[], now: number): void {
     let end = held.log.firstEarly ?? Number.POSITIVE_INFINITY;
@@ -277,8 +279,8 @@ export class TopicRepair {
 }
 
 /**
- * Chooses the neighbour to ask: among those that have the next message, the one with the fewest unanswered requests.
- * The parent wins a tie.
+ * Chooses the neighbour to ask for missing messages. Among the neighbours that have the next message, it picks the one
+ * with the fewest unanswered requests. Our parent in the publisher's broadcast tree wins a tie.
  */
 function bestSourceOf(claims: readonly Claim[], { log, publisher }: HeldLog): Claim | undefined {
   let giver: Claim | undefined;

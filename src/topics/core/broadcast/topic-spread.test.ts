@@ -1,4 +1,4 @@
-// Which links carry the messages of a log, and which carry only announcements.
+// Tests which links carry the messages of a topic log, and which carry only announcements of them.
 
 import { expect, test } from "vitest";
 import { LoneMessagesCore, OTHER, runOf } from "../../../../test/support/lone-messages-core.js";
@@ -15,7 +15,7 @@ import { DEFAULT_RETENTION } from "../state/topic-log.js";
 
 const LARGE = { encoding: "bytes", payload: new Uint8Array(SMALL_BYTES + 1) } as const;
 
-/** Creates a core with two neighbours, on links 1 and 2. */
+/** Creates the messaging state machine of a single peer with two scripted neighbours, on links 1 and 2. */
 function linked(): LoneMessagesCore {
   const lone = new LoneMessagesCore();
   lone.statuses.set(BOB, "live");
@@ -31,7 +31,7 @@ function linksWith(type: TopicFrame["type"], effects): number[] {
   );
 }
 
-test("a peer requests an active log from another neighbour when the link that delivered it closes", () => {
+test("a peer asks another neighbour for a publisher's messages when the link that recently delivered them closes", () => {
   const lone = linked();
   lone.hear({
     type: "topic-messages",
@@ -40,7 +40,7 @@ test("a peer requests an active log from another neighbour when the link that de
   expect(linksWith("topic-request", lone.tell("onLinkOver", 1))).toEqual([2]);
 });
 
-test("a publisher pushes even a large message to all its neighbours at once", () => {
+test("a publisher immediately pushes a large message to both of its neighbours instead of only announcing it", () => {
   const lone = linked();
   lone.publish("t", LARGE, DEFAULT_RETENTION);
   expect(linksWith("topic-messages", lone.core.effects(lone.now))).toEqual([1, 2]);
@@ -48,7 +48,10 @@ test("a publisher pushes even a large message to all its neighbours at once", ()
 
 const SMALL = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
 
-/** Adds `count` messages, `pauseMs` apart. Returns the number of message frames sent on link 2 for each. */
+/**
+ * Publishes or relays `count` messages through `addMessage`, `pauseMs` apart. Returns, for each message, how many
+ * message frames the peer sent on link 2.
+ */
 function framesAfterEach(count, pauseMs, addMessage): number[] {
   const lone = linked();
   return Array.from({ length: count }, (_, index) => {
@@ -68,15 +71,18 @@ function relaySmall(lone, first) {
 
 test.each([
   ["a publisher", 1, publishSmall],
-  ["a relay", 3, relaySmall],
-])("%s sends each message immediately when messages are %i ms apart", (_, pauseMs, addMessage) => {
-  expect(framesAfterEach(400, pauseMs, addMessage)).toEqual(Array(400).fill(1));
-});
+  ["a relaying peer", 3, relaySmall],
+])(
+  "%s sends each topic message immediately when the messages are %i ms apart",
+  (_, pauseMs, addMessage) => {
+    expect(framesAfterEach(400, pauseMs, addMessage)).toEqual(Array(400).fill(1));
+  },
+);
 
 test.each([
   ["a publisher", 0.1, publishSmall],
-  ["a relay", 0.6, relaySmall],
-])("%s batches messages when they are %d ms apart", (_, pauseMs, addMessage) => {
+  ["a relaying peer", 0.6, relaySmall],
+])("%s batches topic messages when they are %d ms apart", (_, pauseMs, addMessage) => {
   const steady = framesAfterEach(600, pauseMs, addMessage).slice(-300);
   expect(steady.filter(Boolean).length).toBeGreaterThan(0);
   expect(steady.filter(Boolean).length).toBeLessThan(steady.length / 4);
@@ -90,7 +96,7 @@ test("a message that arrives through a relay is not sent back to its publisher",
   ]);
 });
 
-test("a peer takes a log's age from an announced head only if the sender has dropped the log's first message", () => {
+test("a peer adopts the age that a neighbour announces for a topic log only if that neighbour has dropped the log's first message", () => {
   const births = [1, 2].map((base) => {
     const lone = linked();
     lone.hear({
@@ -104,7 +110,7 @@ test("a peer takes a log's age from an announced head only if the sender has dro
   expect(births).toEqual([undefined, linked().now - 400]);
 });
 
-test("a peer prunes a link that delivers a duplicate, unless that link is the one that delivered the original", () => {
+test("a peer asks a neighbour that delivers a duplicate topic message to stop pushing, unless that neighbour also delivered the first copy", () => {
   const lone = linked();
   const frame = { type: "topic-messages", runs: [runOf()] } as const;
   lone.hear(frame, 1);
@@ -112,7 +118,7 @@ test("a peer prunes a link that delivers a duplicate, unless that link is the on
   expect(linksWith("topic-prune", lone.hear(frame, 2))).toEqual([2]);
 });
 
-test("a peer prunes a relay that delivers ahead of a burst that the publisher is sending directly", () => {
+test("while a publisher sends a burst directly to a peer, the peer asks a relay to stop pushing even if the relay delivers later messages first", () => {
   const lone = linked();
   const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
   const burst = (first: number) =>
@@ -121,7 +127,7 @@ test("a peer prunes a relay that delivers ahead of a burst that the publisher is
   expect(linksWith("topic-prune", lone.hear(burst(6), 2))).toEqual([2]);
 });
 
-test("a relay only announces a large message, and sends it when the neighbour requests it", () => {
+test("a relaying peer only announces a large topic message to its neighbour, and sends the message when the neighbour requests it", () => {
   const lone = linked();
   const effects = lone.hear({
     type: "topic-messages",
@@ -139,7 +145,7 @@ function headAt(head: number): TopicFrame {
   return { type: "topic-heads", heads: [{ ...runOf(), head }], isUrgent: true, isAsking: false };
 }
 
-test("a peer does not request messages from a second neighbour until the neighbour that is sending a burst falls silent", () => {
+test("a peer that is receiving a burst of topic messages from one neighbour requests missing messages from a second neighbour only after the first falls silent", () => {
   const lone = linked();
   const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
   lone.hear({ type: "topic-messages", runs: [runOf({ messages })] }, 1);
@@ -149,17 +155,24 @@ test("a peer does not request messages from a second neighbour until the neighbo
 });
 
 test.each([
-  ["at once if its timer is on time", 0, [2]],
-  ["later if its timer is late, since the answer may wait unread", LATE_TIMER_MS + 1, []],
-])("a peer whose request is not answered asks another neighbour %s", (_, lateMs, asked) => {
-  const lone = linked();
-  expect(linksWith("topic-request", lone.hear(headAt(3), 1))).toEqual([1]);
-  lone.hear(headAt(3), 2);
-  expect(linksWith("topic-request", lone.wait(ANSWER_TIMEOUT_MS + lateMs))).toEqual(asked);
-  expect(linksWith("topic-request", lone.wait(BUSY_ANSWER_TIMEOUT_MS))).toHaveLength(1);
-});
+  ["at the timeout, if its own timer fires on time", 0, [2]],
+  [
+    "after a longer timeout if its own timer fires late, because the answer may be waiting unread",
+    LATE_TIMER_MS + 1,
+    [],
+  ],
+])(
+  "a peer whose request for missing topic messages is not answered asks another neighbour %s",
+  (_, lateMs, asked) => {
+    const lone = linked();
+    expect(linksWith("topic-request", lone.hear(headAt(3), 1))).toEqual([1]);
+    lone.hear(headAt(3), 2);
+    expect(linksWith("topic-request", lone.wait(ANSWER_TIMEOUT_MS + lateMs))).toEqual(asked);
+    expect(linksWith("topic-request", lone.wait(BUSY_ANSWER_TIMEOUT_MS))).toHaveLength(1);
+  },
+);
 
-test("a log copies a small batch, so that it does not keep the whole received frame in memory", () => {
+test("a topic log copies the bytes of a small received batch, so that it does not keep the whole received frame in memory", () => {
   const lone = linked();
   const run = runOf();
   const batches = run.batches.map(({ entries, ageMs }) => {

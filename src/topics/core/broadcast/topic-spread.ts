@@ -23,11 +23,14 @@ import { type IntakeContext, TopicIntake } from "./topic-intake.js";
 import { type LogProgress, TopicLink } from "./topic-links.js";
 
 export interface SpreadContext extends IntakeContext {
-  /** Our own logs that contain unconfirmed messages published before this peer had joined. */
+  /** Our own logs that still have unconfirmed messages which this peer published before it joined the cluster. */
   readonly unjoinedLogs: ReadonlySet<HeldLog>;
 }
 
-/** Pushes and announces the logs of a `LogTable` to the neighbours, and answers their requests. */
+/**
+ * Sends the messages of the logs in a `LogTable` to the neighbours, or only announces them. Also answers the
+ * neighbours' requests for missing messages.
+ */
 export class TopicSpread {
   readonly #context: SpreadContext;
   readonly #links = new Map<number, TopicLink>();
@@ -66,8 +69,8 @@ export class TopicSpread {
     const { send, table, unjoinedLogs } = this.#context;
     const link = new TopicLink(linkId, address, sinceMs, knowsBatches(capabilities));
     this.#links.set(linkId, link);
-    // Send the hash even if our table is empty, because we ignored whatever the neighbour sent before we started using
-    // this link.
+    // Send the hash of our logs even if we have none. We ignored whatever the neighbour sent before we started using
+    // this link, and a differing hash makes it announce its logs again.
     send(linkId, { type: "topics-hash", hash: table.hash });
     for (const held of unjoinedLogs) {
       const first = held.log.pinnedFrom ?? held.log.first;
@@ -84,13 +87,13 @@ export class TopicSpread {
     this.flush(now);
   }
 
-  /** Resumes pushing when a full link has drained. */
+  /** Resumes pushing messages on a link after its send buffer has drained. */
   onRoom(linkId: number, now: number): void {
     const link = this.#links.get(linkId);
     if (link !== undefined && link.toPush.size > 0) this.#push(link, now);
   }
 
-  /** Called when the table has dropped a log. */
+  /** Discards the repair state and the per-link state of a log that the log table has dropped. */
   forget(held: HeldLog): void {
     this.#intake.repair.forget(held);
     for (const link of this.#links.values()) link.forget(held);
@@ -126,7 +129,7 @@ export class TopicSpread {
     this.flush(now);
   }
 
-  /** Queues the messages after `before` for all neighbours that may lack them. */
+  /** Queues the log's messages with a sequence number above `before` for all neighbours that may lack them. */
   spread(held: HeldLog, before: number, now: number): void {
     const { log, isOwn } = held;
     if (this.#isSpare(held, before, now)) held.spareHead = log.head;
@@ -134,12 +137,16 @@ export class TopicSpread {
       const { has } = link.progressOf(held, before);
       if (has >= log.head) link.settle(held);
       else link.toPush.add(held);
-      // Push a large amount of our own data immediately, since it gains nothing from batching.
+      // If we are the publisher and more than `SMALL_BYTES` are waiting, push them immediately. That much data gains
+      // nothing from further batching.
       if (isOwn && log.bytesAfter(has, SMALL_BYTES) > SMALL_BYTES) link.nextPushAtMs = now;
     }
   }
 
-  /** Whether the logs have been sent, up to the given heads, to the neighbours that do not support confirmations. */
+  /**
+   * Whether each log in `heads` has been sent, up to its given sequence number, to all neighbours that are too old to
+   * confirm delivery.
+   */
   hasSent(heads: ReadonlyMap<HeldLog, number>): boolean {
     for (const link of this.#links.values()) {
       if (link.takesBatches) continue;
@@ -150,7 +157,9 @@ export class TopicSpread {
     return true;
   }
 
-  /** Sends the requests, pushes and announcements that are due. */
+  /**
+   * Sends everything that is due: requests for missing messages, queued messages, and announcements of new messages.
+   */
   flush(now: number): void {
     this.#intake.repair.flush();
     for (const link of this.#links.values()) {
@@ -160,16 +169,16 @@ export class TopicSpread {
   }
 
   /**
-   * Whether to send the new messages to all neighbours as spare copies. While messages are few and small, this
-   * redundancy masks packet loss.
+   * Whether to push the new messages redundantly to all neighbours, instead of only along the broadcast tree. While
+   * messages are few and small, this redundancy masks packet loss.
    */
   #isSpare({ log }: HeldLog, before: number, now: number): boolean {
     const bytes = log.bytesAfter(before, SMALL_BYTES);
     if (bytes > SMALL_BYTES || log.first > log.head) return false;
     const copies = this.#links.size;
     const left = this.#spareCopies.left(now);
-    // Consume the remaining budget even if it is insufficient. Under steady load it then never accumulates, so all
-    // messages follow the tree.
+    // Consume the remaining budget for redundant copies even if it is too small for this message. Under steady load the
+    // budget then never accumulates, so all messages follow the broadcast tree.
     this.#spareCopies.use(Math.min(copies, left), now);
     if (left < copies || this.#spareBytes.left(now) < copies * bytes) return false;
     this.#spareBytes.use(copies * bytes, now);
@@ -184,8 +193,8 @@ export class TopicSpread {
     let tokens = 0;
     for (const held of link.toPush) {
       if (budget <= 0) break;
-      // Finish one log before starting the next, so that a publisher's next generation does not overtake the rest of
-      // this generation.
+      // Send all queued messages of one log before starting the next log. Otherwise the messages of a restarted
+      // publisher could overtake the remaining messages of its previous generation.
       while (budget > 0) {
         const run = this.#nextRun(link, held, room, now);
         if (run === undefined) {
@@ -204,31 +213,36 @@ export class TopicSpread {
       this.#moveToBack(link, held);
     }
     if (runs.length > 0) send(link.id, { type: "topic-messages", runs });
-    // Take tokens only if they are available. Requested and large pushes do not wait for a token, and must not leave a
-    // debt that delays later messages.
+    // Take rate-limit tokens only if they are available. Pushes of requested or large messages do not wait for a token,
+    // and must not leave a debt that delays later messages.
     link.pushTokens.take(now, tokens);
     const isFull = link.toPush.size > 0;
     link.nextPushAtMs = isFull ? now + FULL_LINK_RETRY_MS : link.pushTokens.nextAtMs(now);
   }
 
-  /** Moves an unfinished log to the back of the push queue, so that one busy topic does not starve the others. */
+  /**
+   * Moves a log that still has unsent messages to the back of the link's push queue, so that one busy topic does not
+   * starve other topics.
+   */
   #moveToBack(link: TopicLink, held: HeldLog): void {
     const isLatest = held.publisher.logs.get(held.id.topic) === held;
     if (isLatest && link.toPush.delete(held)) link.toPush.add(held);
   }
 
   /**
-   * Returns the log's next run to push on the link. Returns undefined if nothing is left, or if the messages are
-   * announced instead.
+   * Returns the next range of the log's messages to push on the link. Returns undefined if the neighbour has all
+   * messages, or if the messages are only announced to it.
    */
   #nextRun(link: TopicLink, held: HeldLog, room: number, now: number): TopicRun | undefined {
     const { log, spareHead, isOwn } = held;
     const progress = link.logs.get(held);
     if (progress === undefined || progress.has >= log.head) return void link.settle(held);
     const isAsked = progress.has < progress.askedTo;
-    // The publisher has its own messages, even if another relay has brought them here first.
+    // Never send a redundant copy back to the publisher. It has its own messages, even if they reached us through a
+    // relay.
     const isSpare = !isAsked && spareHead >= log.head && link.address !== held.id.origin;
-    // A publisher always pushes to all its neighbours, because no path to them is shorter and it may be about to leave.
+    // A publisher always pushes its own messages to all its neighbours. No path to them is shorter, and the publisher
+    // may be about to leave.
     if (!isAsked && !isSpare && !isOwn && !isPushed(link, progress, held, now)) {
       return void this.#heads.later(link, held, now);
     }
@@ -265,8 +279,8 @@ export class TopicSpread {
 }
 
 /**
- * Whether unrequested messages are pushed on this link, rather than only announced. Also decides the mode of an untried
- * link.
+ * Whether messages that the neighbour has not requested are pushed on this link, rather than only announced. If the
+ * link's mode is still `untried` and its trial period is over, this also sets the mode to `eager` or `lazy`.
  */
 function isPushed(link: TopicLink, { has }: LogProgress, held: HeldLog, now: number): boolean {
   const branch = link.branchOf(held);
@@ -276,8 +290,8 @@ function isPushed(link: TopicLink, { has }: LogProgress, held: HeldLog, now: num
   branch.triedAtMs ??= now;
   const isLarge = held.log.bytesAfter(has, SMALL_BYTES) > SMALL_BYTES;
   if (triedAtMs === undefined || now - triedAtMs < SETTLED_MS) return !isLarge;
-  // The trial period is over, and the neighbour has neither pruned our pushes nor requested what we announced. Keep
-  // doing the same.
+  // The link's trial period is over. The neighbour has neither asked us to stop pushing nor requested the messages that
+  // we announced. So make the current choice permanent: announce if the messages are large, and push otherwise.
   branch.mode = isLarge ? "lazy" : "eager";
   return !isLarge;
 }

@@ -23,14 +23,17 @@ interface Group {
 
 type OnGroup = (batches: readonly LogBatch[], now: number) => void;
 
-/** The share of a subscriber's queue that one group may fill. */
+/** The fraction of a subscriber's queue that one group of batches, which is delivered all at once, may fill. */
 const QUEUE_SHARE = 3 / 4;
 
-/** Buffers the groups that have partly arrived, and passes each to `onGroup` when it ends. */
+/**
+ * Buffers batches of different topics that must be delivered together to preserve their publisher's order. Passes each
+ * such group to `onGroup` when its last batch has arrived.
+ */
 export class ArrivingGroups {
   readonly #limits: Limits;
   readonly #onGroup: OnGroup;
-  /** The incomplete group of each link, by link ID. */
+  /** For each link ID, the group of batches that has only partly arrived on that link. */
   readonly #groups = new Map<number, Group>();
   #byteLength = 0;
 
@@ -44,8 +47,8 @@ export class ArrivingGroups {
   }
 
   /**
-   * Whether the link's incomplete group contains a batch of the topic. Later batches of that topic must not overtake
-   * it.
+   * Whether a batch of this topic is buffered in the link's incomplete group of batches. If so, later batches of the
+   * topic must not overtake it.
    */
   holds(linkId: number, topic: string): boolean {
     return this.#groups.get(linkId)?.topics.has(topic) === true;
@@ -74,8 +77,9 @@ export class ArrivingGroups {
   }
 
   /**
-   * Delivers the group early if another frame of this size might overflow a subscriber's queue, or if too many bytes
-   * are buffered. That sacrifices the order across topics, but loses no messages.
+   * Delivers the link's buffered group of batches before it is complete, in two cases: another frame of this size might
+   * overflow a subscriber's queue, or too many bytes are buffered. That sacrifices the order across topics, but loses
+   * no messages.
    */
   endIfFull(linkId: number, frame: readonly DirectRun[], now: number): void {
     const { maxRetainedBytes, maxQueuedMessages } = this.#limits;
@@ -90,7 +94,10 @@ export class ArrivingGroups {
     if (fill > QUEUE_SHARE || this.#byteLength > maxRetainedBytes) this.end(linkId, now);
   }
 
-  /** Discards the link's incomplete group. The publisher resends the whole group on its next link. */
+  /**
+   * Discards the batches that are buffered for the link because their group is incomplete. The publisher resends the
+   * whole group on its next link.
+   */
   drop(linkId: number): void {
     this.#byteLength -= this.#groups.get(linkId)?.byteLength ?? 0;
     this.#groups.delete(linkId);

@@ -3,7 +3,8 @@
 import { MAX_CLOCK_LEAD_MS } from "./topic-timing.js";
 
 /**
- * The clock's resolution within one millisecond. If the steps run out, the clock advances into the next millisecond.
+ * The number of logical clock values within one millisecond. If they are used up, the clock advances into the next
+ * millisecond.
  */
 const STEPS_PER_MS = 4_096;
 

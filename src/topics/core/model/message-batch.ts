@@ -15,7 +15,10 @@ export interface MessageContent {
 export interface Entries {
   readonly bytes: Uint8Array;
   readonly count: number;
-  /** The base hybrid-clock time. Each entry stores its own time as an offset from it. */
+  /**
+   * The hybrid logical clock time on which the batch is based. Each message stores its own timestamp as an offset from
+   * this time.
+   */
   readonly clock: number;
   readonly latestClock: number;
   readonly payloadBytes: number;
@@ -37,17 +40,17 @@ export interface Batch extends Entries {
 /** A batch is full when it reaches `FULL_BYTES` bytes or `FULL_COUNT` messages. */
 const FULL_BYTES = 60_000;
 const FULL_COUNT = 1_024;
-/** The approximate memory overhead of a batch, excluding its encoded bytes. */
+/** The approximate memory overhead of a batch of messages, in addition to its encoded bytes. */
 const BATCH_OVERHEAD_BYTES = 320;
 const MIN_BUFFER_SHARE = 0.98;
-/** An upper bound on the size of an entry's header, which has up to three varints. */
+/** An upper bound on the bytes that precede each message in a batch. This prefix consists of up to three varints. */
 const MAX_ENTRY_HEAD_BYTES = 16;
 const MAX_CLOCK_OFFSET = 2 ** 28 - 1;
 const HAS_HEADERS = 4;
 const ENCODINGS: readonly Encoding[] = ["none", "bytes", "json", "bytes"];
 const NOTHING = new Uint8Array(0);
 
-/** The approximate memory of a batch. */
+/** Returns the approximate number of bytes of memory that a batch occupies. */
 export function heldBytesOf({ bytes }: Pick<Entries, "bytes">): number {
   return BATCH_OVERHEAD_BYTES + bytes.length;
 }
@@ -96,7 +99,10 @@ export function compacted(batch: Batch): Batch {
   return batchOf(entries, batch.first, batch.publishedAtMs, batch.arrivedAtMs);
 }
 
-/** Validates entries from the network. Throws if they are malformed. */
+/**
+ * Validates the encoded messages of a batch that arrived from the network, and computes their totals. Throws if they
+ * are malformed.
+ */
 export function checkedEntries(bytes: Uint8Array, clock: number, isStripped: boolean): Entries {
   const reader = new BatchReader({ bytes, clock, first: 1 });
   let latestClock = clock;

@@ -9,25 +9,29 @@ export interface LogId {
   /** The address of the publisher. */
   readonly origin: string;
   /**
-   * Increases when the publisher restarts, or reopens a log that it had released. It is roughly the publisher's start
-   * time, in milliseconds since 2024.
+   * Distinguishes successive logs of the same publisher and topic. It increases when the publisher restarts, or
+   * publishes again to a topic whose log it had forgotten. It is roughly the publisher's start time, in milliseconds
+   * since 2024.
    */
   readonly generation: number;
-  /** Set for a log without retention. It is separate from a retained log of the same topic. */
+  /**
+   * Set for a log without retention, whose messages the publisher sends directly to subscribers. Such a log is separate
+   * from a retained log of the same topic.
+   */
   readonly isDirect?: true;
 }
 
 /** How much of a log peers keep for later subscribers. */
 export interface Retention {
-  /** The maximum number of messages. */
+  /** The maximum number of messages that peers retain of one log. */
   readonly messages: number;
   /** The maximum total size of the messages' values, in bytes. */
   readonly bytes: number;
-  /** The maximum age of a message, in milliseconds. */
+  /** How long peers retain a message after it was published, in milliseconds. */
   readonly forMs: number;
 }
 
-/** A batch as it is sent in a frame. */
+/** A batch of topic messages as it is sent in a frame: the encoded messages and their age. */
 export interface SentBatch {
   readonly entries: Entries;
   /**
@@ -37,7 +41,7 @@ export interface SentBatch {
   readonly ageMs: number;
 }
 
-/** What the sender of a frame knows about the part of a log that it no longer holds. */
+/** Describes the oldest messages of a log, which the frame's sender has already dropped. */
 export interface LogBase {
   /** The lowest sequence number that the sender can still supply. */
   readonly base: number;
@@ -47,15 +51,21 @@ export interface LogBase {
   readonly bornAgeMs: number;
 }
 
-/** Consecutive messages of one retained log. */
+/** A range of consecutive messages from one retained log, as it is sent in a frame. */
 export interface TopicRun extends LogId, LogBase {
   readonly retention: Retention;
   /** The sequence number of the first message. */
   readonly first: number;
   readonly batches: readonly SentBatch[];
-  /** A redundant copy: a receiver that already has the messages does not prune the link. */
+  /**
+   * Whether these messages are a redundant copy, sent outside the broadcast tree. If so, a receiver that already has
+   * them does not ask the sender to stop pushing.
+   */
   readonly isSpare: boolean;
-  /** False for the format of release 070bc21, which encodes each message separately and has no headers. */
+  /**
+   * Whether the messages are packed into batches on the wire. False for the format of release 070bc21, which encodes
+   * each message separately and has no headers.
+   */
   readonly isPacked: boolean;
 }
 
@@ -64,26 +74,29 @@ interface TopicMessages {
   readonly runs: readonly TopicRun[];
 }
 
-/** The sender's position in a log. */
+/** Announces how many messages of one log the sender has. */
 export interface TopicHead extends LogId, LogBase {
-  /** The latest sequence number up to which nothing is missing. */
+  /** The highest sequence number up to which the sender is missing no message. */
   readonly head: number;
 }
 
-/** The sender's positions in some logs. */
+/** A frame that announces, for each of several logs, the highest sequence number that the sender has. */
 interface TopicHeads {
   readonly type: "topic-heads";
   readonly heads: readonly TopicHead[];
   /**
-   * True if the sender will not push the messages unless the receiver requests them. Otherwise they are probably
-   * already in flight.
+   * True if the sender will not push the announced messages unless the receiver requests them. If false, the messages
+   * are probably already on their way to the receiver.
    */
   readonly isUrgent: boolean;
-  /** Whether the sender wants the receiver's positions in all logs. */
+  /** Whether the sender asks the receiver to announce its own highest sequence number for every log in return. */
   readonly isAsking: boolean;
 }
 
-/** A hash of the sender's positions in all logs, sent when a link begins. */
+/**
+ * A frame with a hash over the highest sequence numbers of all the sender's logs. It is sent when a link opens, so that
+ * the two peers can detect whether their logs differ.
+ */
 interface TopicsHash {
   readonly type: "topics-hash";
   readonly hash: number;
@@ -92,7 +105,10 @@ interface TopicsHash {
 /** Requests each log's messages from a sequence number on, including messages published later. */
 export interface TopicRequest {
   readonly type: "topic-request";
-  /** `from` 0 means all retained messages. */
+  /**
+   * The requested logs, each with the first sequence number that is wanted. A `from` of 0 requests all retained
+   * messages.
+   */
   readonly wanted: readonly (LogId & { readonly from: number })[];
 }
 
@@ -106,8 +122,8 @@ interface TopicPrune {
 }
 
 /**
- * Consecutive messages without retention, sent directly by their publisher. A run without a batch only reports a
- * position.
+ * A range of consecutive messages without retention, which their publisher sends directly to a subscriber. If `batch`
+ * is undefined, it carries no messages and only reports the log's next sequence number.
  */
 export interface DirectRun {
   readonly topic: string;
@@ -120,19 +136,22 @@ export interface DirectRun {
   readonly missed: number;
   readonly lostAgeMs: number;
   readonly batch: SentBatch | undefined;
-  /** Whether the next batch on the link belongs to the same group. */
+  /**
+   * Whether the next batch on the link must be delivered together with this batch, because the messages of the two were
+   * published interleaved.
+   */
   readonly isContinued?: boolean | undefined;
   /**
-   * Only in a run without a batch: `bornAgeMs` is the age of the log's first message, and `origin` is the log's
-   * publisher if that may not be the sender.
+   * These two fields are set only if `batch` is undefined. `bornAgeMs` is the age of the log's first message. `origin`
+   * is the address of the log's publisher, in case the sender reports on another peer's log.
    */
   readonly bornAgeMs?: number | undefined;
   readonly origin?: string | undefined;
 }
 
 /**
- * Carries messages without retention. `queries` lists topics for which the sender wants the position of the receiver's
- * own log.
+ * A frame that carries messages without retention. For each topic in `queries`, the sender also asks how far the
+ * receiver has got in its own publishing on that topic.
  */
 interface TopicDirect {
   readonly type: "topic-direct";
@@ -143,12 +162,15 @@ interface TopicDirect {
 }
 
 /**
- * Asks the receiver to confirm once it has received all earlier frames on this link, and its logs have reached these
- * heads.
+ * A publisher's request for a delivery confirmation. The receiver confirms once it has received all earlier frames on
+ * this link, and has each log up to the sequence number given in `heads`.
  */
 export interface TopicCheck {
   readonly type: "topic-check";
-  /** The ID to confirm. If a check is split over several frames, it is 0 in all but the last. */
+  /**
+   * The ID that the receiver returns in its confirmation. If a long delivery check is split over several frames, the ID
+   * is 0 in all but the last frame.
+   */
   readonly id: number;
   readonly heads: readonly TopicHead[];
 }
@@ -158,7 +180,7 @@ interface TopicConfirm {
   readonly id: number;
 }
 
-/** A frame between overlay neighbours, about retained logs. */
+/** A frame that overlay neighbours exchange to broadcast and repair the logs of topics with retention. */
 export type SpreadFrame = TopicMessages | TopicHeads | TopicsHash | TopicRequest | TopicPrune;
 
 /** Any frame of the topics protocol. */

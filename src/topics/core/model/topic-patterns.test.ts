@@ -10,7 +10,7 @@ test.each([
   ["a.*", [">", "a.*", "a.>"]],
   ["b.c", [">"]],
 ])(
-  "the topic %s matches the patterns %j, and nothing after those patterns are deleted",
+  "the topic %s matches exactly the patterns %j in a selector index, and matches nothing after those patterns are deleted",
   (topic, expected) => {
     const index = new SelectorIndex<string>();
     for (const pattern of PATTERNS) index.add(selectorOf(pattern), pattern);
@@ -21,7 +21,7 @@ test.each([
 );
 
 test.each(["a..b", ".a", "a.", "a.>.b", "a*", "a.b>"])(
-  "rejects the malformed pattern %s",
+  "the topic pattern %s is reported as malformed",
   (pattern) => {
     expect(patternFault(pattern)).toBeTypeOf("string");
   },

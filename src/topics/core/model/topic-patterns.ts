@@ -1,7 +1,7 @@
 // Matches topic names against subscriptions. As in NATS, dots separate the tokens of a name, `*` in a pattern
 // stands for one token, and a final `>` for one or more.
 
-/** What a subscription selects. */
+/** The topic name, or the pattern of topic names, that a subscription listens to. */
 export interface Selector {
   readonly name: string;
   /** False if `name` is a topic's literal name, whatever characters it has. */
@@ -29,7 +29,10 @@ export function selectorOf(pattern: string): Selector {
   return { name: pattern, isPattern: /[*>]/u.test(pattern) };
 }
 
-/** Stores values under selectors, and finds the values whose selectors match a topic name. */
+/**
+ * Stores values under topic names or wildcard patterns (selectors), and finds the values whose name or pattern matches
+ * a given topic.
+ */
 export class SelectorIndex<Value> {
   readonly #exact = new Map<string, Set<Value>>();
   readonly #root: TrieNode<Value> = { children: undefined, values: undefined };
@@ -43,7 +46,9 @@ export class SelectorIndex<Value> {
     return this.#exact.has(topic);
   }
 
-  /** Adds a value. Returns true if it is the selector's only value. */
+  /**
+   * Adds a value under a topic name or pattern. Returns true if no other value is stored under that name or pattern.
+   */
   add({ name, isPattern }: Selector, value: Value): boolean {
     if (!isPattern) {
       const values = this.#exact.get(name) ?? new Set();
@@ -61,7 +66,10 @@ export class SelectorIndex<Value> {
     return node.values.add(value).size === 1;
   }
 
-  /** Removes a value. Returns true if it was the selector's last value. */
+  /**
+   * Removes a value from a topic name or pattern. Returns true if it was the last value stored under that name or
+   * pattern.
+   */
   delete({ name, isPattern }: Selector, value: Value): boolean {
     if (isPattern) return deleteBelow(this.#root, name.split("."), value);
     const values = this.#exact.get(name);

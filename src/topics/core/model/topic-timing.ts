@@ -7,21 +7,26 @@
 export const PUSH_TOKENS_PER_SECOND = 2_000;
 export const PUSH_TOKENS_BURST = 200;
 /**
- * The token cost of a push that contains only relayed messages. A push with our own messages costs one token. Relays
- * start batching at a lower rate because they cause most of the frames in a large cluster.
+ * How many rate-limit tokens a push costs if it contains only relayed messages. A push that contains our own messages
+ * costs one token. The higher cost makes relays start batching at a lower message rate, because relays cause most of
+ * the frames in a large cluster.
  */
 export const RELAY_PUSH_TOKENS = 6;
 /** The maximum size of the messages in one frame. A single larger batch is still sent whole. */
 export const RUN_BYTES = 64_000;
 /** How many bytes are sent on a link before checking for backpressure again. */
 export const PUSH_BYTES = 262_144;
-/** The pause before a full link is tried again. */
+/** How long to wait before trying again to send on a link whose send buffer is full. */
 export const FULL_LINK_RETRY_MS = 5;
-/** The interval between announcements to a neighbour that receives the messages from another peer. */
+/**
+ * The interval at which we announce new topic messages to a neighbour that receives the messages themselves from
+ * another peer.
+ */
 export const ANNOUNCE_PERIOD_MS = 40;
 /**
- * The interval between announcements during a burst. It can be longer because a neighbour then waits
- * {@link ANSWER_TIMEOUT_MS} anyway before it asks another peer.
+ * The interval at which we announce new topic messages during a publisher's burst. It can be longer than usual, because
+ * during a burst a neighbour waits {@link ANSWER_TIMEOUT_MS} anyway before it requests missing messages from another
+ * peer.
  */
 export const BURST_ANNOUNCE_PERIOD_MS = 400;
 /**
@@ -31,13 +36,20 @@ export const BURST_ANNOUNCE_PERIOD_MS = 400;
 export const GRAFT_DELAY_MS = 20;
 /** How long a neighbour has to deliver requested messages before another neighbour is asked. */
 export const ANSWER_TIMEOUT_MS = 500;
-/** A peer whose timer fires this late considers itself busy, and waits `BUSY_ANSWER_TIMEOUT_MS` for answers instead. */
+/**
+ * A peer whose timer fires more than `LATE_TIMER_MS` late considers itself busy. It then waits `BUSY_ANSWER_TIMEOUT_MS`
+ * instead of `ANSWER_TIMEOUT_MS` for the messages that it has requested.
+ */
 export const LATE_TIMER_MS = 50;
 export const BUSY_ANSWER_TIMEOUT_MS = 2_000;
-/** After this many unanswered requests, a neighbour's claim to have the messages is ignored. */
+/**
+ * After a neighbour has left this many requests for missing messages unanswered, we ignore its announcement that it has
+ * those messages.
+ */
 export const MAX_UNANSWERED = 3;
 /**
- * Replaces `MAX_UNANSWERED` if the neighbour is the publisher, which can delay only its own log. With backoff, this
+ * The number of unanswered requests for missing messages after which we stop asking a neighbour that is itself the
+ * publisher. It is higher than `MAX_UNANSWERED`, because a publisher can delay only its own log. With backoff, this
  * many requests take about a minute.
  */
 export const MAX_UNANSWERED_BY_PUBLISHER = 7;
@@ -45,78 +57,108 @@ export const MAX_UNANSWERED_BY_PUBLISHER = 7;
 export const LOSS_DELAY_MS = 250;
 /** How long a neighbour has to reconnect and offer its messages again after its link has closed. */
 export const RELINK_MS = 2_000;
-/** Replaces `RELINK_MS` for a live publisher, whose reconnection may be slowed by its own burst of messages. */
+/**
+ * How long a live publisher has to reconnect and offer its messages again after its link has closed. It is longer than
+ * `RELINK_MS`, because the publisher's own burst of messages may slow its reconnection.
+ */
 export const PUBLISHER_RELINK_MS = 15_000;
-/** A link that carried a publisher's messages for this long without a prune belongs to its tree. */
+/**
+ * A link becomes part of a publisher's broadcast tree once it has carried that publisher's messages for this long, and
+ * the neighbour has not asked us to stop pushing.
+ */
 export const SETTLED_MS = 250;
-/** Messages up to this size are pushed to all neighbours as spare copies, as long as the message rate is low. */
+/**
+ * Messages up to this size are pushed redundantly to all neighbours, not only along the broadcast tree, as long as the
+ * message rate is low.
+ */
 export const SMALL_BYTES = 4_096;
-/** The rate limits for spare copies, in copies and in bytes. */
+/**
+ * The rate limits for the redundant copies of messages that are sent outside the broadcast tree: copies per second, and
+ * bytes per second.
+ */
 export const SPARE_COPIES_PER_SECOND = 400;
 export const SPARE_BYTES_PER_SECOND = 262_144;
 /** How many `topics-hash` frames one neighbour may send per second. Normally it sends one when a link opens. */
 export const HASHES_PER_SECOND = 10;
 /**
- * How far beyond our head a sequence number from a relay may be. A number from the publisher itself is always accepted.
+ * How far a relayed sequence number may be ahead of the highest that we have in the same log. A sequence number that
+ * comes from the publisher itself is always accepted.
  */
 export const MAX_LEAD = 2 ** 32;
-/** If a publisher's latest message is more recent than this, its parent link is replaced as soon as it closes. */
+/**
+ * A publisher counts as active if its latest message is more recent than this. When the link that delivers an active
+ * publisher's messages closes, we immediately ask another neighbour to push them.
+ */
 export const BUSY_MS = 10_000;
-/** For this long after its first link, a peer may not have heard of all publishers. */
+/**
+ * For this long after its first link opens, a peer counts as still joining, because it may not yet know of all
+ * publishers.
+ */
 export const JOIN_MS = 5_000;
 /**
- * How long we serve a member that treats us as its neighbour although it is not ours. The two member lists converge
- * within this time.
+ * How long we send topic messages to a member that treats us as its neighbour although it is not ours. Its member list
+ * and ours converge within this time.
  */
 export const GUEST_MS = 10_000;
 
 /**
- * A message outside the retention is still kept for this long, for neighbours that lack it. The time counts from its
- * arrival, because otherwise a peer could drop a delayed message before forwarding it.
+ * A message that is outside its topic's retention is still kept for this long, so that neighbours that lack it can
+ * request it. The time counts from the message's arrival here, because otherwise a peer could drop a delayed message
+ * before forwarding it.
  */
 export const REPAIR_MS = 5_000;
 /**
- * A neighbour is lagging if we send it a message this long after the message arrived here. That restarts the
- * {@link REPAIR_MS} period.
+ * A neighbour counts as lagging if we send it a message at least this long after the message arrived here. The log then
+ * keeps its messages for another {@link REPAIR_MS}, so that the neighbour can catch up.
  */
 export const LAG_MS = 1_000;
-/** The pause between two passes that drop expired messages. */
+/** The interval between two scans that drop the expired messages of all retained logs. */
 export const TRIM_PERIOD_MS = 5_000;
-/** How long the head of a log is kept after its messages have expired. */
+/** How long a peer remembers a log's last sequence number after the log's messages have expired. */
 export const HEAD_KEPT_MS = 600_000;
-/** The pause between two passes that drop expired positions, direct logs and absent subscribers. */
+/**
+ * The interval between two scans that drop expired state: subscribers' positions in logs, idle logs without retention,
+ * and the remembered subscriptions of failed members.
+ */
 export const SWEEP_PERIOD_MS = 30_000;
 /**
- * How long a publisher keeps the head of its own log. It outlasts the subscribers' positions, so that no subscriber
- * mistakes a reopened log for a restart.
+ * How long a publisher remembers the last sequence number of its own idle log. This is longer than subscribers remember
+ * their positions in that log. So if the publisher later starts a new log for the topic, no subscriber mistakes that
+ * for a restart.
  */
 export const OWN_HEAD_KEPT_MS = HEAD_KEPT_MS + 2 * SWEEP_PERIOD_MS;
 /**
- * A full table may evict a log that has been idle for `IDLE_LOG_MS`, or for only `EVICTABLE_AFTER_MS` if the log holds
- * no messages.
+ * When the table of retained logs is full, it may evict a log that has been idle for `IDLE_LOG_MS`. A log that holds no
+ * messages may be evicted after only `EVICTABLE_AFTER_MS`.
  */
 export const IDLE_LOG_MS = 60_000;
 export const EVICTABLE_AFTER_MS = 2_000;
 
-/** A publisher asks for confirmation this long after its first unconfirmed message. */
+/** A publisher asks other members to confirm delivery this long after it published its first unconfirmed message. */
 export const CONFIRM_DELAY_MS = 500;
 /**
- * While the publish queue is under pressure, the publisher stops waiting for a member that has confirmed nothing for
- * this long.
+ * While the publish queue is at least half full, the publisher stops waiting for a member that has confirmed no
+ * delivery for this long.
  */
 export const STALL_MS = 5_000;
-/** Replaces `STALL_MS` while the publish queue has free space. */
+/**
+ * How long a publisher waits for a member that confirms no delivery, while the publish queue is less than half full. It
+ * is used in place of the shorter `STALL_MS`.
+ */
 export const UNPRESSURED_STALL_MS = 60_000;
-/** Messages without retention are kept this long for a member that was declared failed. */
+/**
+ * How long a publisher keeps queued messages without retention for a subscribing member that was declared failed, in
+ * case the member returns.
+ */
 export const RETURN_MS = 10_000;
 /**
- * If the overlay delivers none of the messages that a check lists for this long, the member requests them directly from
- * the publisher.
+ * How long a member waits for the overlay to deliver any of the messages that a publisher has asked it to confirm.
+ * After this time, the member requests the messages directly from the publisher.
  */
 export const CHECK_STUCK_MS = 1_000;
 /**
- * How long a resumed subscriber waits for the logs in its cursor to be found, or for their publishers to answer, before
- * it reports gaps.
+ * How long a subscriber that resumes from a cursor waits before it reports gaps. In this time its peer may receive the
+ * logs that the cursor names, or an answer from their publishers.
  */
 export const RESUME_MS = 2_000;
 /**
@@ -126,8 +168,9 @@ export const RESUME_MS = 2_000;
 export const FOUND_WITHIN_MS = 30_000;
 
 /**
- * A generation that a neighbour reports under our own address must be this far below the highest generation that other
- * peers accept.
+ * A safety margin for logs that a neighbour reports with our own address as the publisher. Such a log's generation must
+ * be at least this far below the highest generation that other peers accept, because we then have to publish under a
+ * higher generation.
  */
 export const OWN_GENERATION_SLACK_MS = 60_000;
 /**

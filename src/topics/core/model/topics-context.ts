@@ -1,4 +1,5 @@
-// What the topics core needs from its peer.
+// The interface through which the state machine for topics reaches the rest of its peer, such as the registry and the
+// join state.
 
 import { CAPABILITIES } from "../../../base/core/capabilities.js";
 import type { Join } from "../../../mesh/core/join.js";
@@ -18,8 +19,8 @@ export interface TopicsContext extends ServiceContext {
 }
 
 /**
- * Whether a peer with these capabilities supports batches, direct messages and checks. Release 070bc21 supports none of
- * them.
+ * Whether a peer with these capabilities supports message batches, messages without retention, and delivery
+ * confirmations. A peer of release 070bc21 supports none of them.
  */
 export function knowsBatches(capabilities: number): boolean {
   return (capabilities & CAPABILITIES.topicBatches) !== 0;

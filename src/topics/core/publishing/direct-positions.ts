@@ -1,7 +1,7 @@
 // Lets a returning subscriber detect lost messages on topics without retention. A publisher that started while the
-// subscriber was away does not know what it missed, and a publisher that has left cannot report it. So when a member's
-// subscriptions appear, this peer sends it the position of each matching log. A leaving publisher hands its positions
-// over to neighbours, which send them in its place.
+// subscriber was away does not know which messages the subscriber missed, and a publisher that has left cannot report
+// them. So when a member's subscriptions appear, this peer sends that member the latest sequence number (the position)
+// of each matching log. A leaving publisher hands its positions over to neighbours, which send them in its place.
 
 import { CAPABILITIES } from "../../../base/core/capabilities.js";
 import { type DirectRun, inFrames } from "../model/topic-frames.js";
@@ -12,17 +12,26 @@ import type { PartsContext } from "../state/parts-context.js";
 import { positionOf, runOf } from "./member-channel.js";
 import type { PublishQueue } from "./publish-queue.js";
 
-/** The number of neighbours that receive a leaving publisher's positions. */
+/**
+ * The number of neighbours to which a leaving publisher hands the last sequence numbers of its logs, so that they can
+ * report them to subscribers later.
+ */
 const HEIRS = 2;
-/** The limit on positions that this peer keeps for publishers that have left. */
+/** The maximum number of logs whose last sequence number this peer keeps on behalf of publishers that have left. */
 const MAX_INHERITED = 65_536;
-/** The time that a position is assumed to spend in queues on its way. It is shorter than failure detection takes. */
+/**
+ * The time that a report of a log's latest sequence number is assumed to spend in queues on its way to a subscriber.
+ * This is shorter than failure detection takes.
+ */
 const TRANSIT_MS = 1_000;
 
 /**
- * Adds `TRANSIT_MS` to the age of a position. The reported age omits the time spent in queues, so a message published
- * just before a subscription would otherwise count as missed. Backdating a publisher's own position is safe, because a
- * publisher only skips subscribers that were declared failed, which takes longer.
+ * If `run` only reports a log's latest sequence number, adds `TRANSIT_MS` to the reported age of the latest message.
+ * That age omits the time spent in queues, so a message published just before a subscription would otherwise count as
+ * missed.
+ *
+ * This cannot hide a real loss in a publisher's report on its own log. A publisher skips only subscribers that were
+ * declared failed, and failure detection takes longer than `TRANSIT_MS`.
  */
 export function backdated(run: DirectRun): DirectRun {
   const isPosition = run.batch === undefined && run.missed === 0;
@@ -30,16 +39,19 @@ export function backdated(run: DirectRun): DirectRun {
 }
 
 /**
- * Sends positions in logs without retention to new subscribers: this peer's own, and those inherited from publishers
- * that have left.
+ * Sends new subscribers the latest sequence number of each log without retention, so that they can detect missed
+ * messages. It covers this peer's own logs, and the logs of publishers that have left and handed their sequence numbers
+ * to this peer.
  */
 export class DirectPositions {
-  /** The number of inherited positions. */
+  /** The number of logs whose last sequence number this peer keeps on behalf of publishers that have left. */
   size = 0;
   readonly #context: PartsContext;
   readonly #own: OwnLogs;
   readonly #queue: PublishQueue;
-  /** The positions inherited from publishers that have left, by topic and then by publisher. */
+  /**
+   * The last sequence numbers that leaving publishers have handed to this peer, by topic and then by publisher address.
+   */
   readonly #inherited = new Map<string, Map<string, DirectLog>>();
 
   constructor(context: PartsContext, own: OwnLogs, queue: PublishQueue) {
@@ -48,7 +60,10 @@ export class DirectPositions {
     this.#queue = queue;
   }
 
-  /** Sends a new or returning member the position of each log that matches one of its subscriptions. */
+  /**
+   * Sends a new or returning member the latest sequence number of each log without retention that matches its
+   * subscription `selector`.
+   */
   tell(address: string, selector: Selector, now: number): void {
     const index = new SelectorIndex<true>();
     index.add(selector, true);
@@ -59,8 +74,9 @@ export class DirectPositions {
   }
 
   /**
-   * Sends this peer's positions to a few neighbours as it leaves. The frames also list the members that have not
-   * confirmed all its messages.
+   * Called when this peer leaves. Sends the last sequence numbers of its logs without retention to a few neighbours,
+   * which report them to subscribers in its place. The frames also list the members that have not confirmed all of this
+   * peer's messages.
    */
   handOver(now: number): void {
     const { membership, links, send } = this.#context;

@@ -1,5 +1,6 @@
-// A publisher's outgoing queue to one member. It carries messages without retention, and checks for the member to
-// confirm. Items stay queued until the member confirms a later check, and are resent if the link is replaced.
+// A publisher's outgoing queue (channel) to one member. It carries messages without retention, and delivery checks,
+// which ask the member to confirm what it has received. Everything stays queued until the member confirms a later
+// check, and is resent if the link is replaced.
 
 import { type Batch, heldBytesOf } from "../model/message-batch.js";
 import { type DirectRun, inFrames, type LogId } from "../model/topic-frames.js";
@@ -10,8 +11,8 @@ import type { DirectLog } from "../state/own-logs.js";
 import { headOf, RUN_HEAD_BYTES } from "../state/topic-runs.js";
 
 /**
- * A notice of messages without retention that the member will not receive. With a count of 0, it only reports the log's
- * position.
+ * Tells the member how many messages of a log without retention it will never receive. If `count` is 0, it only reports
+ * the log's next sequence number.
  */
 interface Missed {
   readonly type: "missed";
@@ -20,11 +21,14 @@ interface Missed {
   readonly count: number;
   readonly publishedAtMs: number;
   readonly bornAtMs?: number;
-  /** Set if the log belongs to a publisher other than this peer. */
+  /** The address of the log's publisher. It is set only if that publisher is not this peer. */
   readonly origin?: string;
 }
 
-/** Any item of a channel other than a check. */
+/**
+ * What a publisher can queue for a member, apart from delivery checks: a batch of messages, a query for the member's
+ * latest sequence number on a topic, or a report of missed messages.
+ */
 export type DirectItem =
   | {
       readonly type: "batch";
@@ -42,26 +46,35 @@ interface Check {
 }
 
 /**
- * The limit on logs for which a lagging member's lost messages are counted. In further logs, the member detects the
- * loss from the sequence number of the next message.
+ * The maximum number of logs for which we count the messages that a lagging member has lost. For any further log, the
+ * member detects the loss from the sequence number of the next message that it receives.
  */
 const MAX_MISSED_LOGS = 262_144;
 
-/** The queue of unconfirmed messages and checks for one member. */
+/**
+ * A publisher's queue for one member. It holds the messages and delivery checks that the member has not yet confirmed.
+ */
 export class MemberChannel {
   readonly address: string;
-  /** `lastId` is the ID of the latest check added, and `confirmedId` that of the latest check confirmed. */
+  /**
+   * `lastId` is the ID of the latest delivery check that was queued for the member. `confirmedId` is the ID of the
+   * latest check that the member has confirmed.
+   */
   lastId = 0;
   confirmedId = 0;
-  /** When the member last made progress, or when we began to wait for it. Used to detect a stall. */
+  /**
+   * When the member last confirmed messages or drained its link, or when we began to wait for it. Used to detect that
+   * the member has stalled.
+   */
   heardAtMs: number;
   /**
-   * Whether we have stopped waiting for the member. While it lags, its messages are counted as missed instead of
-   * queued.
+   * Whether we have stopped waiting for the member's confirmations. While this is true, new messages for the member are
+   * counted as missed instead of queued.
    */
   isLagging = false;
   /**
-   * How many more bytes may be queued while the member is failed. These bytes do not count against the publish queue.
+   * How many more bytes may be queued for the member while it is declared failed. These bytes do not count against the
+   * limit of the publish queue.
    */
   roomBytes = Number.POSITIVE_INFINITY;
   /** The memory of the unconfirmed batches: `byteLength` in total, and `topicBytes` for each topic. */
@@ -86,7 +99,7 @@ export class MemberChannel {
     return this.#items.length === 0 && !this.isLagging;
   }
 
-  /** The retained logs that the member has yet to confirm. */
+  /** The retained logs whose latest messages the member has been asked to confirm, but has not yet confirmed. */
   get unconfirmedLogs(): HeldLog[] {
     return this.#items.flatMap((item) => (item.type === "check" ? item.logs : []));
   }
@@ -101,18 +114,22 @@ export class MemberChannel {
 
   addCheck(id: number, logs: readonly HeldLog[]): void {
     this.lastId = id;
-    // Queue only one check for a lagging member. Confirming it shows that the member has recovered.
+    // Queue only one delivery check for a lagging member. When the member confirms that check, we know that it has
+    // recovered.
     if (!this.isLagging || this.#items.length === 0) this.#items.push({ type: "check", id, logs });
     else for (const held of logs) this.#uncheckedLogs.add(held);
   }
 
-  /** Called when a retained log has been dropped, so that no later check lists it. */
+  /**
+   * Called when a retained log has been dropped, so that the member is not asked later to confirm that log's messages.
+   */
   forget(held: HeldLog): void {
     this.#uncheckedLogs.delete(held);
   }
 
   /**
-   * Marks the member as lagging: drops its queued messages, and only counts further messages until it confirms a check.
+   * Marks the member as lagging and drops the messages that are queued for it. Further messages are only counted as
+   * missed, until the member confirms a delivery check.
    */
   lag(): void {
     const items = this.#items;
@@ -129,8 +146,8 @@ export class MemberChannel {
   }
 
   /**
-   * Removes the items up to the confirmed check. Returns true if the member was lagging, in which case the caller must
-   * call `recover`.
+   * Handles the member's confirmation of the delivery check `id`, and removes everything that was queued up to that
+   * check. Returns true if the member was lagging, in which case the caller must call `recover`.
    */
   onConfirm(id: number, now: number): boolean {
     const index = this.#items.findIndex((item) => item.type === "check" && item.id === id);
@@ -143,8 +160,9 @@ export class MemberChannel {
   }
 
   /**
-   * Ends the lagging state. Queues notices of the lost messages, unless the member has restarted, and then a check that
-   * covers all retained logs that were skipped.
+   * Resumes normal delivery to a member that was lagging. First queues reports of how many messages the member has
+   * missed, unless it has restarted. Then queues a delivery check for all retained logs that it was not asked to
+   * confirm while it lagged.
    */
   recover(id: number): void {
     const generation = this.#context.membership.generationOf(this.address);
@@ -160,7 +178,9 @@ export class MemberChannel {
     this.addCheck(id, logs);
   }
 
-  /** Sends as many queued items as the link accepts. Returns true if unsent items remain. */
+  /**
+   * Sends as many of the queued messages and delivery checks as the link accepts. Returns true if some remain unsent.
+   */
   send(linkId: number, now: number): boolean {
     const { send, hasRoom } = this.#context;
     if (linkId !== this.#linkId) [this.#linkId, this.#sent] = [linkId, 0];
@@ -171,7 +191,7 @@ export class MemberChannel {
         budget -= this.#sendDirect(linkId, now);
         continue;
       }
-      // An expired log has nothing left to deliver.
+      // Leave out logs whose messages have all expired, because the member can no longer obtain them.
       const heads = item.logs
         .filter(({ log }) => log.first <= log.head)
         .map((held) => headOf(held, now));
@@ -185,7 +205,10 @@ export class MemberChannel {
     return this.#sent < this.#items.length;
   }
 
-  /** Sends the next items, up to the next check, in one frame. Returns the frame's approximate size in bytes. */
+  /**
+   * Sends the next queued batches, loss reports and queries in one frame, stopping before the next delivery check.
+   * Returns the frame's approximate size in bytes.
+   */
   #sendDirect(linkId: number, now: number): number {
     const runs: DirectRun[] = [];
     const queries: string[] = [];
@@ -232,7 +255,9 @@ export class MemberChannel {
   }
 }
 
-/** Builds a notice of a log's current position, from which a subscriber can count the messages that it has missed. */
+/**
+ * Builds a report of a log's next sequence number, from which a subscriber can count the messages that it has missed.
+ */
 export function positionOf({ id, head, activeAtMs, bornAtMs }: DirectLog): Missed {
   return { type: "missed", log: id, next: head + 1, count: 0, publishedAtMs: activeAtMs, bornAtMs };
 }

@@ -1,4 +1,5 @@
-// Manages a publisher's channels to other members: opens their links, and stops waiting for members that stall or fail.
+// Manages a publisher's outgoing queues (channels), one for each other member. Opens the links that the queues need,
+// and stops waiting for members that stall or fail.
 
 import {
   FULL_LINK_RETRY_MS,
@@ -12,16 +13,24 @@ import type { HeldLog } from "../state/log-table.js";
 import type { PartsContext } from "../state/parts-context.js";
 import { MemberChannel } from "./member-channel.js";
 
-/** The interval between checks for members that have stalled or come back. */
+/**
+ * The interval at which a publisher looks for members that have stopped confirming its messages, or have returned after
+ * a failure.
+ */
 const WATCH_PERIOD_MS = 250;
 
-/** The channels that have unconfirmed items, by member address. */
+/**
+ * A publisher's outgoing queues (channels), by member address. A member has a queue only while something that was
+ * queued for it is unconfirmed.
+ */
 export class MemberChannels {
   readonly #context: PartsContext;
-  /** Called when a channel has made progress, or when the publisher stops waiting for it. */
+  /**
+   * Called when a member has confirmed messages, or when the publisher stops waiting for that member's confirmation.
+   */
   readonly #onChanged: (channel: MemberChannel) => void;
   readonly #channels = new Map<string, MemberChannel>();
-  /** The channels to live members. A link is kept open for each. */
+  /** The outgoing queues of members that are live. A link is kept open to each of these members. */
   readonly #linked = new Set<MemberChannel>();
   readonly #unsent = new Set<MemberChannel>();
   #sendAtMs = Number.POSITIVE_INFINITY;
@@ -38,7 +47,7 @@ export class MemberChannels {
       : Math.min(this.#sendAtMs, this.#watchAtMs);
   }
 
-  /** The channels to live members. */
+  /** The outgoing queues of the members that are live, as opposed to failed. */
   get linked(): ReadonlySet<MemberChannel> {
     return this.#linked;
   }
@@ -48,8 +57,8 @@ export class MemberChannels {
   }
 
   /**
-   * Returns the channel to a member, creating it if needed, and schedules it for sending so that the caller can add
-   * items.
+   * Returns the outgoing queue for a member, creating it if needed. Also marks the queue to be sent at the next
+   * `update`, since the caller is about to add to it.
    */
   open(address: string, now: number): MemberChannel {
     const known = this.#channels.get(address);
@@ -65,20 +74,29 @@ export class MemberChannels {
     return channel;
   }
 
-  /** Schedules the member's channel for sending. Called when a link to the member has opened or closed. */
+  /**
+   * Marks the member's outgoing queue to be sent at the next `update`. Called when a link to the member has opened or
+   * closed.
+   */
   wake(address: string): void {
     const channel = this.#channels.get(address);
     if (channel !== undefined) this.#unsent.add(channel);
   }
 
-  /** Called when a full link has drained. That counts as progress: the member is slow, but not stalled. */
+  /**
+   * Called when the full send buffer of a link to the member has drained. That counts as progress: the member is slow,
+   * but not stalled.
+   */
   onLinkRoom(address: string, now: number): void {
     const channel = this.#channels.get(address);
     if (channel !== undefined) channel.heardAtMs = now;
     this.wake(address);
   }
 
-  /** Called after a confirmation. Closes the channel if it has delivered everything. */
+  /**
+   * Called after a member has confirmed a delivery check. Closes the member's outgoing queue if nothing in it is left
+   * unconfirmed.
+   */
   onConfirmed(channel: MemberChannel): void {
     if (channel.isEmpty) this.#close(channel);
     else this.#onChanged(channel);
@@ -96,13 +114,14 @@ export class MemberChannels {
     for (const channel of this.#channels.values()) channel.forget(held);
   }
 
-  /** Sends the pending items of each channel, as far as its link accepts them. */
+  /** Sends what is waiting in each member's outgoing queue, as far as the member's link accepts it. */
   update(now: number): void {
     if (this.#unsent.size === 0) return;
     const { links, hasRoom } = this.#context;
     for (const channel of this.#unsent) {
       const link = this.#linked.has(channel) ? links.to(channel.address) : undefined;
-      // The member has restarted with an older release that does not support batches.
+      // The member has restarted with an older release that does not support message batches, so discard its outgoing
+      // queue.
       if (link !== undefined && !knowsBatches(link.capabilities)) this.#close(channel);
       else if (link !== undefined && channel.send(link.linkId, now) && hasRoom(link.linkId)) {
         this.#sendAtMs = Math.min(this.#sendAtMs, now + FULL_LINK_RETRY_MS);
@@ -112,15 +131,16 @@ export class MemberChannels {
   }
 
   /**
-   * Retries sends, and checks for members that have stalled or returned. `isPressed` means that the application is
-   * waiting for space in the publish queue, which shortens the stall timeout.
+   * Retries sends, and looks for members that have stalled or returned. `isPressed` means that the publish queue is at
+   * least half full, which shortens the time after which a silent member counts as stalled.
    */
   onTimeout(isPressed: boolean, now: number): void {
     if (now < this.nextAtMs) return;
     this.#sendAtMs = Number.POSITIVE_INFINITY;
     for (const channel of this.#linked) this.#unsent.add(channel);
     if (now < this.#watchAtMs) return;
-    // Do not count our own stall against the members: their confirmations may have been waiting unread.
+    // If this timer fired late because our own process stalled, do not count that time as silence of the members. Their
+    // confirmations may have been waiting unread.
     const lateMs = now - this.#watchAtMs;
     this.#watchAtMs = now + WATCH_PERIOD_MS;
     for (const channel of this.#channels.values()) {
@@ -139,8 +159,8 @@ export class MemberChannels {
   }
 
   /**
-   * Keeps queueing a limited amount for a failed member. If it had only stalled, it soon refutes its failure and then
-   * receives the queued messages.
+   * Keeps queueing a limited number of bytes for a member that was declared failed. If the member had only stalled, it
+   * soon refutes its failure and then receives the queued messages.
    */
   #awaitReturn(channel: MemberChannel, now: number): void {
     channel.heardAtMs = now;

@@ -1,6 +1,6 @@
-// Tracks the messages that this peer has published and other members have not yet confirmed. In each round the
-// publisher sends a check to the members, and their confirmations free space in the queue. `flush`, `send` and `leave`
-// all wait for rounds.
+// Tracks the messages that this peer has published and other members have not yet confirmed. Confirmation works in
+// rounds: the publisher sends a delivery check to the members, and once all have confirmed it, the round's messages
+// leave the queue. `flush`, `send` and `leave` all wait for such rounds.
 //
 // Backpressure depends on the unconfirmed bytes of a message's own receivers, so a slow member delays only the topics
 // that it reads.
@@ -20,7 +20,10 @@ export type Reach = "all" | "neighbours";
 
 export interface PublishQueueContext extends PartsContext {
   neighbours(now: number): ReadonlySet<string>;
-  /** Whether the logs have been sent, up to the given heads, to the neighbours that do not support confirmations. */
+  /**
+   * Whether each log in `heads` has been sent, up to its given sequence number, to all neighbours that are too old to
+   * confirm delivery.
+   */
   hasSent(heads: ReadonlyMap<HeldLog, number>): boolean;
 }
 
@@ -42,41 +45,49 @@ interface Flush {
   readonly reach: Reach;
   readonly onDone: () => void;
   /**
-   * The round that this flush waits for, and the ID of the check that each channel must confirm. Undefined until the
-   * round begins.
+   * What this flush waits for. `id` identifies the batch of delivery checks that was sent for it. `waiting` holds, for
+   * each member's queue, the ID of the check that the member must confirm. Undefined until the checks have been queued.
    */
   begun: { readonly id: number; readonly waiting: Map<MemberChannel, number> } | undefined;
 }
 
 /**
- * A round starts as soon as new messages fill this fraction of the queue, so that confirmations arrive before the queue
- * is full.
+ * The publisher asks members to confirm delivery as soon as new messages fill this fraction of the publish queue. The
+ * confirmations then arrive before the queue is full.
  */
 const ROUND_SHARE = 1 / 16;
 /**
- * A topic is quiet if it uses less than `QUIET_SHARE` of the queue to a member. A quiet topic may exceed the queue's
- * limit by `OVERTAKING_SHARE`, so that busy topics do not block it.
+ * A topic counts as quiet if its unconfirmed messages for a member use less than `QUIET_SHARE` of the publish queue.
+ * Messages of a quiet topic may exceed the queue's limit by the fraction `OVERTAKING_SHARE`, so that busy topics do not
+ * block them.
  */
 const QUIET_SHARE = 1 / 128;
 const OVERTAKING_SHARE = 1 / 16;
 
-/** The publish queue of one peer. */
+/**
+ * Tracks the messages that this peer has published until other members confirm them, and provides backpressure while
+ * too many are unconfirmed.
+ */
 export class PublishQueue {
-  /** Our retained logs that contain unconfirmed messages published before this peer had joined. */
+  /** Our retained logs that still have unconfirmed messages which this peer published before it joined the cluster. */
   readonly unjoinedLogs = new Set<HeldLog>();
   readonly channels: MemberChannels;
   readonly #context: PublishQueueContext;
   readonly #published = { bytes: 0, retainedBytes: 0, messages: 0 };
   #inRounds: Totals = { bytes: 0, retainedBytes: 0, messages: 0 };
   #confirmed: Totals = this.#inRounds;
-  /** The size of the reserved messages that have not yet been added to a retained log or to channels. */
+  /**
+   * The bytes of messages that `reserve` has counted, but that have not yet been added to a retained log or to members'
+   * outgoing queues.
+   */
   #unroutedBytes = 0;
   #lastId = 0;
   readonly #rounds: Round[] = [];
   readonly #flushes = new Set<Flush>();
   /**
-   * `#changedLogs` and `#changedChannels` have grown since the last round. `#unflushedLogs` have grown since the last
-   * round that was sent to all members.
+   * `#changedLogs` and `#changedChannels` are the logs and the members' queues that have grown since we last asked for
+   * delivery confirmations. `#unflushedLogs` are the logs that have grown since we last asked all members, rather than
+   * only neighbours.
    */
   #changedLogs = new Set<HeldLog>();
   readonly #changedChannels = new Set<string>();
@@ -85,7 +96,10 @@ export class PublishQueue {
   /** Messages without retention that wait until this peer knows the subscribers. */
   readonly #held: LogBatch[] = [];
   #registry: "unread" | "reading" | "read" = "unread";
-  /** Set while messages are held back until this peer has joined: when the wait began, and when to re-evaluate it. */
+  /**
+   * Set while published messages are held back because this peer has not yet joined. `sinceMs` is when the wait began,
+   * and `dueAtMs` is when to check again whether it can end.
+   */
   #hold: { readonly sinceMs: number; dueAtMs: number } | undefined;
   #listensUntilMs = Number.POSITIVE_INFINITY;
 
@@ -133,7 +147,10 @@ export class PublishQueue {
     });
   }
 
-  /** Counts a message that is about to be added. */
+  /**
+   * Counts a new message of `bytes` bytes against the publish queue, before the message is added to a log or queued for
+   * its subscribers.
+   */
   reserve(bytes: number): void {
     this.#unroutedBytes += bytes;
     this.#published.bytes += bytes;
@@ -141,8 +158,8 @@ export class PublishQueue {
   }
 
   /**
-   * Adds a batch of a retained log. The log's messages from this batch on are pinned in memory until they are
-   * confirmed.
+   * Registers a newly published batch of a retained log. The log's messages from this batch on are pinned in memory
+   * until other members have confirmed them.
    */
   addRetained(held: HeldLog, batch: Batch, now: number): void {
     held.log.pinnedFrom ??= batch.first;
@@ -162,8 +179,8 @@ export class PublishQueue {
   }
 
   /**
-   * Queues an item for one member. A position is dropped while messages are held back, because it must not overtake
-   * them.
+   * Queues a batch, a query or a sequence-number report for one member. A sequence-number report is dropped while
+   * published messages are held back, because it must not overtake those messages.
    */
   addFor(address: string, item: DirectItem, now: number): void {
     if (item.type === "missed" && this.#held.length > 0) return;
@@ -183,9 +200,9 @@ export class PublishQueue {
   }
 
   /**
-   * Sets a deadline for holding messages back in case other members find this peer. That wait is only a precaution, and
-   * must not make a call time out. The join's own wait is not shortened, because a short flush would otherwise let
-   * shards open empty.
+   * Sets a deadline on how long messages are held back in case an existing cluster still discovers this peer. That wait
+   * is only a precaution, and must not make a call time out. The deadline applies only to topics. If it also ended the
+   * peer's general wait to be discovered, a flush with a short timeout would let shards open without their data.
    */
   listenAtMostUntil(atMs: number): void {
     this.#listensUntilMs = Math.min(this.#listensUntilMs, atMs);
@@ -202,19 +219,24 @@ export class PublishQueue {
     const logs = this.channels.get(address)?.unconfirmedLogs ?? [];
     this.channels.onMemberDead(address, status, now);
     if (logs.length === 0) return;
-    // The dead member's unconfirmed logs go into the next round, so that the neighbour that replaces it confirms them.
+    // Include the logs that the dead member had not confirmed in the next delivery check, so that the neighbour that
+    // replaces the member confirms them.
     for (const held of logs) this.#changedLogs.add(held);
     for (const flush of this.#flushes) if (flush.reach === "neighbours") flush.begun = undefined;
     this.#scheduleRound(now);
   }
 
-  /** Called when the table has dropped one of our logs. */
+  /** Stops tracking confirmations for one of our logs. Called when the log table has dropped the log. */
   forget(held: HeldLog): void {
     this.#unflushedLogs.delete(held);
     this.channels.forget(held);
   }
 
-  /** Call after each step, once all reserved messages have been added. */
+  /**
+   * Asks for delivery confirmations when they are due, sends queued messages, and completes the flushes that are
+   * confirmed. Call it after each event that the core has handled, once all messages counted by `reserve` have been
+   * added.
+   */
   update(now: number): void {
     if (this.#roundAtMs < Infinity || this.#flushes.size > 0) this.#beginRound(now);
     else this.#hold = undefined;
@@ -256,15 +278,16 @@ export class PublishQueue {
 
   #onRouted(batch: Batch): void {
     const { limits, onRoom } = this.#context;
-    // Wake blocked senders only if many bytes were unrouted. A smaller amount blocks only topics whose receivers are
-    // about to confirm, which wakes the senders anyway.
+    // Wake the blocked `send` calls only if many bytes were still waiting to be assigned to their receivers. A smaller
+    // amount blocks only topics whose receivers are about to confirm, and that confirmation wakes the calls anyway.
     if (this.#unroutedBytes >= ROUND_SHARE * limits.maxPublishQueueBytes) onRoom();
     this.#unroutedBytes -= heldBytesOf(batch);
   }
 
   /**
-   * Queues batches for their subscribers. The batches must be sorted by their first messages. Batches whose clock
-   * ranges overlap are marked as one group.
+   * Queues batches for the members that subscribe to their topics. The batches must be sorted by the timestamps of
+   * their first messages. Batches whose timestamp ranges overlap are marked to be delivered together, so that the
+   * receiver can restore their order.
    */
   #route(batches: readonly LogBatch[], now: number): void {
     const ends = new Map<string, { item: { isContinued: boolean }; clock: number }>();
@@ -294,7 +317,8 @@ export class PublishQueue {
     const isLarge =
       this.#published.bytes - this.#inRounds.bytes >= ROUND_SHARE * maxPublishQueueBytes;
     if (!isLarge && flushes.length === 0 && now < this.#roundAtMs) return;
-    // Under load, all members must confirm the round, so that the slowest member sets the pace and loses no messages.
+    // When many messages are pending, require confirmation from all members instead of only the neighbours. The slowest
+    // member then sets the pace and loses no messages.
     const { id } = this.#newRound(isLarge || flushes.some(({ reach }) => reach === "all"), now);
     for (const flush of flushes) {
       flush.begun = {
@@ -305,8 +329,9 @@ export class PublishQueue {
   }
 
   /**
-   * Keeps holding messages back while this peer joins. If the queue is under pressure after `STALL_MS`, its messages
-   * are given up and counted as undelivered, so that a peer whose seeds do not answer keeps working.
+   * Continues to hold published messages back while this peer is joining. If the publish queue is at least half full
+   * after `STALL_MS`, stops holding the messages and counts them as undelivered. That lets a peer whose seeds do not
+   * answer keep working.
    */
   #keepHeld(now: number): void {
     const sinceMs = this.#hold?.sinceMs ?? now;
@@ -317,7 +342,7 @@ export class PublishQueue {
     ];
     this.#hold = { sinceMs, dueAtMs: Math.min(...deadlinesMs.filter((atMs) => atMs > now)) };
     if (!this.isUnderPressure || now < sinceMs + STALL_MS) return;
-    // Run again at once, so that pending flushes begin in the next step.
+    // Make the timer due at once, so that pending flushes begin at the next `update`.
     this.#hold.dueAtMs = now;
     const count = this.#published.messages - this.#inRounds.messages;
     this.#context.reject("undelivered", "this peer has not joined", count);

@@ -1,5 +1,5 @@
-// The table of a peer's retained logs, indexed by publisher and topic, and limited in bytes. A log whose messages have
-// expired keeps only its head, and is forgotten ten minutes later.
+// The table of a peer's retained logs, indexed by publisher and topic, and limited in bytes. Once a log's messages have
+// expired, only its last sequence number (its head) is kept, and the log is forgotten ten minutes later.
 
 import { hashText } from "../../../base/core/members/fingerprint.js";
 import type { LogId } from "../model/topic-frames.js";
@@ -20,9 +20,9 @@ export interface Publisher {
   readonly logs: Map<string, HeldLog>;
   /** The ID of the link on which this publisher's new messages arrive first: our parent in its tree. */
   parent: number | undefined;
-  /** When the parent link last delivered messages that were part of a burst. */
+  /** When we last received a burst of this publisher's messages from our parent in its broadcast tree. */
   burstAtMs: number;
-  /** When our link to the publisher last closed while a repair was in progress. */
+  /** When our link to the publisher last closed while we were still missing some of its messages. */
   unlinkedAtMs: number;
   /** The publisher's most recently changed log. */
   latest: HeldLog | undefined;
@@ -40,14 +40,19 @@ export interface HeldLog {
   activeAtMs: number;
   /** The number of messages received over links, including duplicates. */
   copies: number;
-  /** Messages up to this sequence number are sent to all neighbours as redundant (spare) copies. */
+  /**
+   * Messages up to this sequence number are pushed redundantly to all neighbours, not only along the broadcast tree.
+   */
   spareHead: number;
 }
 
 export interface LogTableContext extends TopicsContext {
   /** Whether a local subscriber reads the topic. */
   isRead(topic: string): boolean;
-  /** Whether a subscriber relies on the log's head, so that it must not expire. */
+  /**
+   * Whether the log must be kept although its messages have expired, because a subscriber relies on its last sequence
+   * number.
+   */
   isFollowed(held: HeldLog): boolean;
   onDropped(held: HeldLog): void;
 }
@@ -58,7 +63,8 @@ export const LOG_BYTES = 400;
 const MAX_GENERATIONS = 5;
 const HASH_SEED = 0x811c_9dc5;
 /**
- * A full table is reduced to this fraction of its limit, so that it need not be scanned for each new log or message.
+ * When the log table is full, eviction shrinks it to this fraction of its limit. The table then need not be scanned
+ * again for each new log or message.
  */
 const EVICTION_TARGET_SHARE = 0.9;
 const EVICTION_RETRY_MS = 1_000;
@@ -95,7 +101,10 @@ export class LogTable {
     return this.#isAbove(1) || this.#topics.size >= this.#context.limits.maxTopics;
   }
 
-  /** A hash of the heads of all logs. */
+  /**
+   * A hash over the ID and the highest sequence number of every log. Neighbours compare it to detect whether their logs
+   * differ.
+   */
   get hash(): number {
     return hashOfLogs(this.all());
   }
@@ -137,7 +146,10 @@ export class LogTable {
     return this.find(id) ?? (this.#makeSpaceForLog(id, now) ? this.create(id, now) : undefined);
   }
 
-  /** Creates a log regardless of the table's size limits. Returns undefined if too many later generations exist. */
+  /**
+   * Creates a log, ignoring the table's size limits. Returns undefined if the table already keeps the maximum number of
+   * generations for this publisher and topic, and the new log would be the oldest.
+   */
   create(id: LogId, now: number): HeldLog | undefined {
     const { origin, generation } = id;
     const generations = addGenerations(this.latestOf(origin, id.topic), []);
@@ -211,7 +223,10 @@ export class LogTable {
     for (const held of this.all()) this.trimLog(held, now + forMs);
   }
 
-  /** Drops expired messages, and forgets expired heads. */
+  /**
+   * Drops expired messages. Also drops logs that have had no messages for so long that their last sequence number has
+   * expired too.
+   */
   trim(now: number): void {
     if (now < this.trimAtMs) return;
     let nextAtMs = Number.POSITIVE_INFINITY;
@@ -251,8 +266,8 @@ export class LogTable {
   }
 
   /**
-   * Whether the number of logs, or the memory of their heads, has reached this fraction of its limit. Heads may use
-   * half of `maxRetainedBytes`.
+   * Whether the number of logs, or their memory overhead without messages, has reached the fraction `share` of its
+   * limit. The overhead may use half of `maxRetainedBytes`.
    */
   #isAbove(share: number): boolean {
     const { maxPublishers, maxRetainedBytes } = this.#context.limits;
@@ -274,8 +289,9 @@ export class LogTable {
   }
 
   /**
-   * Chooses a log to evict in favour of a new log of the live member `origin`. The victim's publisher is either not a
-   * live member, or has more logs than `origin`. So no single publisher can lock the others out.
+   * Chooses a log to evict to make space for a new log of the live member `origin`. The evicted log's publisher is
+   * either not a live member, or has more logs than `origin`. So no single publisher can fill the table and lock other
+   * publishers out.
    */
   #logToEvict(origin: string): HeldLog | undefined {
     const { statusOf, address } = this.#context.membership;
@@ -309,8 +325,8 @@ export class LogTable {
       }
       if (log.first > retainedFirst) reject("retained-full", id.topic);
     }
-    // Pinned messages are limited by the publish queue instead, and may briefly keep the table above its limit. Do not
-    // scan again until the table has grown further.
+    // Our own unconfirmed messages cannot be dropped. The publish queue limits them instead, and they may briefly keep
+    // the table above its limit. So do not scan the table again until it has grown further.
     this.#makeRoomAtBytes = this.byteLength + limits.maxRetainedBytes - wantedBytes;
   }
 
@@ -366,7 +382,7 @@ export function keyOf({ topic, origin, generation }: LogId): string {
   return `${generation} ${origin} ${topic}`;
 }
 
-/** Hashes the heads of the logs. The result does not depend on their order. */
+/** Hashes the ID and the highest sequence number of each log. The result does not depend on the order of the logs. */
 export function hashOfLogs(logs: Iterable<HeldLog>): number {
   let sum = 0;
   for (const { id, log } of logs)

@@ -7,7 +7,9 @@ import { IDLE_LOG_MS, OWN_HEAD_KEPT_MS } from "../model/topic-timing.js";
 import type { TopicsContext } from "../model/topics-context.js";
 import { type HeldLog, LOG_BYTES, type LogTable } from "./log-table.js";
 
-/** A log without retention: only its head is kept. */
+/**
+ * A log of a topic without retention. It stores no messages, only the sequence number of the latest message (`head`).
+ */
 export interface DirectLog {
   readonly id: LogId;
   head: number;
@@ -15,22 +17,22 @@ export interface DirectLog {
   readonly bornAtMs: number;
 }
 
-/** The fraction of `limits.maxRetainedBytes` that the heads of logs without retention may use. */
+/** The fraction of `limits.maxRetainedBytes` that the bookkeeping for our logs without retention may use. */
 const DIRECT_SHARE = 1 / 2;
 
 /** The logs that this peer publishes to, with and without retention. */
 export class OwnLogs {
   /**
-   * The number of logs that this peer writes. Added to the number of subscribed topics, it is an upper bound of
-   * {@link countInUse}.
+   * The number of logs that this peer publishes to. This number plus the number of subscribed topics is an upper bound
+   * on the result of {@link countInUse}.
    */
   size = 0;
   readonly #context: TopicsContext;
   readonly #table: LogTable;
   readonly #direct = new Map<string, DirectLog>();
   /**
-   * `#generation` is the generation for the next new log. It started from `#recordGeneration`, the generation of this
-   * peer's member record.
+   * `#generation` is the generation that the next new log gets. Its initial value is `#recordGeneration`, the
+   * generation in this peer's own member record.
    */
   #generation: number;
   #recordGeneration: number;
@@ -42,7 +44,7 @@ export class OwnLogs {
     this.#generation = this.#recordGeneration;
   }
 
-  /** Whether {@link sweep} has work left. */
+  /** Whether this peer has any log without retention. Only then does {@link sweep} need to run. */
   get hasDirect(): boolean {
     return this.#direct.size > 0;
   }
@@ -99,8 +101,9 @@ export class OwnLogs {
   }
 
   /**
-   * Starts all logs afresh if the generation of this peer's member record has changed. That happens after our clock has
-   * been corrected, since other peers reject a generation far in the future.
+   * If the generation in this peer's own member record has changed, abandons all our logs, so that later messages start
+   * new logs. The generation changes after our clock has been corrected, since other peers reject a generation far in
+   * the future.
    */
   followRecord(): void {
     const generation = this.#context.membership.generation();
@@ -113,8 +116,8 @@ export class OwnLogs {
   }
 
   /**
-   * Called when a neighbour has a log under our address. If that log has a later generation or more messages than ours,
-   * we continue in a new log with a higher generation.
+   * Called when a neighbour has a log that names our address as its publisher. If that log has a later generation or
+   * more messages than our own log of the topic, we continue publishing in a new log with a higher generation.
    */
   onSeen({ topic, generation }: LogId, last: number): void {
     const held = this.findRetained(topic);
@@ -150,7 +153,7 @@ export class OwnLogs {
     return subscribed.exactCount + [...names].filter((name) => !subscribed.hasExact(name)).length;
   }
 
-  /** Forgets idle logs without retention, unless a subscriber relies on their heads. */
+  /** Forgets our idle logs without retention, except those whose last sequence number a subscriber still relies on. */
   sweep(isFollowed: (topic: string) => boolean, now: number): void {
     for (const log of this.#direct.values()) {
       if (now - log.activeAtMs > OWN_HEAD_KEPT_MS && !isFollowed(log.id.topic)) this.#forget(log);

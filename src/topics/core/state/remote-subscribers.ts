@@ -9,7 +9,7 @@ import type { TopicsContext } from "../model/topics-context.js";
 
 const { topics: NAMES, patterns: PATTERNS } = SUBSCRIPTION_TABLES;
 const NO_VALUE = new Uint8Array(0);
-/** The limit on remembered subscriptions, over all failed members together. */
+/** The maximum number of subscriptions that are remembered for failed members, over all such members together. */
 const MAX_ABSENT = 262_144;
 
 /** The subscriptions of a failed member. */
@@ -27,12 +27,12 @@ export class RemoteSubscribers {
   readonly #patterns = new SelectorIndex<string>();
   readonly #absent = new SelectorIndex<string>();
   readonly #absences = new Map<string, Absence>();
-  /** The generation in which each member last subscribed. */
+  /** For each member's address, the generation that the member had when it last announced a subscription. */
   readonly #generations = new Map<string, number>();
   #absentCount = 0;
   /**
-   * The new or returning member whose subscriptions arrived most recently. They all arrive in one step, so they share
-   * `atMs`.
+   * The address of the new or returning member whose subscriptions we received most recently, and the time of their
+   * arrival. All its subscriptions arrive in one event, so they have the same `atMs`.
    */
   #arrival: { readonly owner: string; readonly atMs: number } | undefined;
   readonly #onArrived: OnArrived;
@@ -47,12 +47,16 @@ export class RemoteSubscribers {
     }
   }
 
-  /** Whether {@link sweep} has work left. */
+  /** Whether subscriptions of any failed member are still remembered. Only then does {@link sweep} need to run. */
   get hasAbsent(): boolean {
     return this.#absences.size > 0;
   }
 
-  /** @throws GossipError REGISTRY_FULL */
+  /**
+   * Announces a subscription of this peer to the other members, through the registry.
+   *
+   * @throws GossipError REGISTRY_FULL
+   */
   announce({ name, isPattern }: Selector, now: number): void {
     this.#context.registry.set(isPattern ? PATTERNS : NAMES, name, NO_VALUE, now);
   }
@@ -82,8 +86,8 @@ export class RemoteSubscribers {
   }
 
   /**
-   * Forgets the remembered subscriptions of members that have been away too long, or that had already returned at the
-   * previous sweep.
+   * Forgets the subscriptions that were remembered for a failed member, if the member has been failed for too long, or
+   * had already returned when this method last ran.
    */
   sweep(now: number): void {
     for (const [address, absence] of this.#absences) {
@@ -106,8 +110,8 @@ export class RemoteSubscribers {
         this.#generations.get(owner) !== this.generationOf(owner) || this.#absences.has(owner);
       if (isNew && owner !== this.#context.membership.address) this.#arrival = { owner, atMs: now };
       const { registry, limits } = this.#context;
-      // Record the generation only once we have the member's full registry. Until then we know only the subscriptions
-      // that it sent ahead, and it still counts as new.
+      // Record the member's generation only once we have all its registry entries. Until then we know only the
+      // subscriptions that it sent early, ahead of its messages, so it must still count as a new member.
       if (registry.hasCopyOf(owner))
         setLatest(this.#generations, owner, this.generationOf(owner), limits.maxMembers);
       this.#absent.delete(selector, owner);

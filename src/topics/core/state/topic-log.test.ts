@@ -4,7 +4,10 @@ import { type Batch, BatchReader, BatchWriter, batchOf } from "../model/message-
 import { REPAIR_MS } from "../model/topic-timing.js";
 import { lastOf, TopicLog } from "./topic-log.js";
 
-/** Messages of ten bytes, each filled with its sequence number. */
+/**
+ * Builds a batch of `count` messages, numbered from `first`. Each payload is ten bytes, all equal to the message's
+ * sequence number.
+ */
 function batch(first: number, count: number, arrivedAtMs = 0): Batch {
   const writer = new BatchWriter();
   for (let sequence = first; sequence < first + count; sequence += 1) {
@@ -21,7 +24,7 @@ function numbersIn(batches: Iterable<Batch>): (number | undefined)[] {
   return numbers;
 }
 
-test("a delayed message is kept for repairs for the full period, counted from its arrival", () => {
+test("a topic log keeps a delayed message for REPAIR_MS after its arrival, even with a retention of zero", () => {
   const log = new TopicLog();
   log.retention = { messages: 0, bytes: 0, forMs: 0 };
   const arrivedAtMs = 2 * REPAIR_MS;
@@ -36,7 +39,7 @@ test.each([
   [{ messages: 3, bytes: 1_000 }, [8, 9, 10]],
   [{ messages: 100, bytes: 69 }, [5, 6, 7, 8, 9, 10]],
 ])(
-  "applies the retention %o exactly, even if its limit falls inside a batch",
+  "a topic log applies the retention %o exactly, even if the limit falls inside a batch",
   (retention, expected) => {
     const log = new TopicLog();
     log.retention = { ...retention, forMs: 60_000 };
@@ -48,7 +51,7 @@ test.each([
   },
 );
 
-test("overlapping batches in any order yield each message once, in order", () => {
+test("a topic log that receives overlapping batches in any order yields each message once, in sequence order", () => {
   const ranges = fc.array(
     fc.tuple(fc.integer({ min: 1, max: 20 }), fc.integer({ min: 1, max: 11 })),
   );

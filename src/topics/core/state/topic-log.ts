@@ -1,5 +1,6 @@
-// This peer's copy of one publisher's messages on one topic: a contiguous tail, plus batches that arrived out of order.
-// The result is the same whatever the order in which batches arrive, and however often they are repeated.
+// This peer's copy of one publisher's messages on one topic. It holds a contiguous range of the most recent messages
+// (the tail), plus batches that arrived out of order. The result is the same whatever the order in which batches
+// arrive, and however often they are repeated.
 
 import {
   type Batch,
@@ -15,8 +16,8 @@ import { LAG_MS, REPAIR_MS } from "../model/topic-timing.js";
 export const DEFAULT_RETENTION: Retention = { messages: 256, bytes: 1_048_576, forMs: 60_000 };
 
 /**
- * Up to this many bytes are kept beyond the retention for {@link REPAIR_MS}, so that a relay can forward a publisher's
- * whole queue.
+ * A log may keep up to this many bytes in addition to its retention, for {@link REPAIR_MS}. That lets a relaying peer
+ * forward the contents of a publisher's whole publish queue.
  */
 const REPAIR_BYTES = 32 * 1_024 * 1_024;
 /**
@@ -38,7 +39,10 @@ export interface LostMessages {
   readonly bornAtMs: number | undefined;
 }
 
-/** An advance of a log's head: either new messages, or a range of lost messages. */
+/**
+ * What a log gains when its highest contiguous sequence number advances: either new messages, or a range of messages
+ * that were declared lost.
+ */
 export type LogUpdate = Batch | LostMessages;
 
 export function isLost(update: LogUpdate): update is LostMessages {
@@ -48,13 +52,13 @@ export function isLost(update: LogUpdate): update is LostMessages {
 /** The log of one publisher on one topic. A peer may hold very many logs, so an empty log allocates no arrays. */
 export class TopicLog {
   retention = DEFAULT_RETENTION;
-  /** When its first message was published, if known. */
+  /** When the log's first message was published, if known. */
   bornAtMs: number | undefined;
-  /** The latest sequence number up to which nothing is missing. */
+  /** The highest sequence number up to which every message has been received or declared lost. */
   head = 0;
   /** The lowest sequence number in memory, or `head + 1` if the log holds no messages. */
   first = 1;
-  /** The approximate memory of its messages. */
+  /** The approximate number of bytes of memory that the log's messages occupy. */
   byteLength = 0;
   /** Set at the publisher: messages from this sequence number on are unconfirmed, and must not be dropped. */
   pinnedFrom: number | undefined;
@@ -90,8 +94,9 @@ export class TopicLog {
   }
 
   /**
-   * The sequence number from which to serve a peer that has nothing of this log: the oldest retained message, or an
-   * earlier message that is still in memory and was published after `sinceMs`.
+   * Returns the first sequence number to send to a peer that has none of this log's messages. That is normally the
+   * oldest retained message. It is an earlier message if that message is still in memory and was published after
+   * `sinceMs`.
    */
   firstSince(sinceMs: number, now: number): number {
     let first = this.retainedFirst(now);
@@ -139,8 +144,8 @@ export class TopicLog {
   }
 
   /**
-   * Stores a batch that ends above the head. Returns the batches by which the contiguous tail grew: none if this batch
-   * lies beyond a hole.
+   * Stores a batch that contains messages above `head`. Returns the batches that are now deliverable in order. Returns
+   * none if messages before this batch are still missing.
    */
   add(batch: Batch): readonly Batch[] {
     if (batch.first > this.head + 1) {
@@ -162,7 +167,7 @@ export class TopicLog {
       const first = this.head + 1;
       const end = Math.min(this.firstEarly ?? sequence, sequence);
       updates.push({ first, count: end - first, publishedAtMs, bornAtMs: this.bornAtMs });
-      // The tail must be contiguous, so drop the messages before the lost range.
+      // The stored messages must have contiguous sequence numbers, so drop the messages before the lost range.
       while (this.first <= this.head) this.dropOldest();
       this.first = end;
       this.head = end - 1;
@@ -173,15 +178,18 @@ export class TopicLog {
   }
 
   /**
-   * Called when a neighbour is sent the messages from `sequence` on. If the neighbour is lagging, this extends the
-   * repair period, so that messages do not expire while it catches up.
+   * Called when a neighbour is sent the messages from `sequence` on. If the neighbour is lagging, the log keeps its
+   * messages for another `REPAIR_MS`, so that they do not expire while the neighbour catches up.
    */
   onSent(sequence: number, now: number): void {
     const waitedMs = now - (this.batchAt(sequence)?.arrivedAtMs ?? now);
     if (waitedMs >= LAG_MS && sequence < this.retainedFirst(now)) this.#laggedAtMs = now;
   }
 
-  /** Drops the messages that are outside the retention and are not needed for repairs. */
+  /**
+   * Drops the messages that are outside the retention, unless they are unconfirmed or are still kept for neighbours
+   * that may lack them.
+   */
   trim(now: number): void {
     for (;;) {
       const oldest = this.#batches?.[this.#start];
@@ -197,8 +205,8 @@ export class TopicLog {
   }
 
   /**
-   * Drops the oldest batch, even if it is within the retention. If the tail is empty, drops all out-of-order batches.
-   * Returns false if there was nothing to drop.
+   * Drops the oldest batch, even if it is within the retention. If only out-of-order batches are left, drops all of
+   * them. Returns false if there was nothing to drop.
    */
   dropOldest(): boolean {
     const batches = this.#batches;

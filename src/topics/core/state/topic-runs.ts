@@ -1,4 +1,5 @@
-// Builds the parts of frames that describe a log to a neighbour: runs of messages, and heads.
+// Builds the parts of frames that describe a log to a neighbour: ranges of consecutive messages (runs), and
+// announcements of the log's highest sequence number (heads).
 
 import { batchFrom, type Entries } from "../model/message-batch.js";
 import type { LogBase, SentBatch, TopicHead, TopicRun } from "../model/topic-frames.js";
@@ -6,16 +7,17 @@ import type { HeldLog } from "./log-table.js";
 import type { TopicLog } from "./topic-log.js";
 
 /**
- * The approximate wire overhead of a run (`RUN_HEAD_BYTES`), and of each batch or unpacked message in it
- * (`PART_HEAD_BYTES`).
+ * The approximate wire overhead in bytes. `RUN_HEAD_BYTES` applies to each range of consecutive messages in a frame.
+ * `PART_HEAD_BYTES` applies to each batch in such a range, or to each message if the range is not packed into batches.
  */
 export const RUN_HEAD_BYTES = 80;
 const PART_HEAD_BYTES = 24;
 const FROM_THE_FIRST: LogBase = { base: 1, lostAgeMs: 0, bornAgeMs: 0 };
 
 /**
- * Builds a run from sequence number `first` on, with as many batches as fit in `room` bytes. The first batch is
- * included even if it is larger, provided that it is still in memory.
+ * Collects a log's consecutive messages from sequence number `first` on, to be sent in a frame. It takes as many
+ * batches as fit in `room` bytes. The first batch is included even if it is larger, provided that it is still in
+ * memory.
  */
 export function runOf(
   { log, id }: HeldLog,
@@ -52,28 +54,33 @@ export function runOf(
   };
 }
 
-/** The approximate bytes of a run on the wire. */
+/** Returns the approximate wire size, in bytes, of a range of messages. */
 export function bytesOf({ batches, isPacked }: TopicRun): number {
   let bytes = RUN_HEAD_BYTES;
   for (const { entries } of batches) bytes += sentBytesOf(entries, isPacked);
   return bytes;
 }
 
-/** The sequence number of a run's last message. */
+/** Returns the sequence number of the last message in a range of consecutive messages. */
 export function lastIn({ first, batches }: TopicRun): number {
   let last = first - 1;
   for (const { entries } of batches) last += entries.count;
   return last;
 }
 
-/** Describes our position in a log, for an announcement or a check. */
+/**
+ * Describes which sequence numbers of a log this peer has, for an announcement to a neighbour or for a delivery check.
+ */
 export function headOf({ log, id }: HeldLog, now: number): TopicHead {
   const { topic, origin, generation } = id;
   const { base, lostAgeMs, bornAgeMs } = baseOf(log, log.first, now);
   return { topic, origin, generation, base, lostAgeMs, bornAgeMs, head: log.head };
 }
 
-/** Describes the part of a log below `base`. */
+/**
+ * Describes the log's messages below sequence number `base`, which the receiver will not get from us: the ages of the
+ * newest and the oldest of them.
+ */
 export function baseOf(log: TopicLog, base: number, now: number): LogBase {
   if (base === 1) return FROM_THE_FIRST;
   return { base, lostAgeMs: ageOf(log.lostBefore(base), now), bornAgeMs: ageOf(log.bornAtMs, now) };

@@ -5,12 +5,15 @@ import type { LogId } from "../model/topic-frames.js";
 import type { Position, TopicPositions } from "./topic-positions.js";
 
 /**
- * A trail is compacted after at least this many moves. Compaction is needed because computing a cursor replays all
- * moves recorded before it.
+ * The minimum number of position changes that are recorded before they are folded into a new snapshot. Folding is
+ * needed because computing a cursor replays all changes since the last snapshot.
  */
 const MIN_MOVES = 256;
 
-/** Cursors are serialized from a template after at least this many consecutive moves in one log. */
+/**
+ * The minimum number of consecutive reads from the same log after which cursors are serialized from a template, in
+ * which only that log's sequence number varies.
+ */
 const MIN_RUN = 32;
 const DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz";
 
@@ -37,13 +40,18 @@ class CursorTemplate {
   }
 }
 
-/** A part of a trail: the positions at its start, and the moves since. */
+/**
+ * A snapshot of a subscriber's positions in all logs (`from`), and the position changes recorded since that snapshot
+ * (`moves`).
+ */
 interface Stretch {
   readonly from: TopicPositions;
   readonly moves: Position[];
 }
 
-/** A snapshot of a reader's positions. They cover every publisher, so they are computed only on demand. */
+/**
+ * A subscriber's positions in all logs at one moment. They cover every publisher, so they are computed only on demand.
+ */
 export class Cursor {
   readonly #stretch: Stretch;
   readonly #count: number;
@@ -69,13 +77,19 @@ export class Cursor {
   }
 }
 
-/** Records how a reader's positions advance, so that the cursor of any earlier moment can be serialized later. */
+/**
+ * Records how a subscriber's positions in its logs advance, so that the cursor of any earlier moment can be serialized
+ * later.
+ */
 export class Trail {
   #stretch: Stretch;
-  /** `#log` and `#next` hold the latest move. A further move in the same log overwrites it. */
+  /**
+   * The latest position change: the log, and the next sequence number to read in it. A further change in the same log
+   * overwrites these fields.
+   */
   #log: LogId | undefined;
   #next = 0;
-  /** The number of consecutive moves in `#log`. */
+  /** How many times in a row the position has advanced in the same log, `#log`. */
   #run = 0;
   #template: CursorTemplate | undefined;
 
@@ -88,8 +102,8 @@ export class Trail {
   }
 
   /**
-   * The current cursor. It is returned as text once there have been enough consecutive moves in one log to make a
-   * template worthwhile, and as a lazy `Cursor` until then.
+   * The current cursor. It is returned as text once the subscriber has read enough consecutive messages of one log to
+   * make a text template worthwhile. Until then it is returned as a `Cursor`, which is serialized on demand.
    */
   get place(): Cursor | string {
     const { from, moves } = this.#stretch;
@@ -116,7 +130,8 @@ export class Trail {
   }
 
   /**
-   * Folds the recorded moves into new starting positions, which frees the memory of positions that the moves removed.
+   * Folds the recorded position changes into a new snapshot. That frees the memory of the positions that those changes
+   * removed.
    */
   compact(): void {
     this.#stretch = { from: this.cursor.positions, moves: [] };

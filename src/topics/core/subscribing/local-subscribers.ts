@@ -15,18 +15,21 @@ import { TopicPositions } from "./topic-positions.js";
 export type ReadFrom = "now" | "retained" | TopicPositions;
 
 export interface LocalSubscribersContext extends PartsContext {
-  /** Asks the publisher of a log without retention for its position. */
+  /** Asks the publisher of a log without retention for the log's latest sequence number. */
   query(log: LogId, now: number): void;
 }
 
-/** The positions in a resumed cursor whose logs this peer has not found yet. */
+/** For a subscriber that resumed from a cursor: the cursor's positions in logs that this peer does not have yet. */
 interface Resumption {
   readonly unmatched: readonly QueuedPosition[];
-  /** When to report the positions that are still unmatched as gaps. Undefined while this peer is joining. */
+  /**
+   * When to report a gap for each log that the cursor names and this peer still has not found. Undefined while this
+   * peer is joining.
+   */
   dueAtMs: number | undefined;
 }
 
-/** The subscriber queues of one peer. */
+/** Manages the subscribers in this process, each of which has its own queue of messages and gaps. */
 export class LocalSubscribers {
   readonly index = new SelectorIndex<SubscriberQueue>();
   /** When {@link update} next has work to do. */
@@ -34,7 +37,10 @@ export class LocalSubscribers {
   readonly #context: LocalSubscribersContext;
   readonly #readers = new Set<SubscriberQueue>();
   readonly #resumptions = new Map<SubscriberQueue, Resumption>();
-  /** The value that {@link #joinEndMs} returned when `update` last went through the resumptions. */
+  /**
+   * The value that {@link #joinEndMs} returned when `update` last examined the subscribers that resumed from a cursor.
+   * If the value changes, `update` examines them again.
+   */
   #seenJoinEndMs: number | undefined;
 
   constructor(context: LocalSubscribersContext) {
@@ -93,7 +99,10 @@ export class LocalSubscribers {
     }
   }
 
-  /** Delivers a group of batches from one publisher. The batches must be sorted by their first messages. */
+  /**
+   * Delivers batches that one publisher published interleaved on several topics. A pattern subscriber receives them
+   * together, so that it can restore their order. The batches must be sorted by the timestamps of their first messages.
+   */
   deliverGroup(batches: readonly LogBatch[], now: number): void {
     if (this.#readers.size === 0) return;
     const groups = new Map<SubscriberQueue, LogBatch[]>();
@@ -111,8 +120,8 @@ export class LocalSubscribers {
   }
 
   /**
-   * Reports a gap of unknown size for each log without retention of the failed member. Only the publisher had its
-   * latest messages, so the loss cannot be counted.
+   * Reports a gap of unknown size to local subscribers for each log without retention that the failed member published.
+   * Only the publisher had the log's latest messages, so the loss cannot be counted.
    */
   onMemberFailed(address: string): void {
     for (const reader of this.#readers) {
@@ -129,7 +138,10 @@ export class LocalSubscribers {
     for (const reader of this.#readers) reader.onClockBack(now);
   }
 
-  /** Reports a gap for each position of a resumed cursor whose log has not been found in time. */
+  /**
+   * For subscribers that resumed from a cursor, reports a gap for each log that the cursor names and that this peer has
+   * not found in time.
+   */
   update(now: number): void {
     const joinEndMs = this.#resumptions.size > 0 ? this.#joinEndMs(now) : undefined;
     if (now < this.nextAtMs && joinEndMs === this.#seenJoinEndMs) return;
@@ -212,8 +224,8 @@ export class LocalSubscribers {
   }
 
   /**
-   * Asks the publishers of unmatched logs without retention for their positions. Returns the deadline for their
-   * answers.
+   * For each log without retention that a resumed cursor names, asks the publisher for the log's latest sequence
+   * number. Returns the deadline for the answers.
    */
   #query(resumption: Resumption, now: number): number {
     for (const { log } of resumption.unmatched) if (log.isDirect) this.#context.query(log, now);
@@ -229,8 +241,9 @@ export class LocalSubscribers {
   }
 
   /**
-   * Whether a subscriber should get a gap for these lost messages. It should not if they were published before it
-   * subscribed, or in an older log before this peer had finished joining.
+   * Whether a subscriber should get a gap for these lost messages. It gets no gap if they were published before it
+   * subscribed. It also gets none if their log is older than this peer's join, and they were published before the join
+   * had finished.
    */
   #shouldReportLoss({ publishedAtMs, bornAtMs }: LostMessages, sinceMs: number): boolean {
     if (publishedAtMs === undefined) return true;
@@ -242,14 +255,14 @@ export class LocalSubscribers {
   }
 
   /**
-   * Queues the retained messages for a new subscriber. Batches are sorted by their clocks, but each publisher's own
-   * order is preserved.
+   * Queues the retained messages for a new subscriber. Batches are sorted by their hybrid-clock timestamps, but each
+   * publisher's own order is preserved.
    */
   #fill(reader: SubscriberQueue, logs: readonly HeldLog[], now: number): void {
     const backlog: { readonly id: LogId; readonly update: LogUpdate; readonly clock: number }[] =
       [];
-    // The highest clock so far for each publisher and topic. It keeps a later generation after an earlier one, even if
-    // its clock is lower.
+    // The highest timestamp so far for each publisher and topic. Sorting by it keeps a restarted publisher's messages
+    // after those of its earlier generation, even if their timestamps are lower.
     const clocks = new Map<string, number>();
     for (const held of logs) {
       const { id, log } = held;

@@ -14,14 +14,17 @@ function message(sequence: number, publishedAtMs: number): Batch {
   return batchOf(writer.take(), sequence, publishedAtMs, publishedAtMs);
 }
 
-/** Creates a reader that starts at time 0, and treats generations above `latestGeneration` as implausible. */
+/**
+ * Creates a subscriber's queue that starts at time 0, and that treats publisher generations above `latestGeneration()`
+ * as implausible.
+ */
 function readerUpTo(latestGeneration: () => number): SubscriberQueue {
   const positions = new TopicPositions<QueuedPosition>({ name: "t", isPattern: false });
   const start = { sinceMs: 0, isOfConcern: () => true, positions, latestGeneration };
   return new SubscriberQueue(start, { maxQueuedMessages: 10, maxQueuedBytes: 10_000 }, () => {});
 }
 
-test("a publisher is accepted again after a wrong clock gave it a generation far in the future", () => {
+test("a subscriber receives a publisher's messages again after a wrong clock gave that publisher a generation far in the future", () => {
   let latest = 1_000;
   const reader = readerUpTo(() => latest);
   reader.onUpdate({ ...LOG, generation: 500 }, message(1, 1), 1);
@@ -32,7 +35,7 @@ test("a publisher is accepted again after a wrong clock gave it a generation far
   expect(reader.take()?.type).toBe("message");
 });
 
-test("a publisher's generation that lay in the future when our clock was set back does not block its later messages", () => {
+test("when the local clock is set back, a subscriber forgets a publisher generation that now lies in the future, and receives the messages of a lower generation", () => {
   let latest = 1_000;
   const reader = readerUpTo(() => latest);
   reader.onUpdate({ ...LOG, generation: 500 }, message(1, 1), 1);
@@ -44,8 +47,8 @@ test("a publisher's generation that lay in the future when our clock was set bac
 });
 
 /**
- * Sends messages with these publish times to a reader that subscribed at `SUBSCRIBED_MS`. Returns the sequence numbers
- * that it delivers.
+ * Sends messages with these publish times to a subscriber that subscribed at `SUBSCRIBED_MS`. Returns the sequence
+ * numbers of the messages that the subscriber receives.
  */
 function givenOf(publishedAtMs: readonly number[]): number[] {
   const start = {

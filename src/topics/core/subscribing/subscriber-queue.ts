@@ -32,8 +32,8 @@ export interface GapItem extends Position {
 }
 
 /**
- * A queue item for the messages of a batch from sequence number `next` on. When `take` returns it, `message` is
- * positioned at the message being delivered.
+ * A queue item that holds a batch's messages from sequence number `next` on. When `take` returns the item, its
+ * `message` reader points to the one message that is being delivered.
  */
 export interface MessagesItem {
   readonly type: "message";
@@ -48,10 +48,15 @@ export interface MessagesItem {
   isInterleaved: boolean;
 }
 
-/** An item that `take` returns. It is valid only until the next call of `take`. */
+/**
+ * The messages or the gap that a subscriber's `take` returns. The object is valid only until the next call of `take`.
+ */
 export type ReaderItem = MessagesItem | GapItem;
 
-/** The position in a log up to which messages have been queued. */
+/**
+ * The position in a log up to which messages have been queued for a subscriber, whether or not the subscriber has read
+ * them.
+ */
 export interface QueuedPosition extends Position {
   /** When the position last advanced. */
   readonly atMs: number;
@@ -62,11 +67,17 @@ export interface QueuedPosition extends Position {
   readonly isFollowed: boolean;
 }
 
-/** A reader's starting positions, and the rules for which earlier messages and losses it is told about. */
+/**
+ * A subscriber's starting positions in the logs, and the rules that decide which earlier messages and losses are
+ * reported to it.
+ */
 export interface ReaderStart {
   /** Messages published before this time are skipped. It is -Infinity for a reader that wants all retained messages. */
   readonly sinceMs: number;
-  /** Whether to report lost messages of a log in which the reader has no position. */
+  /**
+   * Whether to report these lost messages as a gap. It is asked only for a log in which the subscriber has no position
+   * yet.
+   */
   isOfConcern(lost: LostMessages): boolean;
   /** The time from which all publishers are assumed to know of the subscription, even without their confirmation. */
   knownFromMs(): number;
@@ -84,23 +95,31 @@ export interface ReaderLimits {
 /** One publisher's messages that were dropped from the full queue, and not yet reported to the reader. */
 interface Dropped {
   readonly gap: GapItem;
-  /** The positions in earlier generations to which the reader advances when it reads the gap. */
+  /**
+   * The subscriber's positions in this publisher's earlier generations, whose messages were dropped too. The cursor
+   * advances to these positions when the subscriber reads the gap.
+   */
   readonly earlier: readonly Position[];
 }
 
-/** The assumed clock drift, 0.1%. It matters for the age of a message that has been in transit for a long time. */
+/**
+ * The assumed drift between the clocks of two machines, 0.1%. It is allowed for when estimating the publish time of a
+ * message that is already old when it arrives.
+ */
 const CLOCK_ERROR = 0.001;
 /** An upper bound on a message's time in the network, which its reported age does not include. */
 const AGE_SLACK_MS = 5_000;
 const GAP_BYTES = 128;
 
-/** One subscriber's queue, and its positions. */
+/**
+ * The queue of messages and gaps for one subscriber. It also tracks the subscriber's position in each publisher's log.
+ */
 export class SubscriberQueue {
   /** The position in each log up to which messages have been queued. */
   readonly positions: TopicPositions<QueuedPosition>;
   /** The number of queued messages and gaps. */
   length = 0;
-  /** When all live members had confirmed the subscription. */
+  /** When the last live member confirmed the subscription. Infinity until all live members have confirmed it. */
   readyAtMs = Number.POSITIVE_INFINITY;
   readonly #start: ReaderStart;
   readonly #limits: ReaderLimits;
@@ -112,8 +131,8 @@ export class SubscriberQueue {
   #bytes = 0;
   #dropped: Map<string, Dropped> | undefined;
   /**
-   * The reader's positions in logs that were last active up to this time may have expired, although it had read those
-   * logs.
+   * The latest activity time of any log whose position this subscriber has forgotten through expiry. If the subscriber
+   * has no position in a log that was active at or before this time, it may still have read that log.
    */
   #forgottenUpToMs = Number.NEGATIVE_INFINITY;
 
@@ -136,8 +155,8 @@ export class SubscriberQueue {
   }
 
   /**
-   * Called when the wall clock is set back. Forgets the generations that lie in the future, because they were accepted
-   * while a clock was wrong.
+   * Called when the wall clock is set back. Forgets the positions in logs whose publisher generation now lies in the
+   * future, because that generation was accepted while a clock was wrong.
    */
   onClockBack(now: number): void {
     for (const { log } of this.positions.all()) this.#forgetIfFuture(log, now);
@@ -180,8 +199,8 @@ export class SubscriberQueue {
     const expired = this.positions.all().filter((each) => each.atMs < Infinity && isExpired(each));
     for (const position of expired) {
       this.#read.moveTo(position.log, 0);
-      // Only a pattern subscriber forgets the position entirely. A subscriber to one topic has few publishers, so it
-      // remembers them in order to report their restarts.
+      // Only a subscriber to a pattern forgets its position in the expired log entirely. A subscriber to a single topic
+      // has few publishers, so it keeps their positions in order to report their restarts.
       if (this.positions.selector.isPattern)
         this.#forgottenUpToMs = Math.max(this.#forgottenUpToMs, position.atMs);
       const next = this.positions.selector.isPattern ? 0 : position.next;
@@ -238,8 +257,8 @@ export class SubscriberQueue {
   }
 
   /**
-   * Handles the position of a log from which this reader has received nothing. Any message published since the
-   * subscription took effect was missed.
+   * Handles a report of the latest sequence number of a log from which this subscriber has received nothing. If the log
+   * has messages that were published after the subscription took effect, the subscriber has missed them and gets a gap.
    */
   #onUnreadLog(log: LogId, position: LostMessages, now: number): void {
     const { first, publishedAtMs = now, bornAtMs } = position;
@@ -254,8 +273,8 @@ export class SubscriberQueue {
     const next = lost.first + lost.count;
     const missed = next - (known?.next ?? lost.first);
     const isFollowed = known?.isFollowed === true;
-    // Replace the position with a copy. A resumed subscription compares by identity, and so sees that the log still
-    // exists.
+    // No message was missed, but replace the position object with a copy. A subscription that resumed from a cursor
+    // compares position objects by identity, and takes a replaced object as proof that the log still exists.
     if (missed === 0 && known !== undefined) this.positions.moveTo({ ...known });
     if (missed <= 0) return;
     const isLate = this.#begin(log, now);
@@ -277,8 +296,9 @@ export class SubscriberQueue {
   }
 
   /**
-   * Queues a `publisher-restarted` gap if the log is a new generation. Returns true if the reader has already seen a
-   * later generation.
+   * Queues a `publisher-restarted` gap if the log has a higher generation than the subscriber has seen from this
+   * publisher. Returns true in the opposite case, where the subscriber has already seen a later generation than the
+   * log's.
    */
   #begin(log: LogId, now: number): boolean {
     for (const each of this.positions.generationsOf(log)) this.#forgetIfFuture(each.log, now);
@@ -315,7 +335,10 @@ export class SubscriberQueue {
     this.#onItem();
   }
 
-  /** Drops up to `most` messages of the oldest item. */
+  /**
+   * Drops up to `most` messages from the batch at the front of the full queue, or drops the gap at the front, and
+   * records the loss.
+   */
   #dropOldest(most: number): void {
     const item = this.#items[this.#front];
     if (item === undefined) return;
@@ -335,7 +358,8 @@ export class SubscriberQueue {
    */
   #noteDropped(gap: GapItem): void {
     this.#dropped ??= new Map();
-    // Beyond `MAX_POSITIONS`, the gaps of all further publishers and topics are merged into one event.
+    // Once `MAX_POSITIONS` publishers and topics have a pending gap, the gaps of all further ones are merged into one
+    // gap event.
     const key = this.#dropped.size < MAX_POSITIONS ? this.positions.keyOf(gap.log) : "";
     const before = this.#dropped.get(key);
     if (before === undefined) return void this.#dropped.set(key, { gap, earlier: [] });
@@ -345,8 +369,8 @@ export class SubscriberQueue {
   }
 
   /**
-   * Called after a message or gap of the front item was taken or dropped. Moves to the next queue slot if this one is
-   * used up.
+   * Called after a message or gap was taken or dropped from the front of the queue. Moves on to the next slot of the
+   * queue if the front slot has nothing left.
    */
   #advance(item: ReaderItem): void {
     if (item.type === "gap" || countOf(item) === 0) this.#bytes -= bytesOf(item);

@@ -13,8 +13,8 @@ export interface Position {
 }
 
 /**
- * The limit on publishers whose positions a subscriber remembers. For a pattern, each pair of publisher and topic
- * counts. The least recently active are evicted.
+ * The maximum number of publishers for which a subscriber remembers its position. For a pattern subscription, each pair
+ * of publisher and topic counts separately. The least recently active publishers are evicted.
  */
 export const MAX_POSITIONS = 262_144;
 /** How many generations of one publisher are remembered. The oldest is dropped first. */
@@ -22,8 +22,8 @@ const MAX_GENERATIONS = 4;
 const MAX_CURSOR_LENGTH = 2 ** 27;
 /**
  * Matches one comma-separated part of a cursor. Each log has a part `[TOPIC/][!]ORIGIN@GENERATION~NEXT`, where `!`
- * marks a log without retention. The part `#HASH@SINCE~0` identifies the subscription. Release 070bc21 parses that part
- * as a publisher's position, and so accepts it.
+ * marks a log without retention. One further part, `#HASH@SINCE~0`, identifies the subscription. It has this shape so
+ * that release 070bc21 parses it as a publisher's position, and so accepts the cursor.
  */
 const CURSOR_PART = /^(?:([^,@~/]+)\/)?(!?)([^,@~/]+)@([0-9a-z]{1,11})~([0-9a-z]{1,11})$/u;
 
@@ -31,8 +31,8 @@ const CURSOR_PART = /^(?:([^,@~/]+)\/)?(!?)([^,@~/]+)@([0-9a-z]{1,11})~([0-9a-z]
 export class TopicPositions<Kept extends Position = Position> {
   readonly selector: Selector;
   /**
-   * When the original subscription began, in milliseconds since 2024. Resuming from a cursor preserves it. It is 0 if
-   * that subscription also read earlier, retained messages.
+   * When the subscription that first created this cursor began, in milliseconds since 2024. Resuming from the cursor
+   * preserves the value. It is 0 if that first subscription also read earlier, retained messages.
    */
   sinceWallMs = 0;
   /** Each publisher's positions, sorted by ascending generation. */
