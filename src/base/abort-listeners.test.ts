@@ -2,7 +2,7 @@ import { getEventListeners } from "node:events";
 import { expect, it, vi } from "vitest";
 import { onAbort } from "./abort-listeners.js";
 
-it("many onAbort calls share one listener on the signal, which is removed when the last unsubscribes", () => {
+it("100 onAbort subscriptions share one listener on the AbortSignal, and the listener is removed once all have unsubscribed", () => {
   const { signal } = new AbortController();
   const stops = Array.from({ length: 100 }, () => onAbort(signal, () => {}));
   expect(getEventListeners(signal, "abort")).toHaveLength(1);
@@ -10,7 +10,7 @@ it("many onAbort calls share one listener on the signal, which is removed when t
   expect(getEventListeners(signal, "abort")).toHaveLength(0);
 });
 
-it("an abort runs the callback once for each remaining subscription, even if they share one function", () => {
+it("aborting a signal runs the callback of each remaining onAbort subscription once, even if the subscriptions share one function", () => {
   const controller = new AbortController();
   const callback = vi.fn();
   const [stop] = [1, 2, 3].map(() => onAbort(controller.signal, callback));

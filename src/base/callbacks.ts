@@ -12,8 +12,9 @@ export class Callbacks {
   failed = 0;
 
   /**
-   * Wraps a logger so that it never throws. When a failing logger works again, the number of lost lines is logged. Line
-   * breaks and terminal control characters are escaped, because messages may contain text from other peers.
+   * Wraps the application's logger so that it never throws. When a logger that has been failing works again, the
+   * wrapper logs how many lines were lost. It also escapes line breaks and terminal control characters, because
+   * messages may contain text from other peers.
    */
   logger(logger: Logger): Logger {
     // Return the silent logger unwrapped, so that callers can recognise it and skip building messages.
@@ -44,7 +45,10 @@ export class Callbacks {
     };
   }
 
-  /** Calls an adapter's callback. If it throws or rejects, logs the error and returns undefined. */
+  /**
+   * Calls a function that the application passed to an adapter. If it throws or rejects, logs the error under the name
+   * `what` and returns undefined.
+   */
   async run<T>(
     what: string,
     call: () => T | Promise<T>,
@@ -61,8 +65,8 @@ export class Callbacks {
   }
 
   /**
-   * Wraps an allow rule so that it never throws. If the rule throws, the link is denied, because the rule's answer is
-   * unknown.
+   * Wraps the application's `allow` predicate, which decides whether a link to another peer is permitted, so that it
+   * never throws. If the predicate throws, the link is denied.
    */
   rule<Candidate>(allow: (candidate: Candidate) => boolean): (candidate: Candidate) => boolean {
     return keepContext(

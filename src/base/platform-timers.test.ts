@@ -8,7 +8,10 @@ afterEach(() => {
   renewTimers();
 });
 
-/** Captures fake timers, then restores the real global ones. */
+/**
+ * Makes the platform-timers module capture fake timers, and then restores the real global timers. The captured timers
+ * then never fire.
+ */
 function takeDoubles(): void {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setImmediate"] });
   renewTimers();
@@ -16,14 +19,14 @@ function takeDoubles(): void {
 }
 
 describe("the captured timers", () => {
-  test("stay real while the global ones are faked", async () => {
+  test("the timers captured by platform-timers keep firing while the global timers are faked", async () => {
     vi.useFakeTimers();
     await new Promise((resolve) => setTimeout(resolve, 1));
     await nextTurn();
     await pause(1);
   });
 
-  test("are replaced with the current global timers by renewTimers", () => {
+  test("renewTimers replaces the timers captured at module load with the current global timers", () => {
     expect(setTimeout).toBe(real);
     vi.useFakeTimers();
     renewTimers();
@@ -32,7 +35,7 @@ describe("the captured timers", () => {
   });
 });
 
-test("a pause longer than the maximum timer delay does not resolve at once, and resolves when its signal aborts", async () => {
+test("pause() with a duration beyond the maximum timer delay does not resolve immediately, and resolves when its signal aborts", async () => {
   const onEnded = vi.fn();
   const stopper = new AbortController();
   const ended = pause(Number.POSITIVE_INFINITY, stopper.signal).then(onEnded);
@@ -43,7 +46,7 @@ test("a pause longer than the maximum timer delay does not resolve at once, and 
 });
 
 describe("a callback given to callSurely", () => {
-  test("is called once by the captured timers if they work", async () => {
+  test("callSurely runs its callback once, using the timers captured at module load, while the global timers are faked", async () => {
     const onTime = vi.fn();
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     callSurely(onTime);
@@ -54,14 +57,14 @@ describe("a callback given to callSurely", () => {
     expect(setTimeout).toBe(real);
   });
 
-  test("is called by the global timers if the captured timers do not fire, and the global timers are then captured", async () => {
+  test("callSurely falls back to the global timers if the timers captured earlier no longer fire, and captures the global timers from then on", async () => {
     takeDoubles();
     expect(setTimeout).not.toBe(real);
     await new Promise<void>(callSurely);
     expect(setTimeout).toBe(real);
   });
 
-  test("is not called after it is cancelled", async () => {
+  test("callSurely does not run its callback after it is cancelled", async () => {
     const onTime = vi.fn();
     callSurely(onTime)();
     await pause(5);
@@ -69,13 +72,13 @@ describe("a callback given to callSurely", () => {
   });
 });
 
-test("nextTurn resolves even if the captured timers do not fire", async () => {
+test("nextTurn resolves even if the timers captured earlier are fake timers that no longer fire", async () => {
   takeDoubles();
   await nextTurn();
 });
 
 describe("a pause", () => {
-  test("resolves when its signal aborts, or if the signal is already aborted", async () => {
+  test("pause() resolves when its signal aborts, or if the signal is already aborted", async () => {
     const ender = new AbortController();
     const pausing = pause(3_600_000, ender.signal);
     ender.abort();
@@ -83,7 +86,7 @@ describe("a pause", () => {
     await pause(3_600_000, ender.signal);
   });
 
-  test("clears its timer when aborted, so that it does not keep the process alive", async () => {
+  test("pause() clears its timer when its signal aborts", async () => {
     const clear = vi.spyOn(globalThis, "clearTimeout");
     onTestFinished(() => void clear.mockRestore());
     renewTimers();

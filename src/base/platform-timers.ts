@@ -28,8 +28,9 @@ export function renewTimers(): void {
 }
 
 /**
- * Calls `onTime` soon, exactly once. It uses the captured timers. If they have stopped firing, it captures and uses the
- * current global timers. Returns a function that cancels the call.
+ * Calls `onTime` soon, exactly once, using the timers that this module captured. If those timers no longer fire, as
+ * with fake timers that a test has removed, it captures and uses the current global timers. Returns a function that
+ * cancels the call.
  */
 export function callSurely(onTime: () => void): () => void {
   const first = setTimeout(call, 0);
@@ -48,7 +49,10 @@ export function callSurely(onTime: () => void): () => void {
   return cancel;
 }
 
-/** Resolves in the next event-loop iteration, even if the captured timers have stopped firing. */
+/**
+ * Resolves in the next event-loop iteration, even if the timers that this module captured are fake timers that no
+ * longer fire.
+ */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve);

@@ -13,7 +13,7 @@ function started() {
   return { logger, clock, log: new RepeatedLogLines(logger, () => clock.nowMs) };
 }
 
-test("writes the first few lines of a kind, and summarises the rest in one line that has the last line's fields", () => {
+test("the log throttle writes the first few repeats of a line, and summarises the rest in one line with the last repeat's fields", () => {
   const { logger, clock, log } = started();
   for (let each = 1; each <= 217; each += 1) log.warn({ each }, "refused", "refusal");
   expect(logger.messages).toEqual(Array(REPEATS_WRITTEN).fill("refused"));
@@ -29,7 +29,7 @@ test("writes the first few lines of a kind, and summarises the rest in one line 
   });
 });
 
-test("a line that repeats once per window is written every time", () => {
+test("the log throttle does not suppress a line that repeats only once a minute", () => {
   const { logger, clock, log } = started();
   for (let minute = 0; minute < 4; minute += 1) {
     log.info({}, "listed");
@@ -38,7 +38,7 @@ test("a line that repeats once per window is written every time", () => {
   expect(logger.messages).toEqual(Array(4).fill("listed"));
 });
 
-test("lines of different kinds and levels are counted separately", () => {
+test("the log throttle counts repeats separately for different messages and log levels", () => {
   const { logger, log } = started();
   for (let each = 0; each < REPEATS_WRITTEN; each += 1) {
     log.info({}, "a");
@@ -48,7 +48,7 @@ test("lines of different kinds and levels are counted separately", () => {
   expect(logger.lines).toHaveLength(3 * REPEATS_WRITTEN);
 });
 
-test("flushRepeats writes the summary of suppressed lines only once", () => {
+test("flushRepeats writes the summary of suppressed log lines once, even if it is called twice", () => {
   const { logger, clock, log } = started();
   for (let each = 0; each < REPEATS_WRITTEN + 2; each += 1) log.error({}, "broken");
   clock.nowMs += 7_000;
@@ -57,7 +57,7 @@ test("flushRepeats writes the summary of suppressed lines only once", () => {
   expect(logger.messages.slice(REPEATS_WRITTEN)).toEqual(["… 2 more in 7 s: broken"]);
 });
 
-test("bounds the output however many kinds of lines there are, and still writes a line of a rare event type", () => {
+test("the log throttle bounds its output under a flood of distinct messages, and still writes a line of a rare event type", () => {
   const { logger, clock, log } = started();
   const minutes = 5;
   for (let second = 0; second < 60 * minutes; second += 1) {
@@ -66,7 +66,7 @@ test("bounds the output however many kinds of lines there are, and still writes 
     }
     clock.nowMs += 1_000;
   }
-  // The first few lines of each tracked kind, and one summary of its repeats.
+  // The bound allows, for each minute and each tracked message, the first few repeats and a summary of the rest.
   expect(logger.lines.length).toBeLessThan(minutes * MAX_REPEATING * (REPEATS_WRITTEN + 2));
   log.info({ type: "member-failed" }, "member 999 failed");
   expect(logger.messages.at(-1)).toBe("member 999 failed");

@@ -2,16 +2,25 @@
 
 import { type KindLogger, type Logger, SILENT_LOGGER } from "./logger.js";
 
-/** How many lines of one kind are written within {@link REPEAT_WINDOW_MS}. Further lines are only counted. */
+/**
+ * How many repeats of a log line (lines with the same `kind`) are written within {@link REPEAT_WINDOW_MS}. Further
+ * repeats are only counted.
+ */
 export const REPEATS_WRITTEN = 3;
-/** How long lines of one kind are counted together. */
+/**
+ * The length of the window in which repeats of a log line are counted. When it expires, the suppressed repeats are
+ * summarised in one line.
+ */
 export const REPEAT_WINDOW_MS = 60_000;
-/** Maximum number of kinds tracked at once. Lines of further kinds are counted together, by level and type. */
+/**
+ * The maximum number of distinct log lines (values of `kind`) whose repeats are tracked at once. Further lines are
+ * counted together, grouped by log level and event type.
+ */
 export const MAX_REPEATING = 256;
 
 type Level = "info" | "warn" | "error";
 
-/** The state of one kind of line. */
+/** The repeats of one log line within the current counting window. */
 interface Repeats {
   readonly level: Level;
   readonly startedAtMs: number;
@@ -33,7 +42,9 @@ export function collapsed(logger: Logger, now: () => number): KindLogger {
 export class RepeatedLogLines implements KindLogger {
   readonly #logger: Logger;
   readonly #now: () => number;
-  /** The open windows, keyed by level and kind, oldest first. */
+  /**
+   * The repeat counts of the lines whose counting window is still open, keyed by log level and `kind`, oldest first.
+   */
   readonly #kinds = new Map<string, Repeats>();
 
   /** @param now - milliseconds on a clock that never jumps. */
@@ -81,8 +92,8 @@ export class RepeatedLogLines implements KindLogger {
   }
 
   /**
-   * Writes the summaries of the expired windows. Windows expire in insertion order, so the loop stops at the first that
-   * is still open.
+   * Writes a summary of the suppressed repeats for each log line whose counting window has expired. Windows expire in
+   * insertion order, so the loop stops at the first window that is still open.
    */
   #summariseExpired(now: number): void {
     for (const [key, repeats] of this.#kinds) {
@@ -105,16 +116,16 @@ export class RepeatedLogLines implements KindLogger {
 }
 
 /**
- * Returns a line's event type. It groups lines when too many kinds are tracked: there are few event types, but any
- * number of members.
+ * Returns the `type` field of a log line. When too many distinct lines are tracked, further lines are grouped by this
+ * event type: there are few event types, whereas messages can name any number of members.
  */
 function typeOf(fields: object): string {
   return "type" in fields && typeof fields.type === "string" ? fields.type : "none";
 }
 
 /**
- * Returns the host of a remote address, for use in a log line's `kind`. The port is omitted, because it differs for
- * each connection from that host.
+ * Returns the host of a remote address, for use in the key by which repeated log lines are grouped. The port is
+ * omitted, because it differs for each connection from that host.
  */
 export function hostOf(from: string): string {
   return from.slice(0, Math.max(0, from.lastIndexOf(":"))) || from;

@@ -20,8 +20,8 @@ export interface TracedCall {
   /** The operation on a store, such as `get`. */
   readonly operation?: string;
   /**
-   * Headers that a subscriber adds here at the start of a `request`, `ask` or `publish` are sent with the call. Store
-   * calls send no headers.
+   * The headers that are sent with the call. A subscriber to `gossip:start` can add entries here for a `request`, `ask`
+   * or `publish`. Store calls send no headers.
    */
   readonly headers: Record<string, string>;
   /** Set before `gossip:end` if the call threw or rejected: the error. */

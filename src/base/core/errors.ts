@@ -20,7 +20,7 @@ export const GOSSIP_ERROR_CODES = [
   "DATA_DIR_IN_USE",
   /** `address` is not an address of this machine, or the process may not use the port. */
   "LISTEN_FAILED",
-  /** A DNS name did not resolve. This is the `cause` of `SEED_UNREACHABLE`. */
+  /** A DNS name did not resolve. This error appears as the `cause` of a `SEED_UNREACHABLE` error. */
   "LOOKUP_FAILED",
   /** The seed that was passed to `addSeed` did not answer. The peer keeps dialling it. */
   "SEED_UNREACHABLE",
@@ -30,19 +30,21 @@ export const GOSSIP_ERROR_CODES = [
   "UNKNOWN_MEMBER",
   /** `forget` was called for a live member. Stop that member first. */
   "MEMBER_LIVE",
-  /** The other side did not answer in time. */
+  /** The remote peer did not answer the call in time. */
   "CALL_TIMEOUT",
   /** The member is dead, the connection failed, or no member is available to serve the call. */
   "CALL_UNREACHABLE",
-  /** The program at that address does not implement the method: it is a legacy peer, or not a peer at all. */
+  /**
+   * The program at the called address does not implement the gRPC method: it is a legacy peer, or not a peer at all.
+   */
   "CALL_UNSUPPORTED",
-  /** The remote side ended the call with some other error. See its log. */
+  /** The remote side ended the call with an error that no other code covers. See the remote side's log. */
   "CALL_FAILED",
   /** A request, or a call to a store, got no answer. `reason` says whether the handler may have run. */
   "REQUEST_FAILED",
   /**
-   * The member does not own the key, or the key has no owner. No handler ran, but a store's write may have been
-   * applied. Use `requestOwner`, or retry.
+   * The member does not own the key, or the key has no owner. A request's handler did not run, but a write to a store
+   * may have been applied. Use `requestOwner`, or retry.
    */
   "NOT_OWNER",
   /** A wait such as `ready` or `waitFor` timed out. The message says what was missing. */
@@ -146,7 +148,7 @@ Object.defineProperty(GossipError, Symbol.hasInstance, {
   },
 });
 
-/** The error message for a server that echoes its input, and therefore is not a peer. */
+/** The error message for a dialled server that echoes back the bytes it receives, and therefore is not a peer. */
 export const ECHO = "the port echoes what it receives, so no peer listens there";
 
 /** Creates the error for a call that is made after the peer has stopped or begun to leave. */

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { Histogram, mergeHistograms } from "./histogram.js";
 
-test("counts a duration in the first bucket whose upper bound it does not exceed", () => {
+test("a histogram counts a duration in the first bucket whose upper bound it does not exceed", () => {
   const histogram = new Histogram([1, 10]);
   for (const durationMs of [0, 1, 1.1, 10, 10.1, 1_000]) histogram.add(durationMs);
   expect(histogram.figures).toEqual({
@@ -23,7 +23,7 @@ test("a snapshot of a histogram does not change when more durations are added", 
   expect(before.counts.every((count) => count === 0)).toBe(true);
 });
 
-test("the sum of two histograms equals one histogram of all their durations", () => {
+test("merging two histograms gives the same result as recording all their durations in one histogram", () => {
   const durations = fc.array(fc.integer({ min: 0, max: 20_000 }));
   fc.assert(
     fc.property(durations, durations, (some, others) => {

@@ -20,7 +20,7 @@ const DURATION_BOUNDS_MS: readonly number[] = [
   0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000,
 ];
 
-/** Counts durations. */
+/** A histogram that counts durations in fixed buckets. */
 export class Histogram {
   readonly #boundsMs: readonly number[];
   readonly #counts: number[];

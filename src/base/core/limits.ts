@@ -34,18 +34,19 @@ export interface Limits {
   /** The maximum length of an address, in characters. Default 262. */
   readonly maxAddressLength: number;
   /**
-   * The highest version that is accepted from a third party. Default 2^30. At most 2,147,483,646. The range above it is
-   * reserved, so that a member can refute a forged version with a higher one.
+   * The highest version of a member's record that is accepted from a third party. Default 2^30. At most 2,147,483,646.
+   * The range above it is reserved, so that a member can refute a forged version with a higher one.
    */
   readonly maxVersion: number;
   /**
-   * Legacy protocol: how far a relayed version may exceed the known one. Default 2^20. Beyond that,
-   * the peer asks the member itself.
+   * Legacy protocol: how far the version of a relayed member record may exceed the version that this peer knows.
+   * Default 2^20. Beyond that, the peer fetches the record from the member itself.
    */
   readonly maxVersionJump: number;
   /**
-   * Legacy protocol: how far ahead of the clock this peer may raise its version, so that a legacy peer that has deleted
-   * it lists it again. Default 2^28. That is eight years in seconds, enough for a clock that resets at each start.
+   * Legacy protocol: how far this peer may raise its version above the value derived from the clock (seconds since
+   * 2024). Default 2^28. A peer raises its version so that a legacy peer that has deleted it lists it again. The
+   * default is eight years in seconds, enough for a clock that resets at each start.
    */
   readonly maxVersionLead: number;
   /**
@@ -87,21 +88,22 @@ export interface Limits {
    */
   readonly maxUnsentBytes: number;
   /**
-   * The maximum number of bytes queued for sending on all links. Default 64 MiB. Beyond it, the caller with the most
-   * queued bytes has its fullest link closed. Answers to requests count for an eighth of their size.
+   * The maximum number of bytes queued for sending on all links. Default 64 MiB. Beyond it, the peer finds the caller
+   * (a remote IP address or certificate identity) with the most queued bytes, and closes that caller's fullest link.
+   * Answers to requests count for an eighth of their size.
    */
   readonly maxUnsentBytesOfAll: number;
   /**
    * The maximum number of bytes in partly received messages, plus 4 KiB for each call and link. Default 64 MiB. Beyond
-   * it, the caller that uses the most has a connection closed.
+   * it, the peer closes a connection of the caller (a remote IP address or certificate identity) that uses the most.
    */
   readonly maxUnfinishedBytes: number;
   /**
-   * The maximum number of bytes decompressed per second, for all callers together. Default 32 MiB. Once half is used,
-   * no caller gets more than a quarter (`over-share`).
+   * The maximum number of bytes decompressed per second, for all remote callers together. Default 32 MiB. When half of
+   * this budget is used up, each caller is limited to a quarter of it, and its excess is rejected as `over-share`.
    */
   readonly maxInflatedBytesPerSecond: number;
-  /** The maximum number of records accepted from one frame. Default 1,024. */
+  /** The maximum number of member records accepted from one frame. Default 1,024. */
   readonly maxRecordsPerFrame: number;
   /**
    * The maximum number of probes and other membership requests per second on one link; application requests do not
@@ -109,16 +111,20 @@ export interface Limits {
    */
   readonly maxRequestsPerSecond: number;
   /**
-   * The maximum number of probes and other membership requests per second on all links. Default 20,000. It is shared
-   * among callers in the same way as `maxInflatedBytesPerSecond`.
+   * The maximum number of probes and other membership requests per second on all links. Default 20,000. When half of
+   * this budget is used up, each remote caller is limited to a quarter of it.
    */
   readonly maxRequestsOfAllPerSecond: number;
   /**
-   * How many of a reporter's failure claims may be promptly refuted within ten minutes before this peer stops trusting
-   * that reporter. Default 4. Its later claims take effect only after the accused member has had time to refute them.
+   * How many failure claims from one member may be promptly refuted within ten minutes before this peer stops trusting
+   * that member's claims. Default 4. Its later claims take effect only after the accused member has had time to refute
+   * them.
    */
   readonly maxRefutedReports: number;
-  /** The maximum number of pending failure reports from one reporter. Default 1,024. */
+  /**
+   * The maximum number of failure reports from one member that may be waiting for a refutation at a time. Default
+   * 1,024.
+   */
   readonly maxFailureReports: number;
   /**
    * The maximum number of keys in one member's metadata. The same limit applies separately to its deleted keys. Default
@@ -136,7 +142,7 @@ export interface Limits {
   readonly maxMetadataKeyBytes: number;
   /**
    * The maximum size of one gRPC message in bytes, before and after decompression. Default 4 MiB. Even with a lower
-   * value, a link accepts 64 KiB, and the largest valid record.
+   * value, a link still accepts messages of up to 64 KiB, and a message with the largest valid member record.
    */
   readonly maxMessageBytes: number;
   /**
@@ -145,7 +151,8 @@ export interface Limits {
   readonly maxCallsPerConnection: number;
   /**
    * The maximum number of inbound calls per second on one connection. Default 2,000. A connection that exceeds it is
-   * closed. A legacy peer makes up to 1,000, and permanently deletes a peer that closes its connection.
+   * closed. A legacy peer makes up to 1,000 calls per second, and permanently deletes from its list any peer that
+   * closes its connection.
    */
   readonly maxCallsPerSecond: number;
   /**
@@ -169,9 +176,9 @@ export interface Limits {
    */
   readonly maxRequests: number;
   /**
-   * The maximum number of unanswered requests from one member. It also limits the questions relayed for that member,
-   * each of which counts once per hundred targets. Default 16,384. At the limit the sender queues further requests, and
-   * the receiver refuses them.
+   * The maximum number of unanswered requests from one member. It also limits the questions that this peer relays for
+   * that member, where a question counts once per hundred members that it addresses. Default 16,384. At the limit the
+   * sender queues further requests, and the receiver refuses them.
    */
   readonly maxRequestsPerMember: number;
   /**
@@ -185,8 +192,9 @@ export interface Limits {
    */
   readonly maxPublishers: number;
   /**
-   * The maximum memory for all retained messages and their logs, in bytes; the publish queue may need additional
-   * memory. Default 128 MiB. At least 1 MiB. Beyond it, the oldest messages of the largest logs are evicted first.
+   * The maximum memory for retained topic messages and the logs that hold them, in bytes; the publish queue may need
+   * additional memory. Default 128 MiB. At least 1 MiB. Beyond it, the oldest messages of the largest logs are evicted
+   * first.
    */
   readonly maxRetainedBytes: number;
   /**

@@ -18,7 +18,7 @@ export interface HeapUse extends MemoryUse {
   readonly youngBytes: number;
 }
 
-/** A block of memory outside the JavaScript heap. */
+/** A block of memory (a page) outside the JavaScript heap, in which bytes and strings can be stored. */
 export interface MemoryPage {
   readonly bytes: Uint8Array;
   read(encoding: "latin1" | "utf16le", start: number, end: number): string;
@@ -34,8 +34,8 @@ export interface Memory {
   allocate(bytes: number): MemoryPage;
   heap(): HeapUse;
   /**
-   * Returns the usage and limit of the container's resident memory. Without a container, it compares this process with
-   * the machine's memory. `givenBytes` is an explicit limit, which applies to this process.
+   * Returns the usage and limit of the container's resident memory. Outside a container, it returns this process's
+   * usage, with the machine's memory as the limit. `givenBytes` sets an explicit limit for this process.
    */
   resident(givenBytes?: number): MemoryLimit;
   /** Returns the memory limits that this process shares with other processes. */

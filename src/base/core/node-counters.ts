@@ -1,6 +1,6 @@
-// The counters of the native core.
+// The event counters of the native membership protocol: probes, exchanges, rumors and suspicions.
 
-/** Counts since the peer started. */
+/** Counts of membership protocol events since the peer started. */
 export class NodeCounters {
   /** Exchanges that this peer started over its links. */
   probesSent = 0;
@@ -12,7 +12,10 @@ export class NodeCounters {
   probesServed = 0;
   /** Exchanges that found a difference between the two member lists. */
   differencesFound = 0;
-  /** Complete member lists that were sent because the difference was too large for a sketch. */
+  /**
+   * Complete member lists that were sent because two lists differed too much to be reconciled with a sketch (a compact
+   * encoding of their difference).
+   */
   wholeListsSent = 0;
   /** Rumors that this peer received. */
   rumorsReceived = 0;

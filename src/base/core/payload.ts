@@ -3,7 +3,7 @@
 /** How a value is encoded. `none` means that there is no value. */
 export type Encoding = "none" | "bytes" | "json";
 
-/** Payload encodings, by wire number. */
+/** The payload encodings, indexed by the number that represents each on the wire. */
 export const ENCODINGS = ["none", "bytes", "json"] as const;
 
 /** An application value, encoded as bytes. */

@@ -17,9 +17,12 @@ describe("randomIndex", () => {
     [4, 0.25, 1],
     [4, 0.5, 2],
     [4, ALMOST_ONE, 3],
-  ])("with a length of %d and the random value %d, returns index %d", (end, chance, index) => {
-    expect(randomIndex(end, () => chance)).toBe(index);
-  });
+  ])(
+    "randomIndex with a length of %d and the random value %d returns index %d",
+    (end, chance, index) => {
+      expect(randomIndex(end, () => chance)).toBe(index);
+    },
+  );
 });
 
 describe("the backoff delay", () => {
@@ -35,12 +38,15 @@ describe("the backoff delay", () => {
     [7, 2_500, 5_000],
     [1_000, 2_500, 5_000],
     [Number.MAX_SAFE_INTEGER, 2_500, 5_000],
-  ])("before attempt %d is between %d ms and %d ms", (attempt, leastMs, mostMs) => {
-    expect(backoffMs(attempt, range, () => 0)).toBe(leastMs);
-    expect(backoffMs(attempt, range, () => ALMOST_ONE)).toBeCloseTo(mostMs, 6);
-  });
+  ])(
+    "the backoff delay before attempt %d is between %d ms and %d ms",
+    (attempt, leastMs, mostMs) => {
+      expect(backoffMs(attempt, range, () => 0)).toBe(leastMs);
+      expect(backoffMs(attempt, range, () => ALMOST_ONE)).toBeCloseTo(mostMs, 6);
+    },
+  );
 
-  test("has jitter: no two of 100 peers get the same delay", () => {
+  test("the backoff delay has jitter, so that no two of 100 peers get the same delay", () => {
     const random = seededRandom(3);
     const waits = Array.from({ length: 100 }, () => backoffMs(10, range, random));
     expect(new Set(waits).size).toBe(waits.length);
@@ -48,7 +54,7 @@ describe("the backoff delay", () => {
     expect(Math.max(...waits)).toBeGreaterThan(4_750);
   });
 
-  test("is at most maxMs, and at least half of the smaller of baseMs and maxMs", () => {
+  test("the backoff delay is at most maxMs, and at least half of the smaller of baseMs and maxMs", () => {
     const ranges = fc.record({
       baseMs: fc.integer({ min: 1, max: 10_000 }),
       maxMs: fc.nat(100_000),

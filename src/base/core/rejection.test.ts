@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { RejectionCounter } from "./rejection.js";
 
-test("counts rejections per reason, and keeps the first example of each reason", () => {
+test("RejectionCounter counts rejected input per reason, and keeps the first example of each reason", () => {
   const rejections = new RejectionCounter();
   rejections.add("address-malformed", "first");
   rejections.add("name-too-long", "10.0.0.1:7946");
@@ -17,7 +17,7 @@ test("counts rejections per reason, and keeps the first example of each reason",
   ]);
 });
 
-test("taking the rejections resets the counter", () => {
+test("RejectionCounter.take returns the collected rejections and resets the counts", () => {
   const rejections = new RejectionCounter();
   rejections.add("alias", "10.0.0.1:7946");
   rejections.take();
@@ -26,7 +26,7 @@ test("taking the rejections resets the counter", () => {
   expect(rejections.take()).toEqual([{ reason: "alias", count: 1, example: "10.0.0.2:7946" }]);
 });
 
-test("truncates the example of a rejection to 80 characters", () => {
+test("RejectionCounter truncates the example of a rejected input to 80 characters", () => {
   const rejections = new RejectionCounter();
   rejections.add("address-too-long", "a".repeat(2 ** 20));
   expect(rejections.take()).toEqual([

@@ -15,27 +15,33 @@ export const REJECTION_REASONS = [
   "address-too-long",
   /** A legacy record has a negative version. */
   "version-negative",
-  /** A version or incarnation exceeds `maxVersion`, or a record's parts disagree on the version. */
+  /** A version or incarnation exceeds `maxVersion`, or the parts of one member record carry different versions. */
   "version-out-of-range",
-  /** A relayed legacy record exceeds `maxVersionJump`. The peer asks the member itself. */
+  /**
+   * The version of a relayed legacy record exceeds the known version by more than `maxVersionJump`. The peer fetches
+   * the record from the member itself.
+   */
   "version-jump",
   /** A name exceeds `maxNameBytes`. */
   "name-too-long",
-  /** A frame exceeds `maxRecordsPerFrame`, or a call exceeds `maxRecordsPerCall` or 64 MiB. */
+  /**
+   * A frame has more member records than `maxRecordsPerFrame`, or a legacy call exceeds `maxRecordsPerCall` or 64 MiB.
+   */
   "too-many-records",
   /**
-   * An address was evicted because `maxCandidates` was reached, or was refused because its reporter has already
-   * supplied an eighth of that limit.
+   * An address waiting to be dialled was evicted because `maxCandidates` was reached, or was refused because the peer
+   * that reported it has already supplied an eighth of that limit.
    */
   "candidates-full",
   /** A new member would exceed `maxMembers`. */
   "members-full",
-  /** A link exceeds `maxUnsentBytes`. The link is closed. */
+  /** The data queued for sending on a link exceeds `maxUnsentBytes`. The link is closed. */
   "reader-too-slow",
   /** A caller exceeds `maxCallsPerSecond` or `maxFramesPerSecond`. It is disconnected. */
   "caller-too-fast",
   /**
-   * A legacy peer answered at an address that it does not advertise. That address is not listed.
+   * A legacy peer answered at an address other than the one that it advertises. The dialled address is not added to the
+   * member list.
    */
   "alias",
   /** This release does not know the frame's type. The link stays open. */
@@ -45,32 +51,35 @@ export const REJECTION_REASONS = [
    * times a second.
    */
   "frame-too-often",
-  /** A caller exceeds its share of a rate that all callers share. */
+  /**
+   * A remote caller exceeds its share of `maxInflatedBytesPerSecond` or `maxRequestsOfAllPerSecond`, which limit all
+   * callers together.
+   */
   "over-share",
   /**
-   * A failure claim comes from a reporter that has reached `maxRefutedReports`. The claim is held back, so that the
-   * accused member can refute it.
+   * A failure claim comes from a member whose earlier claims were refuted `maxRefutedReports` times. The claim is
+   * delayed, so that the accused member can refute it.
    */
   "reporter-often-wrong",
-  /** A reporter exceeds `maxFailureReports`. */
+  /** One member has sent more than `maxFailureReports` failure reports that are still waiting for a refutation. */
   "too-many-failure-reports",
   /** A frame decompresses to more than `maxMessageBytes`. */
   "inflated-too-long",
-  /** A partial record arrived in a frame that must contain only complete records. */
+  /** A partial member record (a delta) arrived in a frame that must contain only complete records. */
   "record-partial",
-  /** A member's start time or a tombstone's expiry is too far ahead. Check the clocks. */
+  /** A member's start time or a tombstone's expiry is too far in the future. Check the clocks. */
   "generation-out-of-range",
   /** This release does not know the member status in a record. */
   "status-unknown",
   /**
-   * A metadata key is empty, repeated, not UTF-8 or longer than `maxMetadataKeyBytes`, or is marked as deleted in a
-   * complete record, where only partial records may do that.
+   * A metadata key is empty, repeated, not UTF-8 or longer than `maxMetadataKeyBytes`. Also counted when a complete
+   * member record marks a key as deleted, which only a partial record (a delta) may do.
    */
   "key-malformed",
-  /** A record exceeds `maxMetadataKeys`. */
+  /** A member record has more metadata keys than `maxMetadataKeys`. */
   "too-many-keys",
   /**
-   * A record exceeds `maxMetadataBytes`, or a legacy record's unknown fields exceed `maxNameBytes`.
+   * A member record's metadata exceeds `maxMetadataBytes`, or a legacy record's unknown fields exceed `maxNameBytes`.
    */
   "metadata-too-large",
   /** A record's metadata exceeds the member's share of `maxMetadataOfAllBytes`. The peer logs a warning. */
@@ -88,8 +97,8 @@ export const REJECTION_REASONS = [
   /** Retained messages exceed `maxRetainedBytes`. The oldest are evicted. */
   "retained-full",
   /**
-   * A topic message's sequence number is invalid, or is more than 2^32 ahead in a relayed message. Also counted when a
-   * store's frame has a stamp or shard number that is out of range.
+   * A topic message's sequence number is invalid, or a relayed message's is more than 2^32 ahead of the known one. Also
+   * counted when a store's frame has a version stamp or shard number that is out of range.
    */
   "sequence-out-of-range",
   /** A topic's name is empty or longer than 256 bytes. */
@@ -133,7 +142,10 @@ const NOTHING_REJECTED: readonly Rejection[] = [];
 
 /** Aggregates rejections by reason, so that a million bad records produce one log line. */
 export class RejectionCounter {
-  /** Allocated on the first rejection. Each message has its own counter, and almost none has a rejection. */
+  /**
+   * The counts by reason, allocated lazily on the first rejection. A `RejectionCounter` is created for every received
+   * message, and almost no message has a rejection.
+   */
   #counts: Map<RejectionReason, Collected> | undefined;
 
   add(reason: RejectionReason, example: string, count = 1): void {
@@ -155,7 +167,7 @@ export class RejectionCounter {
   }
 }
 
-/** A count of zero for every reason. */
+/** Returns a new table of rejection counts, with zero for every reason. */
 export function newRejectedCounts(): Record<RejectionReason, number> {
   return { ...NO_REJECTED };
 }

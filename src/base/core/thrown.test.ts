@@ -8,11 +8,11 @@ function foreign(expression: string): unknown {
 }
 
 describe("an error from another realm", () => {
-  test("is not an instance of our Error class", () => {
+  test("an error created in another VM context is not an instance of this context's Error class", () => {
     expect(foreign("new Error('gone')") instanceof Error).toBe(false);
   });
 
-  test("has its message, stack, code and cause extracted correctly", () => {
+  test("the message, stack, code and cause are extracted from an error created in another VM context", () => {
     const error = foreign("Object.assign(new Error('gone', { cause: 7 }), { code: 'ENOENT' })");
     expect(thrownText(error)).toBe("gone");
     expect(thrownStack(error)).toMatch(/^Error: gone\n +at /);
@@ -21,7 +21,7 @@ describe("an error from another realm", () => {
     expect(thrownTogether(error)).toBeUndefined();
   });
 
-  test("has its aggregated errors extracted correctly", () => {
+  test("the inner errors are extracted from an AggregateError created in another VM context", () => {
     const error = foreign("new AggregateError([new Error('first'), new Error('second')])");
     expect(thrownTogether(error)?.map(thrownText)).toEqual(["first", "second"]);
   });
@@ -48,10 +48,10 @@ test.each([
   },
 );
 
-test("an object that cannot be converted to a string is described by its type", () => {
+test('thrownText returns "[object Object]" for a thrown object that cannot be converted to a string', () => {
   expect(thrownText(Object.create(null))).toBe("[object Object]");
 });
 
-test("ignores the code property of a thrown function", () => {
+test("thrownCode ignores the code property of a thrown function", () => {
   expect(thrownCode(Object.assign(() => {}, { code: "ENOENT" }))).toBeUndefined();
 });

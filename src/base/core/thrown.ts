@@ -33,7 +33,10 @@ export function thrownCause(thrown: unknown): unknown {
   return propertyOf(thrown, "cause");
 }
 
-/** The errors inside an aggregate error, such as Node's for a name with several addresses. */
+/**
+ * Returns the errors inside an `AggregateError`, or undefined for any other value. Node throws one when a connection
+ * fails for a DNS name with several addresses.
+ */
 export function thrownTogether(thrown: unknown): readonly unknown[] | undefined {
   const errors = propertyOf(thrown, "errors");
   return Array.isArray(errors) ? errors : undefined;

@@ -27,7 +27,10 @@ const STRING_ADVICE = new Map([
   ["untilRestart", "give true or false"],
 ]);
 
-/** Returns only the options that are listed in `names`, and logs a warning for each unknown option. */
+/**
+ * Returns `options` without the properties that are not listed in `names`, and logs a warning for each such unknown
+ * option.
+ */
 export function knownOptions<Options extends object>(
   call: string,
   options: Options,

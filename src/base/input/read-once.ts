@@ -7,8 +7,9 @@ import { readGiven } from "./read-given.js";
 import { likelyKey } from "./typo-suggestions.js";
 
 /**
- * Validates the options against the schema, and returns a copy. On failure it throws the error that `errorOf` builds
- * from one issue. `advice` suggests how to fix an unknown option.
+ * Validates the options against the schema, and returns a copy. If validation fails, it picks one of the schema's
+ * issues, passes it to `errorOf`, and throws the returned error. `errorOf` also receives `advice`, a hint on how to fix
+ * an unknown option.
  */
 export function checkedOptions<const Schema extends v.GenericSchema>(
   schema: Schema,
@@ -26,8 +27,8 @@ export function checkedOptions<const Schema extends v.GenericSchema>(
 }
 
 /**
- * Whether `value` has all of these methods. A getter that throws counts as a method, because the later call is made
- * where exceptions are caught.
+ * Whether `value` has a method for each of `names`. A property whose getter throws counts as a method, because the code
+ * that later calls the method catches exceptions.
  */
 export function hasMethods(value: unknown, names: readonly string[]): boolean {
   if (typeof value !== "object" || value === null) return false;

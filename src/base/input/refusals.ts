@@ -12,7 +12,10 @@ const REFUSAL_CODES: readonly GossipErrorCode[] = [
   "STORE_FULL",
 ];
 
-/** For errors whose message may quote an application value: the summary that is logged instead. */
+/**
+ * Maps an error whose message may quote an application value to a summary without the value. The summary is logged in
+ * place of the message.
+ */
 const SUMMARIES = new WeakMap<GossipError, string>();
 
 /**
@@ -34,8 +37,8 @@ export function isRefusal(error: unknown): error is GossipError {
 }
 
 /**
- * Logs one warning for each kind of refusal, and ignores other errors. Messages that differ only in their numbers count
- * as the same kind.
+ * Logs a warning if `error` means that a call was refused for its arguments or a size limit, and ignores other errors.
+ * Each distinct message is logged only once; messages that differ only in their numbers count as the same.
  */
 export function warnOfRefusal(logger: Logger, call: string, error: unknown): void {
   if (!isRefusal(error)) return;

@@ -86,7 +86,10 @@ export function pairTextsOf(text: string): string[] {
   return pairs.map((pair) => pair.replace(/,\r?$/, "")).filter((pair) => pair.trim() !== "");
 }
 
-/** One warning for each metadata entry that is allowed, but probably not what was meant. */
+/**
+ * Returns a warning for each metadata entry that is valid but probably a typing mistake, such as several `key=value`
+ * pairs that were read as one value.
+ */
 export function metadataHints(metadata: Readonly<Record<string, string>>): string[] {
   return Object.entries(metadata).flatMap(([key, value]) => {
     if (key === "name") return "name= sets a key of the metadata: --name sets the peer's name";

@@ -12,7 +12,7 @@ test.each<[object, string]>([
   ],
   [{ address, zebra: 1 }, unknown],
 ])(
-  "the error for the options %j suggests a correction for the unknown option",
+  "the error for the peer options %j advises how to correct the unknown option",
   (options, advice) => {
     expect(() => resolveOptions(options as { address: string })).toThrow(advice);
   },

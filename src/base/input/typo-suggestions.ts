@@ -2,13 +2,16 @@
 
 import type * as v from "valibot";
 
-/** The part of a schema that lists its keys. */
+/** The part of a valibot schema that lists an object's keys. */
 interface Shape {
   readonly entries?: Readonly<Record<string, Shape>>;
   readonly wrapped?: Shape;
 }
 
-/** The minimum share of letter pairs that two names must have in common. */
+/**
+ * The minimum fraction of adjacent letter pairs that a known name must have in common with a mistyped name to be
+ * suggested.
+ */
 const MIN_SIMILARITY = 0.5;
 
 /**

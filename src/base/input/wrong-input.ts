@@ -20,7 +20,8 @@ export function typeText(given: unknown): string {
 }
 
 /**
- * Describes an option's value. Numbers, booleans and harmless strings are shown; for anything else, only the type is.
+ * Describes an option's value for an error message. Numbers, booleans and strings that look like a number, duration or
+ * boolean are shown. For any other value only the type is shown, because it may be a secret.
  */
 export function optionText(given: unknown): string {
   if (typeof given === "number" || typeof given === "boolean") return String(given);

@@ -37,8 +37,8 @@ export class ByteWriter {
   }
 
   /**
-   * Returns the bytes from `start` on, for short-term use. They are copied into Node's buffer pool, unless the writer's
-   * buffer is so large that {@link reset} will discard it. In that case a view is returned.
+   * Returns the bytes written from `start` on, for short-term use. They are copied into Node's buffer pool. If the
+   * writer's buffer is so large that {@link reset} will discard it, a view of that buffer is returned without copying.
    */
   taken(start = 0): Uint8Array {
     const length = this.#position - start;
@@ -154,7 +154,9 @@ export class ByteWriter {
     this.varint(((value << 1) ^ (value >> 31)) >>> 0);
   }
 
-  /** Writes a short string field. Returns false if it is not ASCII. */
+  /**
+   * Fast path that writes a short ASCII string field. If the string is not ASCII, it writes nothing and returns false.
+   */
   #shortAscii(tag: number, value: string): boolean {
     const before = this.#position;
     this.#head(tag, value.length, value.length);

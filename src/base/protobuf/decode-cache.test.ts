@@ -17,7 +17,7 @@ function remember(memory: DecodeCache<number>, bytes: Uint8Array, value: number)
   memory.remember(bytes, 0, bytes.length, value, undefined);
 }
 
-test("an oversized entry is not cached", () => {
+test("the decode cache does not store an entry that is larger than maxBytesEach", () => {
   const memory = new DecodeCache<number>({ maxBytesEach: 10, maxBytes: 1_000 });
   remember(memory, bytesOf(1, 10), 1);
   remember(memory, bytesOf(2, 11), 2);
@@ -25,7 +25,7 @@ test("an oversized entry is not cached", () => {
   expect(isHeld(memory, bytesOf(2, 11))).toBe(false);
 });
 
-test("the cache stays within its total size, and keeps accepting new entries", () => {
+test("the decode cache stays within maxBytes, and keeps accepting new entries when it is full", () => {
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 1_000 });
   let latest = 0;
   for (let index = 0; index < 10_000; index += 1) {
@@ -38,15 +38,15 @@ test("the cache stays within its total size, and keeps accepting new entries", (
   expect(latest).toBeGreaterThan(9_000);
 });
 
-test("the cache grows to hold nearly all of 5,000 small entries", () => {
+test("the decode cache grows to hold more than 4,500 of 5,000 small entries", () => {
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 100_000 });
   for (let index = 0; index < 5_000; index += 1) remember(memory, bytesOf(index, 4), index);
   const held = Array.from({ length: 5_000 }, (_, index) => isHeld(memory, bytesOf(index, 4)));
-  // A hash collision evicts the older value.
+  // Not all 5,000 remain, because a hash collision evicts the older entry.
   expect(held.filter(Boolean).length).toBeGreaterThan(4_500);
 });
 
-test("the cache holds no more entries than its maximum number of slots", () => {
+test("the decode cache holds about as many entries as its maximum number of slots after 200,000 inserts", () => {
   const [most, put] = [2 ** 15, 200_000];
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 10_000_000 });
   for (let index = 0; index < put; index += 1) remember(memory, bytesOf(index, 4), index);
@@ -57,7 +57,7 @@ test("the cache holds no more entries than its maximum number of slots", () => {
   expect(held).toBeLessThan((1.2 * most) / put);
 });
 
-test("finds an entry by a byte range within a larger buffer", () => {
+test("the decode cache finds an entry by a byte range within a larger buffer", () => {
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 1_000 });
   remember(memory, Uint8Array.of(2, 3), 23);
   const found = memory.recall(Uint8Array.of(1, 2, 3, 4), 1, 3, undefined);
@@ -65,7 +65,7 @@ test("finds an entry by a byte range within a larger buffer", () => {
   expect(memory.recall(Uint8Array.of(1, 2, 3, 4), 1, 4, undefined)).toBeUndefined();
 });
 
-test("keeps an entry that is looked up occasionally, and eventually evicts an unused entry", () => {
+test("the decode cache keeps an entry that is looked up occasionally, and eventually evicts an unused entry", () => {
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 1_000_000 });
   const [kept, passing] = [Uint8Array.of(1), Uint8Array.of(2)];
   remember(memory, kept, 1);

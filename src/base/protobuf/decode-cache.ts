@@ -30,8 +30,8 @@ export interface CacheEntry<Value> {
   readonly hash: number;
   readonly value: Value;
   /**
-   * The slot of the value that was looked up right after this one last time. It predicts the next lookup, because most
-   * lists keep their order.
+   * The slot of the entry that was looked up directly after this entry the last time. It predicts the next lookup,
+   * because messages usually list their records in the same order.
    */
   nextSlot: number;
   /** The reference bit of the CLOCK algorithm: whether the value was used since the hand last passed its slot. */
@@ -47,7 +47,8 @@ export class DecodeCache<Value> {
   /** The clock hand: the next slot to consider for eviction. */
   #hand = 0;
   /**
-   * How many slots the hand still has to advance, multiplied by {@link EVICT_AFTER_LOOKUPS} to keep the count an integer.
+   * How many slots the CLOCK eviction hand still has to advance, multiplied by {@link EVICT_AFTER_LOOKUPS} to keep the
+   * count an integer.
    */
   #handDue = 0;
 
@@ -55,7 +56,10 @@ export class DecodeCache<Value> {
     this.#bounds = bounds;
   }
 
-  /** Looks up the bytes from `start` to `end`. First tries the slot that followed `previous` last time. */
+  /**
+   * Returns the cache entry for the bytes of `source` from `start` to `end`, or undefined on a miss. `previous` is the
+   * entry of the preceding lookup. To avoid hashing, the entry that followed `previous` last time is tried first.
+   */
   recall(
     source: Uint8Array,
     start: number,

@@ -7,6 +7,6 @@ test.each([
   ["é", 2],
   ["€", 3],
   ["😀", 4],
-])("%j takes %d bytes of UTF-8", (text, bytes) => {
+])("utf8Length of the string %j is %d bytes", (text, bytes) => {
   expect(utf8Length(text)).toBe(bytes);
 });

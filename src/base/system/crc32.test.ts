@@ -9,7 +9,7 @@ vi.mock("node:zlib", async (importOriginal) => {
 });
 
 test.each([0, 1, 200_000])(
-  "the fallback computes the same checksum as zlib's crc32 for %i bytes",
+  "the CRC-32 fallback for older runtimes computes the same checksum as zlib's crc32 for %i bytes",
   (length) => {
     const bytes = randomBytes(length + 3).subarray(3);
     expect(crc32(bytes)).toBe(nativeCrc32(bytes));

@@ -31,8 +31,8 @@ export interface Disk {
   list(): Promise<string[]>;
   sizeOf(name: string): Promise<number>;
   /**
-   * Reads a file in chunks. For anything but a regular file, it throws an error without a `code`, whose message is
-   * worded to follow the file's name.
+   * Reads a file in chunks. If it is not a regular file, this throws an error without a `code`. The error's message,
+   * such as "is a pipe, not a regular file", is meant to be appended to the file's name.
    */
   read(name: string): AsyncIterable<Uint8Array>;
   /**
@@ -90,7 +90,11 @@ export function realDisk(dir: string): Disk {
   };
 }
 
-/** @internal */
+/**
+ * Reads a complete file into one buffer.
+ *
+ * @internal
+ */
 export async function readWhole(disk: Disk, name: string): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of disk.read(name)) chunks.push(chunk);

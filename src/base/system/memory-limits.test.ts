@@ -27,22 +27,26 @@ function mockGroups(texts, memberships = "") {
 
 test.each([
   [
-    "version 2",
+    "a cgroup v2 limit",
     520,
     { "memory.max": "1000\n", "memory.stat": "anon 500\nfile 400\nshmem 20\nanon_thp 7\n" },
   ],
   [
-    "version 1",
+    "a cgroup v1 limit",
     520,
     {
       "memory/memory.limit_in_bytes": "1000\n",
       "memory/memory.stat": "rss 3\ntotal_cache 400\ntotal_rss 500\ntotal_shmem 20\n",
     },
   ],
-  ["another limit", 99, { "memory.max": "max\n", "memory.stat": "anon 500\n" }],
-  ["hidden files", 99, {}],
+  [
+    "a memory limit that is not the root cgroup's",
+    99,
+    { "memory.max": "max\n", "memory.stat": "anon 500\n" },
+  ],
+  ["no readable cgroup files", 99, {}],
 ])(
-  "for a process with an RSS of 99 bytes in a cgroup with %s, reports %i bytes as used",
+  "for a process with an RSS of 99 bytes and %s, ownLimit reports %i bytes as used",
   (_, usedBytes, texts) => {
     mockGroups(texts);
     expect(ownLimit()).toMatchObject({ usedBytes, limitBytes: 1_000 });
@@ -57,7 +61,7 @@ test.each([
   ],
   ["4:memory:/hidden\n", { "memory/memory.stat": "hierarchical_memory_limit 700\ntotal_rss 500" }],
 ])(
-  "reports the limit of a parent cgroup as a shared limit, for the cgroup membership %j",
+  "sharedLimits reports the memory limit of a parent cgroup when /proc/self/cgroup contains %j",
   (memberships, texts) => {
     mockGroups(texts, memberships);
     expect(sharedLimits()).toMatchObject([{ usedBytes: 500, limitBytes: 700 }]);
@@ -68,21 +72,21 @@ test.each([
   [2_000, { "memory.high": "1000", "memory.max": "2000" }],
   [8_192, { "memory/memory.soft_limit_in_bytes": "1000" }],
 ])(
-  "ignores a soft cgroup limit, and uses the hard limit or machine size of %i bytes",
+  "ownLimit ignores a soft cgroup memory limit, and reports the hard limit or machine memory of %i bytes",
   (limitBytes, texts) => {
     mockGroups(texts);
     expect(ownLimit()).toMatchObject({ limitBytes });
   },
 );
 
-test("on a cgroup v1 host, does not read memory.stat of a group that has no limit", () => {
+test("on a cgroup v1 host, sharedLimits does not read memory.stat of a cgroup that has no memory limit", () => {
   mockGroups({ "memory/cgroup.sane_behavior": "0\n", "memory/memory.stat": "total_rss 500" });
   const read = vi.spyOn(files, "get");
   sharedLimits();
   expect(read).not.toHaveBeenCalledWith("/sys/fs/cgroup/memory/memory.stat");
 });
 
-test("reports the machine's available memory as a shared limit only on Linux", () => {
+test("sharedLimits reports the machine's memory usage on Linux, and nothing on macOS", () => {
   mockGroups({});
   files.set("/proc/meminfo", "MemFree:  1 kB\nMemAvailable:  2 kB\n");
   expect(sharedLimits()).toEqual([{ usedBytes: 6_144, limitBytes: 8_192, source: "machine" }]);

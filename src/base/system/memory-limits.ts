@@ -67,9 +67,9 @@ export function sharedLimits(): MemoryLimit[] {
 }
 
 /**
- * Returns the limit that a cgroup v1 group inherits from ancestors that are hidden from a container. If the host's real
- * root is visible, no ancestor is hidden, so this skips `memory.stat`, which can be slow to read at the root because it
- * covers all groups.
+ * Returns the memory limit that a cgroup v1 group inherits from ancestor groups that a container cannot see. If the
+ * host's real root cgroup is visible, no ancestor is hidden, and this returns Infinity without reading `memory.stat`.
+ * That file can be slow to read at the root, because it covers all groups.
  */
 function hiddenLimitOf({ root, folder, inherited }: Group): number {
   // Only the host's real root cgroup has the file `cgroup.sane_behavior`.

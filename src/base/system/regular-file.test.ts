@@ -76,7 +76,7 @@ async function folderOfKinds() {
 }
 
 describe("readRegularFile", () => {
-  test("reads a file of exactly the size limit, and refuses a file that is one byte larger", async () => {
+  test("readRegularFile reads a file of exactly the size limit, and refuses a file that is one byte larger", async () => {
     const path = join(testFolder(), "file");
     writeFileSync(path, "x");
     truncateSync(path, MAX_BYTES);
@@ -90,14 +90,14 @@ describe("readRegularFile", () => {
     );
   });
 
-  test("enforces the size limit on the bytes read, even if the file reports a size of 0", async () => {
+  test("readRegularFile enforces its size limit on the bytes read, even if the file reports a size of 0", async () => {
     needsLinux("/proc");
     expect(statSync("/proc/self/maps").size).toBe(0);
     const reading = await readRegularFile("/proc/self/maps", { ...FOLLOWING, maxBytes: 1_000 });
     expect(reading).toEqual({ type: "unfit", fault: "is larger than 1000 bytes" });
   });
 
-  test("refuses a pipe, directory, socket or device without blocking", async () => {
+  test("readRegularFile refuses a pipe, directory, socket or device without blocking", async () => {
     const at = await folderOfKinds();
     symlinkSync("/dev/zero", at("link-to-device"));
     for (const [name, kind] of [
@@ -112,7 +112,7 @@ describe("readRegularFile", () => {
     }
   });
 
-  test("follows a symbolic link only if that is allowed", async () => {
+  test("readRegularFile follows a symbolic link only if followsLinks is set", async () => {
     const at = await folderOfKinds();
     expect(await readRegularFile(at("link"), FOLLOWING)).toHaveProperty(
       "bytes",
@@ -124,7 +124,7 @@ describe("readRegularFile", () => {
     }
   });
 
-  test("detects a file that is swapped between the stat and the open", async () => {
+  test("readRegularFile refuses a file that is replaced by a pipe or a forbidden symbolic link between the stat and the open", async () => {
     for (const rule of [FOLLOWING, NOT_FOLLOWING]) {
       const at = await folderOfKinds();
       system.onLooked = () => execFileSync("mv", [at("pipe"), at("file")]);
@@ -138,14 +138,14 @@ describe("readRegularFile", () => {
     });
   });
 
-  test("rejects with the system's error if the file is missing", async () => {
+  test("readRegularFile rejects with ENOENT if the file is missing", async () => {
     const missing = join(testFolder(), "missing");
     await expect(readRegularFile(missing, FOLLOWING)).rejects.toMatchObject({ code: "ENOENT" });
   });
 });
 
 describe("replaceRegularFile", () => {
-  test("creates a file and replaces it atomically, with the given mode", async () => {
+  test("replaceRegularFile creates a file with the given mode, and replaces it with a new inode without leaving a temporary file", async () => {
     const folder = testFolder();
     const path = join(folder, "file");
     expect(await replaceRegularFile(path, "one", 0o600)).toBe(true);
@@ -164,7 +164,7 @@ describe("replaceRegularFile", () => {
     ["directory", "a directory"],
     ["socket", "a socket"],
   ])(
-    "refuses to replace the non-regular file '%s', and leaves it unchanged",
+    "replaceRegularFile refuses to replace the non-regular file '%s', and leaves it unchanged",
     async (name, kind) => {
       const at = await folderOfKinds();
       const before = lstatSync(at(name));
@@ -175,7 +175,7 @@ describe("replaceRegularFile", () => {
     },
   );
 
-  test("does not write through a symbolic link that is created at the path after the check", async () => {
+  test("replaceRegularFile does not write through a symbolic link that appears at the path after the file type was checked", async () => {
     const at = await folderOfKinds();
     system.onLooked = () => execFileSync("ln", ["-sf", at("link"), at("new")]);
     await replaceRegularFile(at("new"), "new", 0o600);
@@ -184,7 +184,7 @@ describe("replaceRegularFile", () => {
     expect(readlinkSync(at("link"))).toBe(at("file"));
   });
 
-  test("on Windows, retries the rename while another program has the file open, and eventually gives up", async () => {
+  test("on Windows, replaceRegularFile retries a rename that fails with EPERM, and throws if the rename keeps failing", async () => {
     pretendPlatform("win32");
     const path = join(testFolder(), "file");
     system.refusedRenames = 2;
@@ -194,7 +194,7 @@ describe("replaceRegularFile", () => {
     expect(readFileSync(path, "utf8")).toBe("one");
   });
 
-  test("leaves no temporary file behind if it fails", async () => {
+  test("replaceRegularFile keeps the old file and leaves no temporary file if fsync fails", async () => {
     const folder = testFolder();
     const path = join(folder, "file");
     writeFileSync(path, "old");
@@ -205,7 +205,7 @@ describe("replaceRegularFile", () => {
   });
 
   test.each(["ERR_ACCESS_DENIED", "EINVAL", "ENOSYS", "ENOTSUP", "EOPNOTSUPP"])(
-    "succeeds and returns false if the system cannot flush: %s",
+    "replaceRegularFile replaces the file and returns false if fsync is unavailable and fails with %s",
     async (code) => {
       const path = join(testFolder(), "file");
       system.flushError = code;

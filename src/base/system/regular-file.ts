@@ -24,7 +24,7 @@ const CANNOT_FLUSH: ReadonlySet<string | undefined> = new Set([
 const IN_USE: ReadonlySet<string | undefined> = new Set(["EPERM", "EACCES", "EBUSY"]);
 const RENAME = { tries: 20, pauseMs: 50 };
 
-/** How a file is read. */
+/** The size limit and the symbolic-link policy for reading a file. */
 export interface ReadRule {
   readonly maxBytes: number;
   /**
@@ -38,8 +38,8 @@ export interface ReadRule {
 export type FileReading =
   | { readonly type: "read"; readonly bytes: Buffer }
   /**
-   * The file is too large or not a regular file. `fault` says why, and is worded to follow the file's name in a
-   * message.
+   * The file is too large or is not a regular file. `fault` gives the reason as a phrase to append to the file's name,
+   * such as "is larger than 1 MiB".
    */
   | { readonly type: "unfit"; readonly fault: string };
 

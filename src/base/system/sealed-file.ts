@@ -5,7 +5,10 @@ import { createHash } from "node:crypto";
 
 export const CHECKSUM_BYTES = 32;
 
-/** One kind of file. */
+/**
+ * Describes one kind of checksummed file: the magic string and format version in its header, and its name for error
+ * messages.
+ */
 export interface FileFormat {
   readonly magic: string;
   readonly version: number;
@@ -31,7 +34,7 @@ export function* sealed(
 
 /**
  * Verifies a file's header and checksum, and returns its content. If the file is unusable, returns the reason as a
- * string that is worded to follow the file's name.
+ * phrase to append to the file's name, such as "is not a map file".
  */
 export function unsealed({ magic, version, noun }: FileFormat, file: Buffer): Buffer | string {
   const body = file.subarray(0, -CHECKSUM_BYTES);

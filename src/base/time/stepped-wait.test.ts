@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { waitInSteps } from "./stepped-wait.js";
 
-test("a process stall counts as only one step of a stepped wait, and the callback is told of the stall", () => {
+test("waitInSteps counts a long process stall as only one step, and reports the stall to its callback", () => {
   const timers = [];
   const stalls = [];
   let nowMs = 0;

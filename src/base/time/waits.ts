@@ -49,7 +49,10 @@ export class Waits {
     return this.#waits.size;
   }
 
-  /** Resolves once the condition holds. On a timeout, `whyNot` describes what is still missing. */
+  /**
+   * Resolves when `isReached` returns true. On a timeout it rejects with NOT_READY, and `whyNot` supplies the part of
+   * the message that says what is still missing.
+   */
   until(isReached: () => boolean, options: WaitOptions, whyNot: () => string): Promise<void> {
     const { signal, timeoutMs } = options;
     if (typeof isReached !== "function") {
@@ -81,14 +84,14 @@ export class Waits {
     });
   }
 
-  /** Checks all conditions after a change. */
+  /** Re-evaluates the condition of every pending wait. Call it after a state change. */
   look(): void {
     for (const wait of [...this.#waits]) look(wait);
   }
 
   /**
-   * Checks all conditions in a microtask, so that one check covers many changes. A core may safely call this in the
-   * middle of a state change.
+   * Re-evaluates the conditions of all pending waits in a microtask, so that one evaluation covers many changes.
+   * Protocol code may safely call this in the middle of a state change.
    */
   checkSoon(): void {
     if (this.#isCheckScheduled || this.#waits.size === 0) return;

@@ -29,7 +29,7 @@ function makeWakeUp() {
 }
 
 describe("a wake-up timer", () => {
-  test("fires once, at the time that was set last", () => {
+  test("a WakeUpTimer that is set several times fires once, at the deadline that was set last", () => {
     const { timers, onWake, wakeUp } = makeWakeUp();
     wakeUp.set(1_500);
     wakeUp.set(1_200.5);
@@ -39,7 +39,7 @@ describe("a wake-up timer", () => {
     expect(onWake).toHaveBeenCalledTimes(1);
   });
 
-  test("does not fire after it is cleared or cancelled", () => {
+  test("a WakeUpTimer cancels its underlying timer when its deadline is cleared or cancel() is called", () => {
     const { timers, wakeUp } = makeWakeUp();
     wakeUp.set(1_500);
     wakeUp.set(undefined);
@@ -49,7 +49,7 @@ describe("a wake-up timer", () => {
     expect(timers.times).toEqual([]);
   });
 
-  test("does not set a backup timer while it is overdue by less than LOST_AFTER_MS", () => {
+  test("a WakeUpTimer does not set a fallback timer while it is overdue by less than LOST_AFTER_MS", () => {
     const { timers, wakeUp } = makeWakeUp();
     wakeUp.set(1_500);
     timers.nowMs = 1_500 + LOST_AFTER_MS - 1;
@@ -58,7 +58,7 @@ describe("a wake-up timer", () => {
     expect(timers.times).toEqual([1_500]);
   });
 
-  test("sets a backup timer when it is overdue by LOST_AFTER_MS, and wakes once whichever timer fires", () => {
+  test("a WakeUpTimer that is overdue by LOST_AFTER_MS sets a fallback timer, and runs its callback once whichever timer fires", () => {
     for (const comes of [0, 1]) {
       const { timers, onWake, wakeUp } = makeWakeUp();
       wakeUp.set(1_500);
@@ -72,7 +72,7 @@ describe("a wake-up timer", () => {
     }
   });
 
-  test("sets its backup timer through callSurely, and replaces it if it does not fire either", () => {
+  test("an overdue WakeUpTimer sets its fallback timer through callSurely, and replaces the fallback if that does not fire either", () => {
     const { timers, onWake, wakeUp } = makeWakeUp();
     const surely = vi.fn((run: () => void) => timers.setTimer(run, 7));
     Object.assign(timers, { callSurely: surely });
@@ -91,7 +91,7 @@ describe("a wake-up timer", () => {
     expect(timers.times).toEqual([]);
   });
 
-  test("is not treated as lost right after it is set to a time in the past", () => {
+  test("a WakeUpTimer that was just set to a deadline in the past does not set a fallback timer", () => {
     const { timers, wakeUp } = makeWakeUp();
     wakeUp.set(-10_000);
     wakeUp.check();

@@ -1,5 +1,5 @@
-// The single timer of a protocol. If the timer never fires, as can happen after a test used fake timers, the next event
-// detects this and sets a backup timer.
+// The single timer that wakes a protocol at its next deadline. If the timer never fires, as can happen after a test
+// used fake timers, the protocol's next event detects this and sets a fallback timer.
 
 import type { Clock } from "./clock.js";
 
@@ -37,8 +37,8 @@ export class WakeUpTimer {
   }
 
   /**
-   * Call this on every event. If the timer is long overdue, it sets a backup timer. An original timer that was only
-   * late still fires first, and cancels the backup.
+   * Sets a fallback timer if the pending timer is long overdue and may never fire. Call it whenever the protocol
+   * handles an event. If the original timer was only late, it still fires first and cancels the fallback.
    */
   check(): void {
     const now = this.#environment.now();

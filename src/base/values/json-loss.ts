@@ -15,9 +15,12 @@ interface Loss {
   readonly path: (string | number)[];
 }
 
-/** The context in which a value is sent, needed to check for losses and report them. */
+/**
+ * Where a value is being sent: the destination's name, schema and logger. They are needed to detect and report data
+ * that JSON would lose.
+ */
 export interface JsonUse {
-  /** Names the destination in warnings and errors, such as `the topic "news"`. */
+  /** Names the value's destination in warnings and errors, such as `the topic "news"`. */
   readonly subject: string;
   readonly schema: StandardSchema | undefined;
   readonly logger: Logger;

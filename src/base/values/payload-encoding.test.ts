@@ -34,7 +34,7 @@ describe("JSON", () => {
     ["number Infinity", 1 / 0],
     ["invalid Date", new Date("never")],
   ])(
-    "refuses to send a %s that is part of the schema's output, and reports its path",
+    "encoding a payload fails if JSON would lose a %s that is part of the schema's output, and the error gives its path",
     (kind, value) => {
       const { send } = sender(v.unknown());
       expect(() => send(value)).toThrow(invalid("INVALID_VALUE", `loses the ${kind} in the test`));
@@ -46,17 +46,17 @@ describe("JSON", () => {
   const code = v.object({ code: v.string() });
   it.each([
     ["there is no schema", undefined],
-    ["the schema strips it", v.object({})],
-    ["the schema reads only what arrives", v.object({ error: code })],
+    ["the schema strips the affected field", v.object({})],
+    ["the schema reads only the properties that JSON preserves", v.object({ error: code })],
     ["the schema fills in a random value", v.object({ id: v.optional(v.number(), Math.random) })],
     ["the schema is asynchronous", v.objectAsync({})],
-  ])("sends a value that loses data in JSON, and warns once, if %s", (_, schema) => {
+  ])("a value that loses data in JSON is still sent, with one warning, if %s", (_, schema) => {
     const { send, warn } = sender(schema);
     for (const id of [1, 2]) expect(send({ error, n: id })).toEqual({ error: { ...error }, n: id });
     expect(warn.mock.calls).toEqual([[{}, expect.stringContaining("Error at error in the test")]]);
   });
 
-  it("refuses a loss that changes the schema's output, even if a harmless loss comes first and the schema renames the field", () => {
+  it("encoding a payload fails if JSON loses a field that the schema renames, even if another, harmless loss is found first", () => {
     const schema = v.pipe(
       v.object({ b: v.unknown() }),
       v.transform(({ b }) => ({ renamed: b })),
@@ -64,7 +64,7 @@ describe("JSON", () => {
     expect(() => sender(schema).send({ a: error, b: new Set([1]) })).toThrow("JSON loses");
   });
 
-  it("sends plain data, class instances and values with toJSON", () => {
+  it("plain data, class instances and values with toJSON are encoded as payloads just as JSON.stringify would", () => {
     const value = {
       empty: [{}, new (class Ack {})(), Object.create(null), runInNewContext("({})")],
       at: new Date(0),
@@ -75,7 +75,7 @@ describe("JSON", () => {
     expect(sender(v.unknown()).send(value)).toEqual(JSON.parse(JSON.stringify(value)));
   });
 
-  it("refuses cycles, bigints and functions", () => {
+  it("encoding a payload as JSON fails with INVALID_VALUE for a cycle, a bigint or a function", () => {
     const cycle: unknown[] = [];
     cycle.push(cycle);
     for (const value of [cycle, 1n, () => {}]) {
@@ -87,12 +87,12 @@ describe("JSON", () => {
 describe("a codec", () => {
   const codec = { encode: serialize, decode: deserialize };
 
-  it("round-trips values that JSON cannot represent", () => {
+  it("a custom codec round-trips a payload that JSON cannot represent", () => {
     const value = new Map([[1n, new Date(0)]]);
     expect(decodePayload(payloadOf(value, LIMIT, codec), codec)).toEqual(value);
   });
 
-  it("causes an error if it throws, does not return bytes, or lacks encode and decode", () => {
+  it("a custom codec causes an error if it throws, does not return bytes, or lacks encode and decode", () => {
     expect(() => payloadOf(() => {}, LIMIT, codec)).toThrow(invalid("INVALID_VALUE", "encode"));
     expect(() => decodePayload(payloadOf(1, LIMIT), codec)).toThrow(
       invalid("INVALID_VALUE", "decode"),
@@ -103,21 +103,21 @@ describe("a codec", () => {
 });
 
 describe("headers", () => {
-  it("survive encoding and decoding unchanged", () => {
+  it("message headers survive encoding and decoding unchanged", () => {
     const headers = JSON.parse('{"Trace-Id":"é\\r\\n","__proto__":"text","empty":""}');
     expect(Object.entries(decodeHeaders(encodeHeaders(headers)))).toEqual(Object.entries(headers));
     expect(encodeHeaders({})).toBeUndefined();
   });
 
   it.each([[new Map()], [null], [["a"]], [{ a: 1 }], [{ "": "a" }], [{ a: "a".repeat(8_192) }]])(
-    "are refused unless they are a small object of strings (%#)",
+    "encodeHeaders refuses headers that are not a plain object of named strings within 8 KiB (case %#)",
     (headers) => {
       expect(() => encodeHeaders(headers as never)).toThrow(invalid("INVALID_OPTION", "header"));
     },
   );
 
   it.each(["{", "[]", "null", '{"a":1}'])(
-    "are rejected on decoding if a member sends %s",
+    "decodeHeaders rejects the received text %s, which is not a JSON object of strings",
     (text) => {
       expect(() => decodeHeaders(Buffer.from(text))).toThrow(invalid("INVALID_VALUE", "headers"));
     },

@@ -35,7 +35,11 @@ export function json<Value = unknown>(): Codec<Value> {
   return JSON_CODEC as Codec<Value>;
 }
 
-/** @throws GossipError INVALID_OPTION unless the option is a codec or undefined. */
+/**
+ * Validates a `codec` option.
+ *
+ * @throws GossipError INVALID_OPTION unless the option is a codec or undefined.
+ */
 export function checkCodec(codec: Codec | undefined, option = "codec"): void {
   if (codec === undefined) return;
   if (typeof codec?.encode === "function" && typeof codec.decode === "function") return;
@@ -117,7 +121,11 @@ export async function checkedValue(
   return outputOf(await validate(schema, decodePayload(payload, codec)));
 }
 
-/** @throws GossipError INVALID_VALUE with the schema's issues. */
+/**
+ * Returns the value from a schema's validation result.
+ *
+ * @throws GossipError INVALID_VALUE if validation failed. The message lists the schema's issues.
+ */
 export function outputOf(
   result: Awaited<ReturnType<StandardSchema["~standard"]["validate"]>>,
 ): unknown {

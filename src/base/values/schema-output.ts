@@ -4,9 +4,9 @@
 import { isDeepStrictEqual } from "node:util";
 
 /**
- * Returns the candidates to send instead of the input, best first. The first is the schema's output. The second, for
- * schemas that also transform values, is the input without the fields that the schema strips. Returns an empty list if
- * the schema changed nothing.
+ * Given a value (`input`) and its schema's `output`, returns the values that could be sent in place of the input, best
+ * first. The first is the output. The second, for schemas that also transform values, is the input without the fields
+ * that the schema strips. Returns an empty list if the schema changed nothing.
  */
 export function replacementsOf(input: unknown, output: unknown): readonly unknown[] {
   const hasToJson = isRecord(input) && typeof input["toJSON"] === "function";

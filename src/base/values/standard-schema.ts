@@ -37,7 +37,11 @@ export type SchemaOutput<Schema extends StandardSchema> = NonNullable<
   Schema["~standard"]["types"]
 >["output"];
 
-/** @throws GossipError INVALID_OPTION unless the option is a schema or undefined. */
+/**
+ * Validates a `schema` option.
+ *
+ * @throws GossipError INVALID_OPTION unless the option is a schema or undefined.
+ */
 export function checkSchema(schema: StandardSchema | undefined, option = "schema"): void {
   if (schema === undefined || typeof schema?.["~standard"]?.validate === "function") return;
   const message = `${option} must be a Standard Schema, such as one of zod or valibot. For JSON without checks, pass codec: json()`;

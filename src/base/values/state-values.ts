@@ -72,7 +72,11 @@ export class StateValues<Value> {
     return this.#schema === undefined && this.#codec === undefined;
   }
 
-  /** @throws GossipError INVALID_VALUE */
+  /**
+   * Validates a value, and encodes it as the bytes to store.
+   *
+   * @throws GossipError INVALID_VALUE if the value cannot be encoded, is too large, or does not match the schema.
+   */
   encode(value: unknown): Uint8Array {
     if (value === undefined) throw invalid(`${this.#what} cannot hold undefined: delete the key`);
     if (this.#isBytes && !isUint8Array(value)) {
@@ -138,7 +142,11 @@ export class StateValues<Value> {
   }
 }
 
-/** @throws GossipError INVALID_OPTION */
+/**
+ * Validates a key.
+ *
+ * @throws GossipError INVALID_OPTION unless the key is a well-formed string of 1 to `MAX_KEY_BYTES` bytes in UTF-8.
+ */
 export function checkKey(key: string): void {
   checkName(key, "a key", MAX_KEY_BYTES);
 }
@@ -152,7 +160,11 @@ export function isImpossibleKey(key: unknown): boolean {
   return key === "" || isTooLong(key, MAX_KEY_BYTES) || !key.isWellFormed();
 }
 
-/** @throws GossipError INVALID_OPTION */
+/**
+ * Returns the key prefix from the options of `keys`, `entries` or `watch`. It is empty if none is given.
+ *
+ * @throws GossipError INVALID_OPTION if the options are not an object, or the prefix is not a string.
+ */
 export function prefixOf(
   call: "keys" | "entries" | "watch",
   options: KeyFilter,

@@ -16,7 +16,9 @@ export interface StateWatchOptions extends KeyFilter {
 /** The map or presence set that a `StateWatcher` observes. */
 export interface WatchSource<Event> {
   readonly signal: AbortSignal | undefined;
-  /** The set of open watchers, which the peer closes when it stops. Undefined if the peer has already stopped. */
+  /**
+   * The set of open `watch` iterators, which the peer closes when it stops. Undefined if the peer has already stopped.
+   */
   readonly open: Set<{ close(): void }> | undefined;
   /** Calls `onChange` for each existing entry, and then for each change. Returns a function that unsubscribes. */
   observe(onChange: (id: string, exists: boolean) => void): () => void;
@@ -30,7 +32,9 @@ export class StateWatcher<Event> implements AsyncItems<Event> {
   readonly #source: WatchSource<Event>;
   /** The ids of changed entries that have not been yielded yet, each with whether the entry currently exists. */
   readonly #pending = new Map<string, boolean>();
-  /** The ids that the reader was last told exist. */
+  /**
+   * The ids of the entries that exist as far as the reader knows: the last event yielded for each was not a deletion.
+   */
   readonly #known = new Set<string>();
   readonly #readers: ((result: IteratorResult<Event, undefined>) => void)[] = [];
   /**
@@ -80,7 +84,8 @@ export class StateWatcher<Event> implements AsyncItems<Event> {
   #onChange(id: string, exists: boolean): void {
     if (exists || this.#known.has(id)) this.#pending.set(id, exists);
     else this.#pending.delete(id);
-    // Drop the iterator: while idle, it would keep alive every hash table that the Map has outgrown.
+    // Discard the cached iterator over `#pending`. While no one reads, it would keep alive every hash table that the
+    // Map has outgrown.
     this.#cursor = undefined;
     if (this.#isDue || this.#readers.length === 0) return;
     // Deliver in a microtask. The core is in the middle of a state change, and delivery runs the schema, which is

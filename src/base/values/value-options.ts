@@ -36,7 +36,11 @@ export interface ValueOptions<
   readonly codec?: Codec<Value> | undefined;
 }
 
-/** @throws GossipError INVALID_OPTION */
+/**
+ * Validates a name or key. `what` describes it in the error message.
+ *
+ * @throws GossipError INVALID_OPTION unless it is a well-formed string of 1 to `maxBytes` bytes in UTF-8.
+ */
 export function checkName(name: string, what: string, maxBytes = MAX_TOPIC_BYTES): void {
   if (typeof name !== "string" || name === "" || isTooLong(name, maxBytes))
     throw new GossipError(

@@ -15,7 +15,7 @@ import { SpanChoice, type SpanMin, spanMsOf } from "../parts/span-choice.js";
 
 const LANE_PX = 20;
 const TICKS = 5;
-/** The maximum number of marks. More marks would only overlap. */
+/** The maximum number of events plotted on the strip. Further dots would only overlap. */
 const MARKS_SHOWN = 300;
 
 export function EventStrip({ shown }: { readonly shown: readonly Happening[] }) {

@@ -1,4 +1,5 @@
-// The landing view: the doctor's findings, followed by summaries of the members, stores, shards and singletons.
+// The dashboard's landing view: the problems that `gossip doctor` finds, followed by summaries of the members, stores,
+// shards and singletons.
 
 import type { Finding } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { count, counted, timeOfDay } from "../model/common/format.js";
@@ -41,7 +42,8 @@ function Findings() {
       </p>
     );
   }
-  // Merge identical findings from different members. For example, every member reports the same full map.
+  // Merge identical findings from different members into one list item. For example, when a replicated map is full,
+  // every member reports it.
   const alike = new Map<string, { finding: Finding; addresses: Set<string> }>();
   for (const finding of findings) {
     const key = `${finding.problem}\n${finding.remedy}`;

@@ -16,7 +16,10 @@ import { MemberLink } from "../parts/members/member-link.js";
 
 const SHOWN_ENTRIES = 200;
 
-/** Shows the entries of `chosen`, or of the first map or set if none is selected. */
+/**
+ * Lists the maps and presence sets, and shows the entries of the `chosen` one. If none is chosen, it shows the entries
+ * of the first.
+ */
 export function StateView({ chosen }: { readonly chosen: StateChoice | undefined }) {
   const { answer, placeholder } = usePolled(readState);
   const { maps = [], presence = [] } = answer ?? {};

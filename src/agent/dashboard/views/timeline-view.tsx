@@ -1,4 +1,4 @@
-// The timeline: a strip with a mark for each event, and the event list, newest first.
+// The Timeline view: the cluster's recent events, plotted on a time axis and listed in a table, newest first.
 
 import { useComputed, useSignal } from "@preact/signals";
 import { useRef } from "preact/hooks";
@@ -113,7 +113,8 @@ interface EventRowProps {
 }
 
 function EventRow({ event, index }: EventRowProps) {
-  // The description of a move is long and already names the members, so it also takes up the member column.
+  // The description of a "moved" event is long and already names the members involved, so it also takes up the member
+  // column.
   const isMove = event.type === "moved";
   return (
     <tr aria-rowindex={index + 2} data-type={event.type}>

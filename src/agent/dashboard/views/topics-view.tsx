@@ -19,7 +19,9 @@ import { TableCard } from "../parts/layout/table-card.js";
 import { View } from "../parts/layout/view.js";
 import { MemberLink } from "../parts/members/member-link.js";
 
-/** Shows the details of `topic`, or of the first topic if none is selected. */
+/**
+ * Lists all topics, and shows the publishers and latest messages of `topic`, or of the first topic if none is selected.
+ */
 export function TopicsView({ topic }: { readonly topic: string | undefined }) {
   const { answer, placeholder } = usePolled(readTopics);
   const topics = answer?.topics ?? [];
@@ -144,7 +146,8 @@ function replyText({ outcome }: Reply): string {
   if (outcome.case === "failure") return outcome.value.message;
   const kind = outcome.value?.kind;
   if (kind?.case === undefined) return UNKNOWN;
-  // Decode bytes as text, because a program run by `--handle` replies with its text output as bytes.
+  // Decode a binary reply as text. An agent started with `--handle` answers requests by running a program, and sends
+  // that program's text output as bytes.
   const text =
     kind.case === "json"
       ? toJsonString(ValueSchema, kind.value)

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { BusyMap } from "./busy-map.js";
 
-test("iterating over the values skips entries that are removed during the iteration", () => {
+test("iterating over a BusyMap's values skips entries that are removed during the iteration", () => {
   const map = new BusyMap();
   for (let key = 0; key < 1_000; key += 1) map.set(key, key);
   const seen = [];

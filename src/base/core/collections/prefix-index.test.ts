@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { seededRandom } from "../../../../test/support/seeded-random.js";
 import { PrefixObservers, SortedKeys } from "./prefix-index.js";
 
-test("lists the keys that have a given prefix in sorted order, after random inserts and deletes", () => {
+test("SortedKeys lists the keys that have a given prefix in sorted order, after random inserts and deletes", () => {
   const [random, sorted, plain] = [seededRandom(1), new SortedKeys(), new Set<string>()];
   const toggle = (key) =>
     plain.delete(key) ? sorted.delete(key) : plain.add(key) && sorted.add(key);
@@ -15,7 +15,7 @@ test("lists the keys that have a given prefix in sorted order, after random inse
   }
 });
 
-test("finds each observer whose prefix matches a key exactly once, and skips removed observers", () => {
+test("PrefixObservers finds each observer whose prefix matches a key exactly once, and skips removed observers", () => {
   const [observers, found] = [new PrefixObservers(), []];
   const [remove] = ["a", "", "ab", "b", "abc"].map((prefix) => observers.add("t", prefix, prefix));
   remove();

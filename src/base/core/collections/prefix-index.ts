@@ -2,8 +2,8 @@
 // cost depends mainly on the number of matches.
 
 /**
- * The maximum length of a run (a sorted chunk of keys). A longer run is split in half, so that an insert moves few
- * keys.
+ * The maximum number of keys in one sorted chunk (called a run) of `SortedKeys`. A longer chunk is split in half, so
+ * that an insert shifts few keys.
  */
 const MAX_RUN_KEYS = 256;
 
@@ -51,7 +51,7 @@ function indexIn(run: readonly string[], key: string): number {
   return countWhile(run.length, (at) => (run[at] ?? "") < key);
 }
 
-/** A binary search for the first index below `length` that fails the test. */
+/** Binary search: returns the first index below `length` for which `test` is false, or `length` if there is none. */
 function countWhile(length: number, test: (index: number) => boolean): number {
   let low = 0;
   for (let high = length; low < high; ) {
@@ -67,7 +67,10 @@ export class PrefixObservers<Observer> {
   /** The observers, keyed by table, then by prefix length, then by prefix. */
   readonly #tables = new Map<string, Map<number, Map<string, Set<Observer>>>>();
 
-  /** Returns a function that removes the observer. */
+  /**
+   * Registers an observer for the keys of `table` that start with `prefix`. Returns a function that removes the
+   * observer.
+   */
   add(table: string, prefix: string, observer: Observer): () => void {
     const lengths = this.#tables.get(table) ?? new Map<number, Map<string, Set<Observer>>>();
     const prefixes = lengths.get(prefix.length) ?? new Map<string, Set<Observer>>();

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { seededRandom } from "../../../../test/support/seeded-random.js";
 import { RandomSet } from "./random-set.js";
 
-test("each element is picked about equally often", () => {
+test("RandomSet.pick returns each element about equally often, and never a deleted element", () => {
   const set = new RandomSet();
   for (const item of ["a", "b", "c", "d", "gone"]) set.add(item);
   set.delete("gone");
@@ -22,7 +22,7 @@ test("each element is picked about equally often", () => {
   }
 });
 
-test("a RandomSet matches a Set after any operations, and picks only its own elements", () => {
+test("a RandomSet has the same contents as a Set after random adds and deletes, and picks only elements that it contains", () => {
   const steps = fc.record({
     type: fc.constantFrom("add", "delete"),
     item: fc.constantFrom("a", "b", "c", "d", "e"),
@@ -49,7 +49,7 @@ test("a RandomSet matches a Set after any operations, and picks only its own ele
   );
 });
 
-test("every element can be picked after any operations", () => {
+test("RandomSet.pick can reach every remaining element after random adds and deletes", () => {
   const items = fc.constantFrom("a", "b", "c", "d");
   fc.assert(
     fc.property(fc.array(items), fc.array(items), (added, deleted) => {

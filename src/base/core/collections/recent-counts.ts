@@ -2,16 +2,22 @@
 
 import { setLatest } from "./latest-entries.js";
 
-/** The threshold for "often", and the number of subjects to track. */
+/**
+ * Options of `RecentCounts`: how many events in what time window count as frequent, and how many subjects (keys) to
+ * track.
+ */
 export interface RecurrenceOptions {
   /** The number of events within `withinMs` that counts as often. */
   readonly often: number;
   readonly withinMs: number;
-  /** Beyond this number, the subject with the oldest last event is evicted. */
+  /** The maximum number of subjects (keys) to track. Beyond it, the subject whose last event is oldest is evicted. */
   readonly maxSubjects: number;
 }
 
-/** Finds the subjects that have frequent events. */
+/**
+ * Counts events per subject (an arbitrary key) in a sliding time window, and reports whether a subject has reached a
+ * threshold.
+ */
 export class RecentCounts {
   readonly #options: RecurrenceOptions;
   readonly #atMs = new Map<string, readonly number[]>();

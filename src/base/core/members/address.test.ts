@@ -92,7 +92,7 @@ const BAD: readonly (readonly [string, string])[] = [
   ["two zones", "[fe80::1%eth0%eth1]:7946"],
 ];
 
-describe("a valid address is parsed for dialling and listening", () => {
+describe("parsing a valid address for dialling and listening", () => {
   test.each(GOOD)("%s", (address, hostType, host, port) => {
     expect(parseAddress(address)).toEqual({ host, port, hostType });
     expect(parseListenAddress(address)).toEqual({ host, port, hostType });
@@ -100,13 +100,13 @@ describe("a valid address is parsed for dialling and listening", () => {
   });
 });
 
-describe("an invalid address is rejected for dialling and listening", () => {
+describe("rejecting an invalid address for dialling and listening", () => {
   test.each(BAD)("%s", (_, address) => {
     expect(parseAddress(address)).toBeUndefined();
     expect(parseListenAddress(address)).toBeUndefined();
   });
 
-  test("rejects an address that is a megabyte long", () => {
+  test("parseAddress rejects an address that is a megabyte long", () => {
     for (const part of ["a", "1", ".", ":", "[", "::", "1:", "%", "a."]) {
       const long = part.repeat(2 ** 20 / part.length);
       for (const address of [long, `${long}:7946`, `[${long}]:7946`]) {
@@ -117,14 +117,14 @@ describe("an invalid address is rejected for dialling and listening", () => {
 });
 
 test.each(["127.0.0.1:0", "localhost:0", "[::1]:0"])(
-  "%s is valid only for listening",
+  "the address %s, whose port is 0, is valid for listening but not for dialling",
   (address) => {
     expect(parseListenAddress(address)?.port).toBe(0);
     expect(parseAddress(address)).toBeUndefined();
   },
 );
 
-test("parses any IP address, and detects the same address family as Node's isIP", () => {
+test("parseAddress parses random IPv4 and IPv6 addresses, and detects the same address family as Node's isIP", () => {
   const hosts = fc.oneof(fc.ipV4(), fc.ipV6());
   fc.assert(
     fc.property(hosts, fc.integer({ min: 1, max: 65_535 }), (host, port) => {
@@ -134,7 +134,7 @@ test("parses any IP address, and detects the same address family as Node's isIP"
   );
 });
 
-test("accepts an almost valid IP address only if Node's isIP accepts it, and vice versa", () => {
+test("parseAddress and Node's isIP agree on which randomly mangled IP addresses are valid", () => {
   const parts = fc.constantFrom("0", "1", "10", "010", "00", "255", "256", "1000", "");
   const ipv4 = fc.array(parts, { minLength: 3, maxLength: 5 }).map((all) => all.join("."));
   const groups = fc.constantFrom("0", "1", "0001", "ffff", "12345", "", ":", "10.0.0.1", "10.0.1");
@@ -148,7 +148,7 @@ test("accepts an almost valid IP address only if Node's isIP accepts it, and vic
   );
 });
 
-test("parsing never throws, and a parsed address survives formatting and parsing again", () => {
+test("parseAddress does not throw on random input, and a parsed address is unchanged by formatting and parsing it again", () => {
   const almost = fc
     .array(fc.constantFrom("[", "]", ":", "::", "%", ".", "-", "a", "f", "1", "65536", "\n", "é"))
     .map((parts) => parts.join(""));
@@ -171,7 +171,7 @@ test.each([
   ["fd77::beef", "write the IPv6 address in brackets, and a port: [fd77::beef]:7946"],
   ["name", "write it like a:1"],
   ["", "write it like a:1"],
-])("for the invalid address '%s', the hint is: %s", (address, hint) => {
+])("for the invalid address '%s', the advice in the error message is: %s", (address, hint) => {
   expect(addressHint(address, "a:1")).toBe(hint);
 });
 

@@ -11,7 +11,10 @@ export interface HostAndPort {
 
 const LABEL = /^[A-Za-z0-9_](?:[A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?$/;
 const MAX_NAME_LENGTH = 253;
-/** No leading zeros: some parsers read them as octal, and others reject them. */
+/**
+ * Matches a dotted IPv4 address. Leading zeros are not allowed: some parsers read them as octal, and others reject
+ * them.
+ */
 const IPV4 = /^(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/;
 const ZONE = /^[A-Za-z0-9_.-]{1,32}$/;
 

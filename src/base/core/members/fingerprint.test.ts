@@ -28,7 +28,7 @@ function textOf(list: readonly PeerRecord[]): string {
     .join();
 }
 
-test("two lists have the same fingerprint exactly when they hold the same records, in any order", () => {
+test("two member lists have the same fingerprint exactly when they hold the same records, in any order", () => {
   const lists = fc.array(records, { maxLength: 3 });
   fc.assert(
     fc.property(lists, lists, (a, b) => {
@@ -40,7 +40,7 @@ test("two lists have the same fingerprint exactly when they hold the same record
   );
 });
 
-test("adding and then subtracting records leaves the fingerprint unchanged", () => {
+test("adding records to a member list and then removing them leaves the list's fingerprint unchanged", () => {
   fc.assert(
     fc.property(fc.array(records), fc.array(records), (stay, go) => {
       const sum = new RecordSum();
@@ -52,7 +52,7 @@ test("adding and then subtracting records leaves the fingerprint unchanged", () 
   );
 });
 
-test("adding the sums of two lists gives the sum of their concatenation", () => {
+test("combining the hash sums of two member lists gives the fingerprint of the concatenated list", () => {
   fc.assert(
     fc.property(fc.array(records), fc.array(records), (a, b) => {
       const [sum, other] = [new RecordSum(), new RecordSum()];
@@ -64,28 +64,31 @@ test("adding the sums of two lists gives the sum of their concatenation", () => 
   );
 });
 
-describe("the fingerprint detects a difference", () => {
+describe("the fingerprint of a member list detects a difference", () => {
   const record: PeerRecord = { address: "10.0.0.2:7946", version: 1, deleted: false, name: "a" };
 
   test.each([
     ["in the address", { address: "10.0.0.2:7947" }],
     ["in the version", { version: 2 }],
-    ["in the deleted flag", { deleted: true }],
+    ["a member list's fingerprint changes when a record's deleted flag changes", { deleted: true }],
     ["in the name", { name: "b" }],
-    ["where the version and the name both change", { version: 11, name: "" }],
+    [
+      "a member list's fingerprint changes when a record's version and name both change",
+      { version: 11, name: "" },
+    ],
   ])("%s", (_, change) => {
     const a = fingerprintOf([record]);
     const b = fingerprintOf([{ ...record, ...change }]);
     expect(sameFingerprint(a, b)).toBe(false);
   });
 
-  test("in the peer's own record", () => {
+  test("a member list's fingerprint changes when the peer's own record changes", () => {
     const sum = new RecordSum();
     const renamed = { ...OWN, name: "renamed" };
     expect(sameFingerprint(sum.fingerprintWith(OWN), sum.fingerprintWith(renamed))).toBe(false);
   });
 
-  test("where a duplicated record would cancel itself out under XOR", () => {
+  test("two identical records do not cancel out in a member list's fingerprint, as they would with XOR", () => {
     const other = { ...record, name: "b" };
     const none = fingerprintOf([]);
     expect(sameFingerprint(fingerprintOf([record, record]), none)).toBe(false);

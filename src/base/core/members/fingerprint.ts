@@ -65,8 +65,8 @@ function hashOf(record: PeerRecord): Uint32Array {
 }
 
 /**
- * Hashes a text with four different seeds, giving the four lanes. It makes a single pass, because a record may be 64
- * KiB long.
+ * Returns a 128-bit hash of `text`, as four 32-bit hashes (lanes) with different seeds. It computes all four in a
+ * single pass, because the text of a member record may be 64 KiB long.
  */
 export function hashLanes(text: string): readonly [number, number, number, number] {
   const hash = new LaneHash();

@@ -1,5 +1,5 @@
-// Distinguishes a legacy peer's record from a native peer's by its version number, because the legacy protocol has no
-// field for the peer's type.
+// Distinguishes a legacy peer's record from that of a native peer (one that runs this library) by its version number,
+// because the legacy protocol has no field for the peer's type.
 
 import type { PeerRecord } from "./record.js";
 
@@ -9,15 +9,18 @@ import type { PeerRecord } from "./record.js";
  */
 export const LEGACY_VERSION_END = 2 ** 24;
 
-/** True for the placeholder that a legacy peer lists for an address that has only answered a ping. */
+/**
+ * Whether the record is a placeholder (version 0, no name). A legacy peer lists such a placeholder for an address that
+ * has answered a ping but has not sent its own record.
+ */
 export function isUnwritten({ version, name }: PeerRecord): boolean {
   return version === 0 && name === "";
 }
 
 /**
- * Whether the received record `said` may come from a legacy peer that has replaced the native peer whose record we hold
- * for this address. Version 0 is no evidence, because legacy peers use it for any address that has merely answered a
- * ping.
+ * Whether a legacy peer may have taken over the address of a native peer. `held` is our stored record for the address,
+ * and `said` is the record just received. Version 0 is no evidence, because legacy peers use it for any address that
+ * has merely answered a ping.
  */
 export function mayHaveReplaced(said: PeerRecord, held: PeerRecord): boolean {
   return !said.deleted && said.version > 0 && mayBeLegacy(said) && !mayBeLegacy(held);

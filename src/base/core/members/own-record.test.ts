@@ -12,7 +12,7 @@ const ADDRESS = "10.0.0.1:7946";
 const MAX_INT32 = 2 ** 31 - 1;
 const START_MS = 5_000;
 const LEGACY = "10.0.0.2:7946";
-/** A legacy peer counts from 0 and never reaches this version. */
+/** The lowest version that a native peer starts with. A legacy peer counts from 0 and never reaches it. */
 const LOWEST = LEGACY_VERSION_END;
 const { maxVersion } = DEFAULT_LIMITS;
 
@@ -27,22 +27,46 @@ function claim(version: number, name: string, deleted = false): PeerRecord {
 
 describe("the start version", () => {
   test.each([
-    ["is the number of seconds since 2024", "2026-01-01T00:00:00.000Z", 731 * 86_400],
-    ["counts only whole seconds", "2026-01-01T00:00:00.999Z", 731 * 86_400],
-    ["rises by one each second", "2026-01-01T00:00:01.000Z", 731 * 86_400 + 1],
-    ["stays above legacy versions if the clock is behind", "2024-01-02T00:00:00.000Z", LOWEST],
     [
-      "stays above legacy versions if the clock resets to 1970 at each host reboot",
+      "a peer's initial version is the number of seconds since the start of 2024",
+      "2026-01-01T00:00:00.000Z",
+      731 * 86_400,
+    ],
+    [
+      "a peer's initial version counts only whole seconds of its start time",
+      "2026-01-01T00:00:00.999Z",
+      731 * 86_400,
+    ],
+    [
+      "a peer's initial version is higher by one if the peer starts one second later",
+      "2026-01-01T00:00:01.000Z",
+      731 * 86_400 + 1,
+    ],
+    [
+      "a peer's initial version stays above the range that legacy peers use if its clock is set to early 2024",
+      "2024-01-02T00:00:00.000Z",
+      LOWEST,
+    ],
+    [
+      "a peer's initial version stays above the range that legacy peers use if its clock has reset to 1970",
       "1970-01-01T00:00:00.000Z",
       LOWEST,
     ],
-    ["reaches the int32 maximum in 2092", "2092-01-19T03:14:07.000Z", MAX_INT32],
-    ["stays in range if the clock is far ahead", "9999-12-31T23:59:59.999Z", MAX_INT32],
+    [
+      "a peer's initial version reaches the int32 maximum in 2092",
+      "2092-01-19T03:14:07.000Z",
+      MAX_INT32,
+    ],
+    [
+      "a peer's initial version is capped at the int32 maximum if its clock is far in the future",
+      "9999-12-31T23:59:59.999Z",
+      MAX_INT32,
+    ],
   ])("%s", (_, time, version) => {
     expect(startVersion(Date.parse(time))).toBe(version);
   });
 
-  test("exceeds the last version of the previous process, if that process updated its record at most once per second", () => {
+  test("a restarted peer's initial version exceeds its previous process's last version, if that process made at most one update per second", () => {
     const boot = ownRecord(startVersion(Date.parse("2026-01-01T00:00:00Z")));
     for (let second = 0; second < 60; second += 1) boot.updateInfo({ name: `name ${second}` });
     const restart = startVersion(Date.parse("2026-01-01T00:01:01Z"));
@@ -51,13 +75,13 @@ describe("the start version", () => {
 });
 
 describe("changing the peer's own record", () => {
-  test("leaving raises the version and marks the record deleted", () => {
+  test("when a peer leaves, it raises the version of its own record and marks the record deleted", () => {
     const own = ownRecord(100);
     own.leave();
     expect(own.record).toEqual({ address: ADDRESS, version: 101, deleted: true, name: "me" });
   });
 
-  test("an update does not mutate a record that was returned earlier", () => {
+  test("updating a peer's info does not mutate the record object that was returned before the update", () => {
     const own = ownRecord(100);
     const before = own.record;
     own.updateInfo({ name: "new" });
@@ -67,26 +91,66 @@ describe("changing the peer's own record", () => {
 
 describe("a claim about the peer's own record", () => {
   test.each([
-    ["a claim that equals the peer's record is not refuted", claim(100, "me"), false, 100],
-    ["a claim with an older version is not refuted", claim(99, "forged"), false, 100],
-    ["a deletion with an older version is not refuted", claim(99, "me", true), false, 100],
     [
-      "a claim with the same version but a different name is refuted",
+      "a peer does not refute a received record about itself that equals its own record",
+      claim(100, "me"),
+      false,
+      100,
+    ],
+    [
+      "a peer does not refute a received record about itself that has an older version",
+      claim(99, "forged"),
+      false,
+      100,
+    ],
+    [
+      "a peer does not refute a tombstone for itself that has an older version",
+      claim(99, "me", true),
+      false,
+      100,
+    ],
+    [
+      "a peer refutes a received record about itself that has its current version but a different name",
       claim(100, "forged"),
       true,
       101,
     ],
-    ["a deletion at the same version is refuted", claim(100, "me", true), true, 101],
-    ["a claim with a higher version is refuted", claim(500, "me"), true, 501],
-    ["a deletion at a higher version is refuted", claim(500, "me", true), true, 501],
     [
-      "a claim with a version of exactly maxVersion is refuted",
+      "a peer refutes a tombstone for itself that has its current version",
+      claim(100, "me", true),
+      true,
+      101,
+    ],
+    [
+      "a peer refutes a received record about itself that has a higher version than its own",
+      claim(500, "me"),
+      true,
+      501,
+    ],
+    [
+      "a peer refutes a tombstone for itself that has a higher version than its own",
+      claim(500, "me", true),
+      true,
+      501,
+    ],
+    [
+      "a peer refutes a received record about itself whose version is exactly maxVersion",
       claim(maxVersion, "x"),
       true,
       maxVersion + 1,
     ],
-    ["a claim with a version above maxVersion is ignored", claim(maxVersion + 1, "x"), false, 100],
-    ["a claim with the maximum int32 version is ignored", claim(MAX_INT32, "x", true), false, 100],
+    [
+      "a peer ignores a received record about itself whose version exceeds maxVersion",
+      claim(maxVersion + 1, "x"),
+      false,
+      100,
+    ],
+    [
+      "a peer ignores a tombstone for itself whose version is the int32 maximum",
+      claim(MAX_INT32, "x", true),
+      false,
+      100,
+    ],
   ] as const)("%s", (_, said, rises, version) => {
     const own = ownRecord(100);
     expect(own.refute(said)).toBe(rises);
@@ -102,13 +166,13 @@ describe("a claim about the peer's own record", () => {
 });
 
 describe("when a legacy peer does not list this peer", () => {
-  test("the version rises by 2, because the legacy peer's tombstone has our version plus 1", () => {
+  test("a peer that a legacy peer does not list raises its version by 2, to exceed the legacy peer's tombstone at its version plus 1", () => {
     const own = ownRecord(100);
     expect(own.onUnlisted(LEGACY, 100, START_MS)).toBe(true);
     expect(own.record).toEqual(claim(102, "me"));
   });
 
-  test("the version step doubles on each attempt, so that it soon exceeds the version of an earlier process", () => {
+  test("a peer doubles its version increment each time a legacy peer still does not list it, and resets the increment once it is listed", () => {
     const own = ownRecord(100);
     const deletedAt = 100 + 86_400;
     let answers = 0;
@@ -122,14 +186,14 @@ describe("when a legacy peer does not list this peer", () => {
     expect(own.record.version).toBe(version + 2);
   });
 
-  test("the version does not rise if the record that was sent to the legacy peer is already outdated", () => {
+  test("a peer that a legacy peer does not list does not raise its version if its record has changed since it was sent", () => {
     const own = ownRecord(100);
     own.updateInfo({ name: "new" });
     expect(own.onUnlisted(LEGACY, 100, START_MS)).toBe(true);
     expect(own.record).toEqual(claim(101, "new"));
   });
 
-  test("the version rises at most maxVersionLead ahead of the clock", () => {
+  test("a peer that a legacy peer does not list raises its version at most maxVersionLead above the version derived from the clock", () => {
     const own = ownRecord(100, { maxVersionLead: 16 });
     const unlist = (now: number) => own.onUnlisted(LEGACY, own.record.version, now);
     expect([unlist(START_MS), unlist(START_MS), unlist(START_MS)]).toEqual([true, true, true]);
@@ -140,14 +204,14 @@ describe("when a legacy peer does not list this peer", () => {
     expect(own.record.version).toBe(130);
   });
 
-  test("the version never rises beyond the int32 range", () => {
+  test("a peer that a legacy peer does not list does not raise its version beyond the int32 maximum", () => {
     const own = ownRecord(MAX_INT32 - 1);
     expect(own.onUnlisted(LEGACY, MAX_INT32 - 1, START_MS)).toBe(false);
     expect(own.record.version).toBe(MAX_INT32 - 1);
   });
 });
 
-test("the version of a peer's own record never decreases, and claims by other peers never change its name", () => {
+test("the version of a peer's own record never decreases, and records received from other peers never change its name", () => {
   const steps = fc.oneof(
     fc.record({ type: fc.constant("update" as const), name: fc.string({ maxLength: 3 }) }),
     fc.record({

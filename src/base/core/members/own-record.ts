@@ -1,5 +1,5 @@
-// This peer's own record in the legacy protocol. Only this peer writes it, and raises its version above any claim
-// about it, within bounds.
+// This peer's own record in the legacy protocol. Only this peer writes the record. When another peer spreads a
+// conflicting record about it, this peer refutes that record by raising its own version higher, within bounds.
 
 import type { Limits } from "../limits.js";
 import { LEGACY_VERSION_END } from "./legacy-versions.js";
@@ -9,7 +9,7 @@ import { MAX_VERSION_ON_WIRE, type PeerInfo, type PeerRecord, sameRecord } from 
 export const GENERATION_EPOCH_MS = 1_704_067_200_000;
 /** How far another peer's generation may be ahead of our clock and still be accepted. */
 export const MAX_GENERATION_LEAD_MS = 24 * 3_600_000;
-/** Our clock counts as wrong only if other clocks differ from it by this much. */
+/** This peer considers its own clock wrong only if other peers' clocks differ from it by at least this much. */
 export const MAX_CLOCK_ERROR_MS = 12 * 3_600_000;
 
 /**
@@ -30,14 +30,17 @@ export function startGeneration(wallClockMs: number): number {
   return Math.max(1, Math.floor(wallClockMs - GENERATION_EPOCH_MS));
 }
 
-/** This peer's own record. */
+/** Holds this peer's own record for the legacy protocol, and raises its version on updates and refutations. */
 export class OwnRecord {
   readonly #limits: Limits;
   readonly #startVersion: number;
   readonly #startMs: number;
   /** The version of our last update or refutation. It excludes the increases that `onUnlisted` makes. */
   #writtenVersion: number;
-  /** The last version step taken for each legacy peer that did not list us. */
+  /**
+   * For each legacy peer that does not list this peer, the amount by which we last raised our version to get listed
+   * there.
+   */
   readonly #steps = new Map<string, number>();
   record: PeerRecord;
 
@@ -64,8 +67,9 @@ export class OwnRecord {
   }
 
   /**
-   * Raises our version above another peer's claim about us, and returns whether it did. Ignores a claim that equals our
-   * record, is older, or exceeds `maxVersion`: following a forged version to the end of the range would lock us there.
+   * Refutes `claim`, a record about us from another peer, by raising our version above it. Returns whether the version
+   * was raised. A record that equals ours, is older, or exceeds `maxVersion` is ignored: following a forged version to
+   * the end of the int32 range would leave no higher version for later updates.
    */
   refute(claim: PeerRecord): boolean {
     const isOlder = claim.version < this.record.version;
@@ -76,13 +80,13 @@ export class OwnRecord {
   }
 
   /**
-   * Handles a legacy peer, `by`, that was sent our record at `sentVersion` but does not list us. It must hold a
-   * tombstone for us at that version or higher. The tombstone's version is usually one above the version that it held,
-   * so raising ours by two is enough. But the tombstone may be for an earlier process whose clock was ahead, so the
-   * step doubles on each attempt.
+   * Raises our version when the legacy peer `by` was sent our record at `sentVersion` but does not list us. That peer
+   * must hold a tombstone for us at that version or higher. A tombstone's version is usually one above the deleted
+   * record's, so raising ours by two is enough. But the tombstone may be for an earlier process whose clock was ahead,
+   * so the increment doubles on each attempt.
    *
-   * The version stays within `maxVersionLead` of the clock, or of our last written version if that is higher. Returns
-   * whether our record is now newer than the record that was sent.
+   * The version stays within `maxVersionLead` of the version derived from the clock, or of the version of our last
+   * update if that is higher. Returns whether our record is now newer than the record that was sent.
    */
   onUnlisted(by: string, sentVersion: number, now: number): boolean {
     if (sentVersion < this.record.version) return true;
@@ -96,7 +100,10 @@ export class OwnRecord {
     return true;
   }
 
-  /** Resets the version step for the legacy peer `by`, because it lists us again or is dead. */
+  /**
+   * Resets the doubling version increment that `onUnlisted` keeps for the legacy peer `by`. Call it when that peer
+   * lists us again or is dead.
+   */
   onListed(by: string): void {
     this.#steps.delete(by);
   }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../limits.js";
 import { CallerAccounts, callerAt } from "./caller-accounts.js";
 
-test("reports each throttled caller, and counts the throttling per resource", () => {
+test("CallerAccounts reports each throttled remote caller to its callback, and counts throttling events per resource", () => {
   const told: string[] = [];
   const limits = {
     ...DEFAULT_LIMITS,
@@ -34,6 +34,9 @@ test.each([
   ["2001:db8::6", "2001:db8:0:0::/64"],
   ["::1", "0:0:0:0::/64"],
   ["fe80::1%eth0", "fe80:0:0:0::/64"],
-])("a caller at the IP address %s is accounted as %s", (ip, caller) => {
-  expect(callerAt(ip)).toBe(caller);
-});
+])(
+  "the resource use of a remote caller at the IP address %s is charged to the account %s",
+  (ip, caller) => {
+    expect(callerAt(ip)).toBe(caller);
+  },
+);

@@ -1,6 +1,6 @@
-// Tracks each caller's use of shared resources. All code that admits input checks these accounts first. A caller is an
-// IP address, or the identity in its certificate. No caller is throttled while the resource is plentiful (see
-// docs/reference/api.md).
+// Tracks each remote caller's use of this peer's shared resources, such as connections and buffer memory. All code that
+// admits input checks these accounts first. A caller is identified by its IP address or by its certificate. No caller
+// is throttled while the resource is plentiful (see docs/reference/api.md).
 
 import type { Limits } from "../limits.js";
 import { bareIp } from "../members/address.js";
@@ -92,7 +92,10 @@ export class CallerAccounts {
     };
   }
 
-  /** Charges a caller for a request. Returns false if the request must not be answered. */
+  /**
+   * Charges `cost` to the caller's share of the request rate limit. Returns false if the caller is throttled, in which
+   * case the request must not be answered.
+   */
   takeRequest(caller: string, cost: number, now: number): boolean {
     const isTaken = this.#rates.requests.take(caller, cost, now);
     if (!isTaken) this.#recordThrottled(caller, "requests");

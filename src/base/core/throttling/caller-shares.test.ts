@@ -14,14 +14,14 @@ function sharesOf(limit: number) {
   return { shares, holder, released, heldBack };
 }
 
-test("one caller may hold the whole resource while no other caller needs it", () => {
+test("one remote caller may hold all of a shared resource while no other caller needs it", () => {
   const { shares, holder, released } = sharesOf(10);
   shares.hold(holder("a"), "one", 10);
   expect(released).toEqual([]);
   expect(shares.total).toBe(10);
 });
 
-test("when the limit is exceeded, the caller that uses the most loses its largest allocation", () => {
+test("when a shared resource's limit is exceeded, the caller that uses the most loses its largest allocation", () => {
   const { shares, holder, released, heldBack } = sharesOf(10);
   shares.hold(holder("small"), "greedy", 3);
   shares.hold(holder("large"), "greedy", 4);
@@ -32,7 +32,7 @@ test("when the limit is exceeded, the caller that uses the most loses its larges
   expect(shares.total).toBe(7);
 });
 
-test("a released amount is available to other callers", () => {
+test("the amount of a shared resource that one caller releases becomes available to other callers", () => {
   const { shares, holder, released } = sharesOf(10);
   const a = holder("a");
   shares.hold(a, "one", 8);
@@ -43,7 +43,7 @@ test("a released amount is available to other callers", () => {
   expect(shares.total).toBe(8);
 });
 
-test("at the limit, a new caller evicts a spare allocation of the caller that uses the most", () => {
+test("when a shared resource is exhausted, a new caller evicts an idle allocation of the caller that uses the most", () => {
   const { shares, holder, released } = sharesOf(4);
   expect(shares.makeRoomFor("new")).toBe("free");
   shares.hold(holder("spare of one", true), "one", 1);
@@ -54,7 +54,7 @@ test("at the limit, a new caller evicts a spare allocation of the caller that us
   expect(released).toEqual(["first"]);
 });
 
-test("at the limit with no spare allocations, a caller evicts the newest allocation of a much larger caller, or is refused", () => {
+test("when a shared resource is exhausted and no allocation is idle, a caller evicts the newest allocation of a caller that holds at least two more, or is refused", () => {
   const { shares, holder, released, heldBack } = sharesOf(3);
   for (const name of ["first", "second", "third"]) shares.hold(holder(name), "many", 1);
   expect(shares.makeRoomFor("many")).toBe("none");
@@ -62,6 +62,7 @@ test("at the limit with no spare allocations, a caller evicts the newest allocat
   shares.hold(holder("newcomer"), "new", 1);
   expect(released).toEqual(["third"]);
   expect(heldBack).toEqual(["many"]);
-  // The callers hold 2 and 1, so an eviction would only swap their positions.
+  // The caller "many" holds 2 allocations and "new" holds 1. Another eviction would only reverse the imbalance, so it
+  // is refused.
   expect(shares.makeRoomFor("new")).toBe("none");
 });

@@ -1,21 +1,27 @@
 // Tracks how much of a limited resource each caller holds. No caller is throttled while the resource is plentiful. When
 // it runs out, the caller that holds the most must release some.
 
-/** Something that holds part of the resource: a connection, a call or a link. */
+/**
+ * A connection, call or link that uses part of the shared resource, and can be evicted to free it. It is unrelated to
+ * the holder of a shard.
+ */
 export interface Holder {
-  /** True if evicting this holder loses no work. */
+  /** True if this connection, call or link is idle, so that evicting it loses no work. */
   readonly isSpare?: boolean;
-  /** Called when the holder is evicted. It must release all that it holds. */
+  /** Called when this connection, call or link is evicted. It must release its whole part of the shared resource. */
   letGo(): void;
 }
 
 interface Caller {
   amount: number;
-  /** The amount that each of the caller's holders holds, oldest holder first. */
+  /** How much of the resource each of the caller's connections, calls or links uses, oldest first. */
   readonly holders: Map<Holder, number>;
 }
 
-/** The shares of all callers. */
+/**
+ * Tracks how much of one limited resource each remote caller uses. When the resource runs out, it evicts connections,
+ * calls or links of the caller that uses the most.
+ */
 export class CallerShares {
   readonly limit: number;
   readonly #onHeldBack: (caller: string) => void;
@@ -23,15 +29,17 @@ export class CallerShares {
   /** The amount held by all callers. */
   total = 0;
 
-  /** `onHeldBack` is called for each eviction, with the name of the caller that owned the evicted holder. */
+  /**
+   * `onHeldBack` is called for each eviction, with the name of the caller whose connection, call or link was evicted.
+   */
   constructor(limit: number, onHeldBack: (caller: string) => void) {
     this.limit = limit;
     this.#onHeldBack = onHeldBack;
   }
 
   /**
-   * Sets the amount that a holder holds. An amount of 0 releases the holder. Always pass the same `caller` for one
-   * holder.
+   * Sets how much of the resource `holder` (a connection, call or link) uses. An amount of 0 stops tracking it. Always
+   * pass the same `caller` for the same `holder`.
    */
   hold(holder: Holder, caller: string, amount: number): void {
     const held = this.#callers.get(caller) ?? { amount: 0, holders: new Map<Holder, number>() };
@@ -47,10 +55,10 @@ export class CallerShares {
   }
 
   /**
-   * Makes room for one more holder of `caller`. Below the limit it returns "free". At the limit it evicts a spare
-   * holder, trying the largest caller first. Failing that, it evicts the newest holder of the largest caller, if that
-   * caller holds at least two more than `caller`. Returns "made" after an eviction, and "none" if nothing could be
-   * evicted.
+   * Frees capacity for one more connection or link of `caller`. Below the limit it returns "free". At the limit it
+   * evicts an idle connection or link, trying first the caller that has the most. If none is idle, it evicts that
+   * caller's newest one, provided that it has at least two more than `caller`. Returns "made" after an eviction, and
+   * "none" if nothing could be evicted.
    */
   makeRoomFor(caller: string): "free" | "made" | "none" {
     if (this.total < this.limit) return "free";
@@ -66,7 +74,10 @@ export class CallerShares {
     return this.#evict(name, newest);
   }
 
-  /** While the total exceeds the limit, evicts the largest holder of the caller that holds the most. */
+  /**
+   * While the total exceeds the limit, finds the caller that uses the most, and evicts its largest connection, call or
+   * link.
+   */
   #evictToLimit(): void {
     while (this.total > this.limit) {
       const [name, caller] = largest(this.#callers, ({ amount }) => amount);

@@ -12,7 +12,7 @@ function takeAll(limit: RateLimit, now: number): number {
 }
 
 describe("a token bucket with a rate of 10 per second", () => {
-  test("grants one token every 100 ms after the burst is used up", () => {
+  test("a token bucket with a rate of 10 per second grants one token every 100 ms after its burst is used up", () => {
     const limit = new RateLimit(10, 500);
     takeAll(limit, 500);
     expect(takeAll(limit, 599)).toBe(0);
@@ -21,13 +21,13 @@ describe("a token bucket with a rate of 10 per second", () => {
     expect(takeAll(limit, 900)).toBe(1);
   });
 
-  test("accumulates at most one burst of tokens, however long it is idle", () => {
+  test("a token bucket accumulates only one burst of tokens, even after an hour of idleness", () => {
     const limit = new RateLimit(10, 500);
     takeAll(limit, 500);
     expect(takeAll(limit, 3_600_000)).toBe(10);
   });
 
-  test("reports when the next token is available", () => {
+  test("a token bucket's nextAtMs returns the time at which the next token is available", () => {
     const limit = new RateLimit(10, 500);
     expect(limit.nextAtMs(500)).toBe(500);
     takeAll(limit, 500);
@@ -47,7 +47,7 @@ const histories = fc.record({
   ),
 });
 
-test("the tokens granted in any interval never exceed one burst plus the rate times the interval's length", () => {
+test("a token bucket never grants more tokens in an interval than one burst plus the rate times the interval's length", () => {
   fc.assert(
     fc.property(histories, ({ perSecond, startMs, waitsMs }) => {
       const limit = new RateLimit(perSecond, startMs);
@@ -70,7 +70,7 @@ test("the tokens granted in any interval never exceed one burst plus the rate ti
   );
 });
 
-test("a token is always available at the time that nextAtMs returns", () => {
+test("a token bucket always has a token available at the time that nextAtMs returns", () => {
   fc.assert(
     fc.property(histories, ({ perSecond, startMs, waitsMs }) => {
       const limit = new RateLimit(perSecond, startMs);
@@ -78,7 +78,8 @@ test("a token is always available at the time that nextAtMs returns", () => {
       for (const waitMs of waitsMs) {
         takeAll(limit, now);
         const nextMs = limit.nextAtMs(now);
-        // Otherwise the caller would wake, find no token, and be told to retry at once, for ever.
+        // The returned time must be in the future. Otherwise a caller would wake up, find no token and retry
+        // immediately, in an endless loop.
         expect(nextMs).toBeGreaterThan(now);
         expect(nextMs).toBeLessThanOrEqual(now + 1 + 1_000 / perSecond);
         now = Math.max(nextMs, now + waitMs);
@@ -89,7 +90,7 @@ test("a token is always available at the time that nextAtMs returns", () => {
   );
 });
 
-test("a timestamp that goes backwards does not grant extra tokens", () => {
+test("a token bucket grants no extra tokens when timestamps go backwards", () => {
   const limit = new RateLimit(10, 0);
   takeAll(limit, 0);
   let taken = 0;

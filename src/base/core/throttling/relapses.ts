@@ -1,11 +1,11 @@
-// Backoff for something that keeps failing, and whose retries are costly for others.
+// Exponential backoff for a member that keeps failing, where each retry is costly for other members.
 
 import { backoffMs } from "../random.js";
 import type { BackoffRange } from "../timing/shared-timing.js";
 
 /**
- * Tracks the pause before the next retry, which doubles with each relapse. A failure is a relapse unless it follows a
- * failure-free period at least as long as the maximum pause.
+ * Tracks the backoff before the next retry. The backoff doubles with each relapse, which is a failure that follows the
+ * previous one too soon. It resets after a failure-free period at least as long as the maximum backoff.
  */
 export class Relapses {
   #range: BackoffRange;
@@ -20,8 +20,8 @@ export class Relapses {
   }
 
   /**
-   * Records a failure. `calmMs` is the length of the failure-free period before it. If the failure is not a relapse,
-   * the backoff restarts at `baseMs`.
+   * Records a failure. `calmMs` is the length of the failure-free period before it. If that period is shorter than the
+   * maximum backoff, the backoff doubles. Otherwise it restarts at `baseMs`.
    */
   onFault(calmMs: number, baseMs = this.#range.baseMs): void {
     this.#count = calmMs < this.#range.maxMs ? this.#count + 1 : 0;

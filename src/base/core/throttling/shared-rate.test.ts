@@ -11,7 +11,7 @@ function taken(rate: SharedRate, caller: string, now: number): number {
   return count;
 }
 
-test("a single caller can use half of the budget at once, and is then throttled", () => {
+test("a single caller can use half of a shared rate limit's budget in one burst, and is then throttled", () => {
   const rate = new SharedRate(1_000, NOW);
   expect(taken(rate, "greedy", NOW)).toBeGreaterThanOrEqual(500);
   const later = taken(rate, "greedy", NOW + 1_000) + taken(rate, "greedy", NOW + 2_000);
@@ -19,13 +19,13 @@ test("a single caller can use half of the budget at once, and is then throttled"
   expect(rate.used(NOW + 2_000)).toBeGreaterThan(0);
 });
 
-test("a caller still gets its quarter of the budget while another caller uses all that it can", () => {
+test("a caller still gets a quarter of a shared rate limit's budget while another caller uses all that it can", () => {
   const rate = new SharedRate(1_000, NOW);
   for (let ms = 0; ms < 5_000; ms += 10) taken(rate, "greedy", NOW + ms);
   expect(taken(rate, "modest", NOW + 5_000)).toBeGreaterThanOrEqual(250);
 });
 
-test("usage beyond the budget becomes a debt, which blocks callers until it is paid off", () => {
+test("usage beyond a shared rate limit's budget becomes a debt, which blocks callers until it is paid off", () => {
   const rate = new SharedRate(1_000, NOW);
   expect(rate.take("greedy", 2_000, NOW)).toBe(true);
   expect(rate.isOpenTo("greedy", NOW + 900)).toBe(false);
@@ -34,7 +34,7 @@ test("usage beyond the budget becomes a debt, which blocks callers until it is p
   expect(rate.isOpenTo("greedy", NOW + 1_100)).toBe(false);
 });
 
-test("evicts the oldest caller's account when more than MAX_CALLERS are tracked", () => {
+test("a shared rate limit forgets the oldest caller's usage when it tracks more than MAX_CALLERS callers", () => {
   const rate = new SharedRate(MAX_CALLERS * 8, NOW);
   rate.take("first", MAX_CALLERS * 6, NOW);
   expect(rate.isOpenTo("first", NOW)).toBe(false);

@@ -3,7 +3,7 @@
 
 import { RateLimit } from "./rate-limit.js";
 
-/** The fraction of the budget that one caller may use while it is scarce. */
+/** The fraction of the per-second budget that one caller may use once less than half of the budget is left. */
 const SHARE = 1 / 4;
 /** Maximum number of callers tracked. The oldest is evicted first. */
 export const MAX_CALLERS = 1_024;

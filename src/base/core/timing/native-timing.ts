@@ -1,28 +1,28 @@
-// The durations of the native protocol. Those in `NativeTiming` derive mostly from two options that the user sets: the
-// ping period and the probe timeout. The rest are constants.
+// The timeouts and intervals of the native membership protocol. The values in `NativeTiming` derive mostly from two
+// options that the user sets: the ping period and the probe timeout. The rest are constants.
 
 import type { BackoffRange, Timing } from "./shared-timing.js";
 
 /** The durations that the native core works with, in milliseconds. */
 export interface NativeTiming {
-  /** The base period of the exchange schedule. See `PROBE_INTERVAL_PERIODS`. */
+  /** The base unit from which the intervals of exchanges and probes are computed. See `PROBE_INTERVAL_PERIODS`. */
   readonly pingPeriodMs: number;
   /** How long to wait for the answer to a probe. The timeout is extended while this peer's local health is poor. */
   readonly probeTimeoutMs: number;
   /** If a timer fires this late, the process or its machine is considered to have stalled. */
   readonly stallMs: number;
-  /** The suspicion timeout when enough watchers confirm that the member is silent. */
+  /** How long a member stays suspected before it is declared failed, if enough watchers confirm that it is silent. */
   readonly minSuspicionMs: number;
-  /** The suspicion timeout when no watcher confirms it. */
+  /** How long a member stays suspected before it is declared failed, if no other watcher confirms that it is silent. */
   readonly maxSuspicionMs: number;
   /**
-   * How long a peer that receives nothing assumes that the fault is its own, before it declares the other members
-   * failed.
+   * How long a peer that receives nothing from any member assumes that its own network is at fault. After this time it
+   * declares the other members failed.
    */
   readonly isolationMs: number;
   /**
-   * How long a member that has never answered us counts as a newcomer. A forged member is declared failed before this
-   * time has passed.
+   * How long a newly listed member that has never answered this peer is treated as unproven. The period is long enough
+   * for a forged member to be declared failed before it ends.
    */
   readonly provingMs: number;
   /** How long a failure report is held back, so that the accused member can refute it. */
@@ -46,7 +46,8 @@ export interface NativeTiming {
  */
 export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTiming {
   const { pingPeriodMs } = timing;
-  // Long enough for the member to answer once more, over a fresh link if the existing one has failed.
+  // A suspicion must last long enough for the suspected member to answer one more probe, over a fresh link if the
+  // existing link has failed.
   const minSuspicionMs = Math.max(pingPeriodMs, 2 * probeTimeoutMs);
   const maxSuspicionMs = Math.max(8 * pingPeriodMs, 2 * minSuspicionMs);
   return {
@@ -77,7 +78,9 @@ export const FAR_EXCHANGE_PERIODS = 240;
 export const FIRST_CATCH_UP_PERIODS = 1 / 16;
 /** How long new rumors are held for batching if other rumors were just sent. */
 export const RUMOR_FLUSH_MS = 2;
-/** A single rumor counts as lone (not part of a burst) if no rumors were sent for this long. */
+/**
+ * If no rumors were sent for this long, a single new rumor is treated as an isolated change and not as part of a burst.
+ */
 export const RUMOR_QUIET_MS = 100;
 /** The timeout of a probe whose link is still opening. It allows for one retransmission of the dial. */
 export const DIAL_PATIENCE_MS = 1_500;
@@ -89,20 +92,32 @@ export const MAX_CHECK_MS = 5_000;
  */
 export const FIRST_ASKED = 3;
 export const ASK_ALL_MS = 250;
-/** A member that is suspected and cleared twice within this time gets a quality check. */
+/**
+ * A member that is suspected and cleared twice within this time gets a quality check: a series of probes that detects
+ * an unreliable connection.
+ */
 export const RELAPSE_MS = 60_000;
-/** The pause between two dials to a member. If both are refused, its port counts as closed. */
+/**
+ * The pause between the two dials that test whether a member's port is closed. The port counts as closed if both dials
+ * are refused.
+ */
 export const SECOND_PORT_PROBE_MS = 50;
-/** How long to wait for a watcher that is still probing, after most watchers have found the member's port closed. */
+/**
+ * After most watchers have found a suspected member's port closed, how long to wait for the result of a watcher that is
+ * still probing it.
+ */
 export const ACK_PATIENCE_MS = 250;
 /** The suspicion timeout for a closed port when there is no other watcher, as in a cluster of two. */
 export const REFUSED_ALONE_MS = 100;
 /**
- * The delay by which watchers stagger their attempts to coordinate a suspicion, so that usually only one of them
- * starts.
+ * When several watchers suspect the same member, each waits a different multiple of this delay before it starts to
+ * collect indirect probes. Usually only the first watcher then does so.
  */
 export const COORDINATOR_STEP_MS = 20;
-/** How long a watcher waits for another watcher that coordinates the suspicion. */
+/**
+ * How long a watcher waits for the verdict of another watcher that is already collecting indirect probes for the same
+ * suspected member.
+ */
 export const COORDINATOR_PATIENCE_MS = 1_500;
 /** The upper bound of `stallMs`. */
 const STALL_MS = 200;
@@ -115,8 +130,8 @@ export const IDLE_LINK_MS = 10_000;
 export const STALE_LINK_MS = 60_000;
 export const STALE_LINK_PERIODS = 20;
 /**
- * Replaces `STALE_LINK_MS` for a link to a non-neighbour that is kept for application messages. It is longer because
- * calls are spread over many members, so each link is used rarely.
+ * The stale timeout, in place of `STALE_LINK_MS`, for a link that carries application messages to a member that is not
+ * a neighbour. It is longer because calls are spread over many members, so each such link is used rarely.
  */
 export const MESSAGE_LINK_MS = 5 * 60_000;
 /** A link that a feature keeps open is probed after this much silence, so that neither end closes it as stale. */
@@ -126,7 +141,10 @@ export const KEEP_ALIVE_MS = 45_000;
  * first.
  */
 export const NEWCOMER_MS = 5_000;
-/** The probe timeout, in ping periods, for the member that a peer joins through. It is capped at `NEWCOMER_MS`. */
+/**
+ * The probe timeout, in ping periods, for the member through which this peer is joining the cluster. The timeout is
+ * capped at `NEWCOMER_MS`.
+ */
 export const JOIN_PROBE_PERIODS = 5;
 /** Of two neighbours, one is expected to dial first. The other waits this long before it dials. */
 export const LINK_PATIENCE_MS = 1_000;
@@ -135,20 +153,32 @@ export const LINK_PATIENCE_MS = 1_000;
  * change too fast.
  */
 export const OVERLAY_LINKS_PER_SECOND = 1;
-/** The number of probes in a quality check, and the interval between them. */
+/**
+ * The number of probes in a quality check, which tests whether a member's connection is unreliable, and the interval
+ * between those probes.
+ */
 export const QUALITY_CHECK_PROBES = 10;
 export const QUALITY_CHECK_STEP_MS = 350;
-/** A member fails a quality check with this many late answers. */
+/** A member fails a quality check (a series of `QUALITY_CHECK_PROBES` probes) if this many of its answers are late. */
 export const QUALITY_CHECK_LATE = 5;
-/** How long a member is exempt from our own quality checks after one ends. */
+/**
+ * After this peer has run a quality check (a series of probes) on a member, it does not start another on that member
+ * for this long.
+ */
 export const QUALITY_CHECK_REST_MS = 30_000;
-/** Failures that are older than this do not count towards the rejoin backoff. */
+/**
+ * A member that was declared failed must wait for a backoff before it rejoins. Failures older than this do not lengthen
+ * that backoff.
+ */
 export const REJOIN_BACKOFF_MEMORY_MS = 10 * 60_000;
-/** The rejoin backoff after a member's second failure. It doubles with each further failure. */
+/**
+ * How long a member must wait before it rejoins after being declared failed for the second time. The wait doubles with
+ * each further failure.
+ */
 export const REJOIN_BACKOFF_BASE_MS = 10_000;
 /**
- * The rejoin backoff after the first failure, for a member that has detected that its own network connection is
- * unreliable.
+ * How long a member waits before it rejoins after being declared failed for the first time, if it has detected that its
+ * own network connection is unreliable.
  */
 export const BAD_NETWORK_REJOIN_MS = 3_000;
 export const MAX_REJOIN_BACKOFF_MS = 300_000;
@@ -158,23 +188,25 @@ export const DIFFERENCE_TIMEOUT_MS = 10_000;
 export const REPORTER_TRUST_MEMORY_MS = 600_000;
 
 /**
- * A member that started within this time counts towards a mass join. It is also the longest time for which a peer
- * postpones opening its links during a mass join.
+ * Members that started within this time are counted to detect a mass join, in which many members join at once. It is
+ * also the longest time for which a peer postpones opening its links during a mass join.
  */
 export const MASS_JOIN_MS = 20_000;
 /**
- * During a mass join, new members are announced in batches. The pause between batches is `BATCH_PAUSE_PER_MEMBER_MS`
- * for each live member, and at most `MAX_BATCH_PAUSE_PERIODS` ping periods.
+ * While many members join at once, new members are announced in batches. The pause between batches is
+ * `BATCH_PAUSE_PER_MEMBER_MS` for each live member, and at most `MAX_BATCH_PAUSE_PERIODS` ping periods.
  */
 export const BATCH_PAUSE_PER_MEMBER_MS = 2.5;
 export const MAX_BATCH_PAUSE_PERIODS = 1 / 2;
 /**
- * During a mass join, the member list counts as having stopped growing after this many batch pauses without a new
- * member.
+ * While many members join at once, they are announced in batches with a pause between batches. The member list is
+ * considered to have stopped growing when this many such pauses pass without a new member.
  */
 export const QUIET_PAUSES = 3;
 
-/** The minimum interval between clock comparisons for a peer with many links. */
+/**
+ * The minimum interval at which a peer with many links compares its wall clock with the clocks of the linked members.
+ */
 export const CLOCK_COMPARISON_MS = 100;
 /**
  * After its wall clock jumps, a peer compares clocks with other members in every ping period, for this many periods.
@@ -195,31 +227,35 @@ export const TROUBLE_MEMORY_MS = 15_000;
  */
 export const FUTURE_WARNING_MS = 3_600_000;
 
-/** A leaving peer also announces the other members that left within this time. */
+/** When a peer leaves, it also announces the departures of the other members that left within this time before it. */
 export const LEFT_LATELY_MS = 5_000;
 
 /** How long the tombstone of a member that never answered is kept. */
 export const UNPROVEN_RETENTION_MS = 10 * 60_000;
-/** Two clocks this close confirm each other, since two wrong clocks are rarely wrong by the same amount. */
+/**
+ * Two members' wall clocks that differ by less than this are taken as evidence that both are right, since two wrong
+ * clocks are rarely wrong by the same amount.
+ */
 export const SAME_CLOCK_MS = 60 * 60_000;
 
 /** The minimum interval between a peer's refutations of another process that claims the same address. */
 export const REFUTATION_INTERVAL_MS = 500;
 /**
- * An address conflict that occurs within this time of the last refutation counts as part of the same series of
- * conflicts.
+ * When another process claims this peer's address, the peer refutes the claim. If the conflict recurs within this time
+ * of the last refutation, it counts as a continuation of the same conflict.
  */
 export const CONFLICT_SERIES_MS = 5_000;
 /**
- * A peer that has yielded its address to another process checks the address again periodically. These are the initial
- * and the maximum interval.
+ * A peer that has yielded its address to another process periodically checks whether that process still uses the
+ * address. These are the initial and the maximum interval between checks.
  */
 export const FIRST_ADDRESS_CHECK_MS = 30_000;
 export const LONGEST_ADDRESS_CHECK_MS = 5 * 60_000;
 
 /**
- * A change to a member's info that is reverted within this time counts as refuted. This is long enough because the
- * member receives the change at once, and may refute twice per second.
+ * If a change to a member's info is reverted within this time, the change is considered to have been refuted by the
+ * member. The window is long enough because the member receives a forged change immediately, and may refute twice per
+ * second.
  */
 export const REVERT_WINDOW_MS = 2_000;
 /**
@@ -229,26 +265,26 @@ export const REVERT_WINDOW_MS = 2_000;
 export const DISPUTE_MS = 15_000;
 
 /**
- * Extra tolerance for a future generation in a record that a member sends about itself, which allows for small clock
- * differences. It must stay small: if we accepted a record from a clock that was far ahead and is then corrected, the
- * member could never supersede that record.
+ * A generation (process start time) may lie only a limited time in the future. This is the extra tolerance for a record
+ * that a member sends about itself, which allows for small clock differences. It must stay small: if we accepted a
+ * record from a clock that was far ahead and is later corrected, the member could never supersede that record.
  */
 export const OWN_WORD_SLACK_MS = 60_000;
 
 /**
- * A candidate address is dialled immediately when it is reported to have restarted or refuted a claim, but at most once
- * in this interval.
+ * An address that is waiting to be dialled is dialled immediately when its peer is reported to have restarted or
+ * refuted a failure claim, but at most once in this interval.
  */
 export const CANDIDATE_REDIAL_MS = 5_000;
 
 /**
- * The minimum interval between our answers to one link's requests for our list of links. We send such requests at most
- * half as often (`LINKS_REQUEST_INTERVAL_MS`).
+ * A member can request the list of this peer's links. This is the minimum interval between answers to such requests on
+ * one link. This peer sends its own requests at most half as often (`LINKS_REQUEST_INTERVAL_MS`).
  */
 export const LINKS_ANSWER_INTERVAL_MS = 100;
 export const LINKS_REQUEST_INTERVAL_MS = 2 * LINKS_ANSWER_INTERVAL_MS;
 
-/** How long a quality check waits for results after its last probe. */
+/** How long a quality check (a series of probes to one member) waits for outstanding answers after its last probe. */
 export const QUALITY_CHECK_END_MS = 5_000;
 
 /** The longest pause between two rounds of the probes that a peer sends to check whether it is isolated. */
@@ -270,9 +306,12 @@ export const JUST_DEAD_PERIODS = 3;
 export const LINK_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };
 
 /**
- * How much longer a dial waits for the hello after TCP has connected. Abandoning the dial would not help a busy target,
- * which has to process it anyway.
+ * How much longer a dial waits for the other peer's hello frame once TCP has connected. Timing out earlier would not
+ * relieve an overloaded peer, which has to process the connection anyway.
  */
 export const HELLO_GRACE_MS = 120_000;
-/** How long a late ack still counts as an answer. An overloaded member must be able to clear a suspicion. */
+/**
+ * How long after a probe its late acknowledgement still counts as an answer. This lets an overloaded member clear a
+ * suspicion.
+ */
 export const LATE_ACK_MS = 30_000;

@@ -48,7 +48,7 @@ export const CANDIDATE_BACKOFF: BackoffRange = { baseMs: 1_000, maxMs: 60_000 };
 /** Backoff for querying a live member directly, when other peers report something about it that we do not trust. */
 export const CHECK_BACKOFF: BackoffRange = { baseMs: 500, maxMs: 60_000 };
 
-// Used by the legacy member table.
+// Used by the member table of the legacy protocol.
 
 /** The shortest stall during which a peer could miss changes that the other peers have since forgotten. */
 export const AWAY_MS = 60_000;

@@ -68,7 +68,9 @@ function ZoomButton({ icon, name, onClick }: ZoomButtonProps) {
   );
 }
 
-/** Loads the graph library, creates the scene and keeps it up to date. Returns a function that closes the scene. */
+/**
+ * Loads the graph library, draws the graph in `element` and keeps it in sync with `model`. Returns a cleanup function.
+ */
 function open(
   element: HTMLElement,
   model: ReadonlySignal<GraphModel>,
@@ -95,10 +97,13 @@ function open(
   };
 }
 
-/** The scene module is cached, so that the graph opens immediately the next time. */
+/** Caches the lazily imported module that draws the graph, so that the graph opens immediately the next time. */
 let loaded: typeof SceneModule | undefined;
 
-/** Loads the scene module, and retries until it succeeds. Returns undefined if `closing` is aborted first. */
+/**
+ * Imports the module that draws the graph, and retries until the import succeeds. Returns undefined if `closing` is
+ * aborted first.
+ */
 async function loadScene(closing: AbortSignal): Promise<typeof SceneModule | undefined> {
   while (!closing.aborted) {
     loaded ??= await tryToLoad(closing);
@@ -109,8 +114,8 @@ async function loadScene(closing: AbortSignal): Promise<typeof SceneModule | und
 }
 
 /**
- * Imports the scene module only if the agent has just answered a health request, because some browsers never retry a
- * module whose import has failed.
+ * Imports the module that draws the graph, but only if the agent has just answered a health request. Some browsers
+ * never retry a module whose import has failed.
  */
 async function tryToLoad(closing: AbortSignal): Promise<typeof SceneModule | undefined> {
   await askForHealth();
@@ -155,7 +160,10 @@ function show(scene: SceneModule.GraphScene, { links, places }: GraphModel): voi
   scene.show(nodes, places, shown);
 }
 
-/** Animates an event as it spreads from the member that it concerns. A dead member has no links, so it only glows. */
+/**
+ * Animates an event spreading along the links, starting at the member that the event is about. A dead member has no
+ * links, so its animation is only a glow.
+ */
 function spread(
   scene: SceneModule.GraphScene,
   { adjacency }: GraphModel,

@@ -11,7 +11,7 @@ function strength(among: number): number {
   return Number.parseInt(color.slice(-2), 16) / 255;
 }
 
-test("links stay clearly visible in a graph of 240 links, and are faded in a graph of thousands", () => {
+test("the dashboard's graph draws 240 links clearly, and fades 4,000 links while one-way links keep their full colour", () => {
   expect(strength(0)).toBe(1);
   expect(strength(12)).toBe(1);
   expect(strength(240)).toBeGreaterThan(0.7);

@@ -1,14 +1,17 @@
-// Draws the members and the spread animation on the graph's canvas.
+// Draws on the graph's canvas: the members, their labels, and the animation of a change spreading along the links.
 
 import { LABEL_PX, placeLabels } from "../../model/graph/label-layout.js";
 import type { Spread } from "../../model/graph/spread.js";
 import type { Status } from "../../model/members/status.js";
 import type { Palette } from "../../parts/palette.js";
 
-/** A member in the graph. */
+/**
+ * A member as a node of the dashboard's graph. `x` and `y` are its current position, and `goalX` and `goalY` the
+ * position it is moving to.
+ */
 export interface GraphNode {
   readonly id: string;
-  /** The candidate labels, in order of preference. */
+  /** Alternative label texts, in order of preference. The first text that fits on the canvas is drawn. */
   readonly labels: readonly string[];
   readonly status: Status;
   /** Whether the member is alive, but is not ready or not healthy. */
@@ -49,7 +52,6 @@ function disc(context: CanvasRenderingContext2D, x: number, y: number, radius: n
   context.arc(x, y, radius, 0, FULL_TURN);
 }
 
-/** How a link is drawn. */
 export interface LinkStyle {
   readonly color: string;
   readonly widthPx: number;
@@ -64,13 +66,16 @@ const LEAST_STRENGTH = 0.1;
 const LINK_PX = 1.5;
 const ONE_WAY_PX = 2.5;
 
-/** The styles of one-way links and of normal links. */
+/** The styles of links that work in only one direction, and of normal links. */
 export interface LinkStyles {
   readonly oneWay: LinkStyle;
   readonly usual: LinkStyle;
 }
 
-/** Returns the link styles for a graph with `among` links. */
+/**
+ * Returns the link styles for a graph whose total number of links is `among`. The more links there are, the fainter
+ * normal links are drawn.
+ */
 export function linkStyles(among: number, { failed, link }: Palette): LinkStyles {
   const strength = Math.min(1, Math.max(LEAST_STRENGTH, Math.sqrt(STRONG_LINKS / among)));
   const alpha = Math.round(strength * 255).toString(16);
@@ -82,7 +87,8 @@ export function linkStyles(among: number, { failed, link }: Palette): LinkStyles
 }
 
 /**
- * Traces a member's shape, which matches its status in the legend and the tables. All shapes have about the same area.
+ * Traces the canvas path of a member's shape. Each status has its own shape, the same as in the legend and the tables.
+ * All shapes have about the same area.
  */
 function outline(
   context: CanvasRenderingContext2D,
@@ -136,7 +142,8 @@ export function drawNode(
   palette: Palette,
 ): void {
   const { x = 0, y = 0, status } = node;
-  // Members that need attention stay visible in a cluster of any size.
+  // Suspected, dead and unavailable members have a minimum on-screen size, so that they stay visible in a cluster of
+  // any size.
   const radius = Math.max(radiusOf(node), isWell(node) ? 0 : LEAST_PX / scale);
   const hasLeft = status === "left";
   outline(context, node, radius);
@@ -163,7 +170,10 @@ function drawSelfRing(
   context.stroke();
 }
 
-/** Draws the labels that fit without overlapping. The labels of members that need attention are placed first. */
+/**
+ * Draws the member labels that fit without overlapping. Suspected, dead and unavailable members get their labels placed
+ * first.
+ */
 export function drawLabels(nodes: Iterable<GraphNode>, { context, scale, palette }: Brush): void {
   const { clientWidth: width, clientHeight: height } = context.canvas;
   const { a, e, f } = context.getTransform();
@@ -210,14 +220,20 @@ export function drawLabels(nodes: Iterable<GraphNode>, { context, scale, palette
   context.restore();
 }
 
-/** Paints a member's hit area, which is a little larger than its shape. */
+/**
+ * Paints the area in which the pointer hovers over or clicks a member. The area is a little larger than the member's
+ * shape.
+ */
 export function hitNode(node: GraphNode, color: string, context: CanvasRenderingContext2D): void {
   disc(context, node.x ?? 0, node.y ?? 0, radiusOf(node) + 4);
   context.fillStyle = color;
   context.fill();
 }
 
-/** Draws one frame of a change's animation: the moving dots, and the glow around the members that it has reached. */
+/**
+ * Draws one frame of the animation of a change spreading through the cluster: dots that move along the links, and a
+ * glow around each member that the change has reached.
+ */
 export function drawSpread(
   spread: Spread,
   nowMs: number,

@@ -23,7 +23,10 @@ export interface SceneLink {
   readonly isOneWay: boolean;
 }
 
-/** A link in the library's format. The library replaces the ids with the nodes. */
+/**
+ * A link in the format of the force-graph library, which replaces the ids in `source` and `target` with the node
+ * objects.
+ */
 interface GraphLink {
   source: string | GraphNode;
   target: string | GraphNode;
@@ -100,11 +103,12 @@ export class GraphScene {
     this.#graph.graphData({ nodes: [...this.#nodes.values()], links: this.#links });
     this.#isMoving = true;
     this.#redraw();
-    // New link reports can move members to other rings of the layout. Adjust the viewport to keep all members in view.
+    // The layout puts members on concentric rings, and a change of the links can move a member to another ring. Adjust
+    // the viewport to keep all members in view.
     this.#fitViewport(this.#frame === undefined ? 0 : FIT_MS);
   }
 
-  /** Starts the animation of a change. */
+  /** Starts an animation that shows a change spreading along the links. */
   spread(spread: Spread): void {
     this.#spreads.push(spread);
     this.#redraw();
@@ -129,13 +133,13 @@ export class GraphScene {
     this.#fitViewport(0);
   }
 
-  /** Zooms by a factor, and turns off automatic framing. */
+  /** Zooms by `factor`, and stops adjusting the viewport automatically to the members' positions. */
   zoomBy(factor: number): void {
     this.#isFollowing = false;
     this.#graph.zoom(this.#graph.zoom() * factor, ZOOM_MS);
   }
 
-  /** Fits all members into view, and turns automatic framing back on. */
+  /** Fits all members into view, and resumes adjusting the viewport automatically when they move. */
   fit(): void {
     this.#isFollowing = true;
     this.#frame = undefined;

@@ -139,7 +139,10 @@ interface MoreValuesProps {
   onToggle(value: string): void;
 }
 
-/** A menu of the rarer values. Options are keyed by index, because a value can be any text, even empty. */
+/**
+ * A drop-down menu of the less common filter values, which have no button of their own. Each option is identified by
+ * its index, because a filter value can be any text, even empty.
+ */
 function MoreValues({ name, more, onToggle }: MoreValuesProps) {
   return (
     <select

@@ -1,4 +1,4 @@
-// The page of one member: its record, history, watchers and links.
+// The dashboard page of one member: its status, metadata, history, watchers and links.
 
 import type { CallOptions } from "@connectrpc/connect";
 import { useCallback } from "preact/hooks";

@@ -1,4 +1,5 @@
-// The members view: the counts by status, a search and the table. Its query is stored in the URL.
+// The Members view: the member counts by status, a search box and the member table. The search, filters and sort order
+// are stored in the URL.
 
 import { useMemo } from "preact/hooks";
 import { askedRoundTrips } from "../../model/looking.js";

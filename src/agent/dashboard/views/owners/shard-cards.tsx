@@ -1,4 +1,5 @@
-// The cluster's shards and singletons: their holders and their latest moves.
+// Dashboard cards that show which members hold the cluster's shards and singletons, and which of them recently moved
+// between members.
 
 import type { CallOptions } from "@connectrpc/connect";
 import type { ComponentChildren } from "preact";
@@ -57,7 +58,7 @@ export function ShardCards() {
   );
 }
 
-/** Reads all sets of shards, and all singletons. */
+/** Fetches the state of all sets of shards and all singletons from the agent's admin API. */
 export function readShards(options: CallOptions) {
   return admin.listShards({}, options);
 }

@@ -13,11 +13,19 @@ import { MemberName } from "../../parts/members/member-name.js";
 import { palette } from "../../parts/palette.js";
 import { drawMatrix } from "./reach-drawing.js";
 
-/** The side of a cell in a matrix with names. It equals the line height of the names. */
+/**
+ * The width and height of a cell when the matrix is labelled with member names. It equals the line height of the names.
+ */
 const CELL_PX = 14;
-/** The canvas size of a matrix without names. The browser scales the canvas to fit the page. */
+/**
+ * The canvas size when the matrix has too many members to be labelled with their names. The browser scales the canvas
+ * to fit the page.
+ */
 const SIDE_PX = 1_000;
-/** Detects a pointer that can hover. On a touch screen, a tap shows the tooltip instead of navigating. */
+/**
+ * A media query that matches if the pointer can hover. On a touch screen it does not match, and a tap shows the tooltip
+ * instead of navigating.
+ */
 const CAN_HOVER = "(hover: hover)";
 
 /** The cell under the pointer. */
@@ -90,7 +98,7 @@ function Names({ members }: ReachCanvasProps) {
 }
 
 interface MatrixProps extends ReachCanvasProps {
-  /** The displayed size; undefined to fill the page. */
+  /** The displayed width and height of the matrix, or undefined to fill the page. */
   readonly sidePx: number | undefined;
   onPoint(event: MouseEvent): void;
   onLeave(): void;

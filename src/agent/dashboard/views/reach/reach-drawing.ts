@@ -1,4 +1,4 @@
-// How the matrix of a large cluster is drawn on its canvas.
+// Draws the reachability matrix of a large cluster on a canvas. Each cell shows whether one member reaches another.
 
 import type { MemberView } from "../../model/members/member-view.js";
 import { type ReachMap, type ReachState, reachState } from "../../model/members/reach.js";
@@ -7,13 +7,13 @@ import type { Palette } from "../../parts/palette.js";
 /** Cells of at least this size are drawn with a gap between them. */
 const PARTED_PX = 16;
 /**
- * The minimum size of a cell, so that it stays visible among the empty cells. Failed probes have a larger minimum, so
- * that they stand out.
+ * The minimum size of a coloured cell, so that it stays visible among the empty cells. Cells that show a failed probe
+ * use the larger `LEAST_WRONG_PX`, so that they stand out.
  */
 const LEAST_PX = 2.5;
 const LEAST_WRONG_PX = 6;
 
-/** What to draw, and how large. */
+/** The input for drawing the reachability matrix: the members, their probe results, the colours and the canvas size. */
 export interface Matrix {
   readonly members: readonly MemberView[];
   readonly map: ReachMap;
@@ -21,7 +21,10 @@ export interface Matrix {
   readonly sidePx: number;
 }
 
-/** Draws only the reported pairs: most pairs of a large cluster never probe each other. */
+/**
+ * Draws the reachability matrix. Only pairs of members with a probe result get a cell, because most pairs in a large
+ * cluster never probe each other. A member that did not send its results gets a full row in the "silent" colour.
+ */
 export function drawMatrix(context: CanvasRenderingContext2D, matrix: Matrix): void {
   const { members, map, colors, sidePx } = matrix;
   const columns = new Map(members.map(({ address }, index) => [address, index]));

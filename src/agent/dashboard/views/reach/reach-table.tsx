@@ -1,4 +1,5 @@
-// The matrix of a small cluster, as a table: a row for each reporting member, and a column for each target.
+// The reachability matrix of a small cluster, as an HTML table: a row for each member that sends probes, and a column
+// for each member that is probed.
 
 import type { MemberView } from "../../model/members/member-view.js";
 import { type ReachState, reachMap, reachState } from "../../model/members/reach.js";

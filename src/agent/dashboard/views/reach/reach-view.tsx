@@ -113,8 +113,8 @@ function TroubleText({ trouble }: { readonly trouble: Trouble }) {
 }
 
 /**
- * The matrix's legend. `isDrawn` selects the colours of the canvas, which are stronger than those of the table, whose
- * cells contain text.
+ * The legend of the reachability matrix. `isDrawn` is true if the matrix is a canvas and not a table. The canvas uses
+ * stronger colours, because its cells contain no text.
  */
 function ReachLegend({ isDrawn }: { readonly isDrawn: boolean }) {
   return (

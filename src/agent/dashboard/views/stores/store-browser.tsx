@@ -91,8 +91,8 @@ function Contents({ store }: { readonly store: StoreSummary }) {
 }
 
 /**
- * Whether the usage may be measured without asking the user. Measuring reads every value, which puts load on the
- * holders and changes the eviction order of a full store.
+ * Whether the store's size by key prefix may be measured without asking the user first. Measuring reads every value,
+ * which puts load on the holders and changes the eviction order of a full store.
  */
 function isHarmlessToMeasure({ evictions }: StoreSummary, keys: number): boolean {
   return keys <= KEYS_MEASURED_UNASKED && evictions === 0;

@@ -20,7 +20,7 @@ interface EntryDialogProps {
   onClose(): void;
 }
 
-/** A dialog that is open while it is mounted. */
+/** A modal dialog that fetches and shows the value of one key. It opens as soon as it is mounted. */
 export function EntryDialog({ store, entryKey: key, onClose }: EntryDialogProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const read = (signal: AbortSignal) => admin.getStoreEntry({ store, key }, { signal });

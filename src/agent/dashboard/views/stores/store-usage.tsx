@@ -16,7 +16,9 @@ const APPROXIMATE =
 interface UsageProps {
   readonly store: string;
   readonly prefix: string;
-  /** Whether measuring starts without a click. */
+  /**
+   * Whether the usage is measured as soon as the component is mounted, without waiting for the user to click Measure.
+   */
   readonly startsAtOnce: boolean;
   onPrefix(prefix: string): void;
   onKey(key: string): void;

@@ -18,7 +18,7 @@ import { StoreCard } from "./store-card.js";
 
 const RESERVE = "A holder is full below its size limit: the rest is for a failed member's copies.";
 
-/** Shows the details of `chosen`, or else of the first store. */
+/** Lists all stores, and shows the details of the store named `chosen`, or else of the first store. */
 export function StoresView({ chosen }: { readonly chosen: string | undefined }) {
   const polled = usePolled(readStores);
   const { stores = [] } = polled.answer ?? {};
