@@ -30,7 +30,10 @@ export class CallFigures {
   writes = 0;
   /** The durations of answered and timed-out calls. A read served from this member's memory counts as 0. */
   readonly durations = new Histogram();
-  /** Every reason starts at zero instead of being absent, so that an alert can detect its first increase. */
+  /**
+   * The number of failed calls for each reason. Every reason starts at zero instead of being absent, so that an alert
+   * can detect its first increase.
+   */
   readonly #failures = new Map(FAILURE_REASONS.map((reason) => [reason, 0]));
 
   get summary(): { failures: Record<string, number>; durations: HistogramFigures } {

@@ -12,7 +12,7 @@ function draws(world: BareWorld, from: string, to: string, count = 2_000): numbe
 }
 
 describe("latency", () => {
-  test("stays within the minimum plus jitter for 99 % of packets", () => {
+  test("simulated latency stays within the minimum plus the jitter for about 99 % of packets", () => {
     const world = new BareWorld({ network: { latency: { oneWayMs: 10, jitterMs: 2 } } });
     const times = draws(world, "zone", "zone", 10_000);
     const late = times.filter((ms) => ms > 12);
@@ -23,7 +23,7 @@ describe("latency", () => {
     expect(late.length).toBeLessThan(150);
   });
 
-  test("between two zones applies in both directions, and the default applies within a zone", () => {
+  test("the latency configured between two zones applies in both directions, and the default latency applies otherwise", () => {
     const world = new BareWorld({
       network: {
         latency: { oneWayMs: 1, jitterMs: 0 },
@@ -36,7 +36,7 @@ describe("latency", () => {
     expect(draws(world, "west", "north", 1)).toEqual([1]);
   });
 
-  test("is zero from a host to itself", () => {
+  test("simulated latency is zero from a host to itself", () => {
     const world = new BareWorld();
     const host = world.host();
     expect(world.network.oneWayMs(host, host)).toBe(0);
@@ -44,7 +44,7 @@ describe("latency", () => {
 });
 
 describe("a cut", () => {
-  test("blocks only one direction between two groups", () => {
+  test("a network cut blocks only one direction between two groups of hosts, until it is healed", () => {
     const world = new BareWorld();
     const [a, b, c] = [world.host(), world.host(), world.host()];
     world.network.cut([a], [b]);
@@ -57,7 +57,7 @@ describe("a cut", () => {
     expect(world.network.isWhole).toBe(true);
   });
 
-  test("isolates a vanished host in both directions, even after a heal", () => {
+  test("a vanished host stays unreachable in both directions after the network is healed", () => {
     const world = new BareWorld();
     const [a, b] = [world.host(), world.host()];
     b.isUp = false;
@@ -78,7 +78,7 @@ test("a sleeping host neither sends nor receives", () => {
 });
 
 describe("a network counts as healthy", () => {
-  test("only while no cut, refusal or loss is injected", () => {
+  test("a simulated network counts as healthy only while no cut, connection refusal or packet loss is injected", () => {
     const world = new BareWorld();
     const { network } = world;
     const [a, b] = [world.host(), world.host()];
@@ -95,7 +95,7 @@ describe("a network counts as healthy", () => {
     }
   });
 
-  test("only if it has no packet loss and at least 10 Mbit/s of bandwidth", () => {
+  test("a simulated network counts as healthy only if it has no packet loss and at least 10 Mbit/s of bandwidth", () => {
     const isSound = (network: NetworkOptions) => new BareWorld({ network }).network.isSound;
     expect(isSound({ lossRate: 0.001 })).toBe(false);
     expect(isSound({ bytesPerMs: 1_249 })).toBe(false);
@@ -115,7 +115,7 @@ test("the maximum latency includes ten times the jitter of the slowest path", ()
 });
 
 describe("a connection refusal", () => {
-  test("applies in one direction between two groups, until it is healed", () => {
+  test("an injected connection refusal applies in one direction between two groups of hosts, until it is healed", () => {
     const world = new BareWorld();
     const [a, b] = [world.host(), world.host()];
     world.network.refuse([a], [b]);
@@ -129,7 +129,7 @@ describe("a connection refusal", () => {
 });
 
 describe("packet loss", () => {
-  test("compounds when several rules apply", () => {
+  test("packet loss rates compound when several rules apply to one path", () => {
     const world = new BareWorld({ network: { lossRate: 0.5 } });
     const [a, b] = [world.host(), world.host()];
     expect(world.network.lossRate(a, b)).toBe(0.5);
@@ -140,14 +140,14 @@ describe("packet loss", () => {
     expect(world.network.lossRate(a, b)).toBe(0.5);
   });
 
-  test("affects single-segment messages at about the configured rate, as a tail loss", () => {
+  test("single-segment messages suffer a tail loss at about the configured packet loss rate", () => {
     const world = new BareWorld({ network: { lossRate: 0.2 } });
     const [a, b] = [world.host(), world.host()];
     const share = shareOf(() => world.network.drawLoss(a, b, 100).atEnd);
     expect(Math.abs(share - 0.2)).toBeLessThan(0.02);
   });
 
-  test("affects long messages more often, and usually before their last segments", () => {
+  test("packet loss hits a long message more often than the per-packet rate, and usually before its last segments", () => {
     const world = new BareWorld({ network: { lossRate: 0.05 } });
     const [a, b] = [world.host(), world.host()];
     const bytes = 20 * 1_448;
@@ -158,7 +158,7 @@ describe("packet loss", () => {
     expect(Math.abs(atEnd - 0.14)).toBeLessThan(0.02);
   });
 
-  test("is zero by default", () => {
+  test("the simulated network loses no packets by default", () => {
     const world = new BareWorld();
     const [a, b] = [world.host(), world.host()];
     expect(shareOf(() => world.network.drawLoss(a, b, 10 ** 6).lost)).toBe(0);

@@ -73,7 +73,7 @@ export class Network {
     this.#cuts.push({ from: new Set(from), to: new Set(to) });
   }
 
-  /** A firewall answers dials from one group to the other with a reset. */
+  /** Simulates a firewall that answers connection attempts from the `from` hosts to the `to` hosts with a reset. */
   refuse(from: Iterable<Host>, to: Iterable<Host>): void {
     this.#refusals.push({ from: new Set(from), to: new Set(to) });
   }

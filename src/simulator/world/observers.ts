@@ -37,7 +37,7 @@ export interface StepObserver {
   onInfoWritten?(peer: SimPeer, info: PeerInfo): void;
   /** Called when a fault is injected or healed. */
   onFault?(kind: FaultKind, processes: readonly SimProcess[]): void;
-  /** Called for each step of a legacy peer. */
+  /** Called each time a legacy peer sends or receives a message, or one of its calls fails. */
   onOriginalStep?(original: SimOriginal): void;
 }
 

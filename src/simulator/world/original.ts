@@ -67,7 +67,8 @@ export class SimOriginal {
   }
 
   /**
-   * Yields the listed addresses without building a map, because checkers read them after every step.
+   * Yields the addresses of the members that this peer lists. It builds no map, because the invariant checkers read the
+   * addresses after every simulation step.
    *
    * @internal
    */
@@ -110,7 +111,7 @@ export class SimOriginal {
     return this.#isBusy && this.host.monotonicMs() - this.#busySinceMs > STUCK_MS;
   }
 
-  /** Starts a new process, with an empty list and version 0. */
+  /** Starts a new process of this peer, with an empty member list. The version of its own record restarts from 0. */
   start(beginning: string | { readonly name?: string | undefined } = {}): void {
     const name = typeof beginning === "string" ? beginning : (beginning.name ?? this.#name);
     this.host.startProcess();
@@ -222,7 +223,7 @@ export class SimOriginal {
     const request = { address, method, messages, timeoutMs: NEVER_MS, maxMessages: UNBOUNDED };
     const { life } = this.host;
     this.#transport?.call(request, (outcome) => {
-      // A new process ignores the calls of the previous one.
+      // Ignore the outcome if the process that made this call has exited since.
       if (this.host.life === life) onEnd(outcome);
     });
   }

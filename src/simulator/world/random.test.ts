@@ -18,11 +18,14 @@ describe("a seeded generator", () => {
     [42, [2_993_059_876, 2_683_266_877, 3_613_609_488, 3_520_258_888]],
     [2 ** 32 - 1, [3_240_246_452, 4_089_104_773, 320_396_649, 4_217_637_114]],
     [2 ** 40 + 5, [1_372_507_453, 3_251_135_920, 1_810_952_186, 126_498_452]],
-  ])("produces the golden numbers for seed %d", (seed, numbers) => {
-    expect(firstOf(seededRandom(seed))).toEqual(numbers);
-  });
+  ])(
+    "a seeded random generator produces the recorded golden numbers for seed %d",
+    (seed, numbers) => {
+      expect(firstOf(seededRandom(seed))).toEqual(numbers);
+    },
+  );
 
-  test("produces uniformly distributed numbers in [0, 1)", () => {
+  test("a seeded random generator produces uniformly distributed numbers in [0, 1)", () => {
     const random = seededRandom(7);
     const tenths = new Array<number>(10).fill(0);
     for (let draw = 0; draw < 100_000; draw += 1) {
@@ -35,7 +38,7 @@ describe("a seeded generator", () => {
     for (const count of tenths) expect(Math.abs(count - 10_000)).toBeLessThan(500);
   });
 
-  test("produces uncorrelated numbers for adjacent seeds", () => {
+  test("random generators with adjacent seeds produce distinct first numbers, about half of them below 0.5", () => {
     const first = Array.from({ length: 1_000 }, (_, seed) => seededRandom(seed)());
     expect(new Set(first).size).toBe(1_000);
     let below = 0;
@@ -49,18 +52,21 @@ describe("a forked generator", () => {
     [42, "network", [573_194_946, 1_938_393_531, 1_471_590_996, 736_051_639]],
     [42, "faults", [3_793_547_197, 3_441_119_696, 2_571_128_351, 480_116_347]],
     [0, "", [92_666_561, 1_691_257_186, 3_098_978_011, 1_988_692_565]],
-  ])("produces the golden numbers for seed %d and purpose '%s'", (seed, purpose, numbers) => {
-    expect(firstOf(forkRandom(seed, purpose))).toEqual(numbers);
-  });
+  ])(
+    "a forked random generator produces the recorded golden numbers for seed %d and purpose '%s'",
+    (seed, purpose, numbers) => {
+      expect(firstOf(forkRandom(seed, purpose))).toEqual(numbers);
+    },
+  );
 
-  test("is independent of draws from another fork of the seed", () => {
+  test("a forked random generator is not affected by draws from another fork of the same seed", () => {
     const alone = firstOf(forkRandom(42, "network"));
     const other = forkRandom(42, "faults");
     for (let draw = 0; draw < 1_000; draw += 1) other();
     expect(firstOf(forkRandom(42, "network"))).toEqual(alone);
   });
 
-  test("differs from the forks for other purposes and of other seeds", () => {
+  test("forked random generators produce different sequences for different purposes and seeds", () => {
     const streams = new Set<string>();
     for (let seed = 0; seed < 20; seed += 1) {
       for (let index = 0; index < 100; index += 1) {
@@ -70,7 +76,7 @@ describe("a forked generator", () => {
     expect(streams.size).toBe(2_000);
   });
 
-  test("produces a distinct sequence for each of 100,000 processes with the same seed", () => {
+  test("forking one random seed produces a distinct sequence for each of 100,000 processes", () => {
     // With 2^40 states, 100,000 forks would rarely collide. With 2^20 states, thousands would.
     const streams = new Set<string>();
     for (let index = 0; index < 100_000; index += 1) {
@@ -85,7 +91,7 @@ describe("a forked generator", () => {
     ["the seed's high word", (bit: number) => forkRandom(42 + 2 ** (32 + bit), "network"), 16],
     ["the purpose", (bit: number) => forkRandom(42, `networ${letter(bit)}`), 7],
   ] as const)(
-    "changes about half of its output bits when one bit of %s changes",
+    "about half of a forked random generator's output bits change when one bit of %s changes",
     (_name, forkWith, bits) => {
       const draws = 64;
       const before = firstOf(forkRandom(42, "network"), draws);

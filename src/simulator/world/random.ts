@@ -20,7 +20,7 @@ export function forkRandom(seed: number, purpose: string): Random {
   return sfc32(hashOf(seed, purpose));
 }
 
-/** Four words of 32 bits. */
+/** The random generator's state: four 32-bit words. */
 type State = readonly [number, number, number, number];
 
 function sfc32(state: State): Random {

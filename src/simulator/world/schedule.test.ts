@@ -10,7 +10,7 @@ function runAll(schedule: Schedule): void {
 }
 
 describe("a schedule", () => {
-  test("returns events in time order, whatever the order of insertion", () => {
+  test("the simulation's schedule returns events in time order, whatever the order of insertion", () => {
     const schedule = new Schedule();
     const ran: string[] = [];
     schedule.add(30, () => ran.push("at 30"));
@@ -21,7 +21,7 @@ describe("a schedule", () => {
     expect(ran).toEqual(["at 10", "at 20", "at 30"]);
   });
 
-  test("runs simultaneous events in insertion order", () => {
+  test("the simulation's schedule runs simultaneous events in insertion order", () => {
     const schedule = new Schedule();
     const ran: number[] = [];
     for (let number = 0; number < 100; number += 1) schedule.add(5, () => ran.push(number));
@@ -29,7 +29,7 @@ describe("a schedule", () => {
     expect(ran).toEqual(Array.from({ length: 100 }, (_, number) => number));
   });
 
-  test("drops cancelled events", () => {
+  test("the simulation's schedule drops cancelled events", () => {
     const schedule = new Schedule();
     const ran: string[] = [];
     const first = schedule.add(1, () => ran.push("taken back"));
@@ -40,7 +40,7 @@ describe("a schedule", () => {
     expect(ran).toEqual(["kept"]);
   });
 
-  test("is empty once all events are taken or cancelled", () => {
+  test("the simulation's schedule is empty after its only event is cancelled", () => {
     const schedule = new Schedule();
     schedule.cancel(schedule.add(1, () => {}));
     expect(schedule.nextAtMs()).toBeUndefined();
@@ -48,7 +48,7 @@ describe("a schedule", () => {
     expect(schedule.size).toBe(0);
   });
 
-  test("ignores the cancellation of an event that was already taken", () => {
+  test("the simulation's schedule ignores the cancellation of an event that was already dequeued", () => {
     const schedule = new Schedule();
     schedule.add(1, () => {});
     const taken = schedule.take();
@@ -58,7 +58,7 @@ describe("a schedule", () => {
     expect(schedule.nextAtMs()).toBe(2);
   });
 
-  test("behaves like a sorted list under any sequence of operations", () => {
+  test("the simulation's schedule behaves like a sorted list under random sequences of add, take and cancel", () => {
     const operation = fc.oneof(
       { weight: 4, arbitrary: fc.record({ type: fc.constant("add"), atMs: fc.nat(20) }) },
       { weight: 2, arbitrary: fc.record({ type: fc.constant("take"), atMs: fc.nat(20) }) },
@@ -94,7 +94,7 @@ describe("a schedule", () => {
   });
 });
 
-test("throws if a timer keeps rescheduling itself without advancing time", () => {
+test("the simulation's schedule throws if a timer keeps rescheduling itself without advancing time", () => {
   const schedule = new Schedule();
   const again = () => void schedule.add(1, again);
   again();

@@ -53,7 +53,7 @@ beforeEach(() => {
   });
 });
 
-test("frames arrive in order, and leave no unsent bytes", () => {
+test("frames on a simulated link arrive in order, and leave no unsent bytes", () => {
   const near = open();
   for (const length of [30, 10, 20]) near.send(new Uint8Array(length));
   world.advance(1_000);
@@ -70,7 +70,7 @@ test("frames arrive in order, and leave no unsent bytes", () => {
 describe("a message above the receiver's size limit", () => {
   const LONG = "broken: a message of 11 bytes is longer than limits.maxMessageBytes";
 
-  test("closes the link at both ends, and is not delivered", () => {
+  test("a message above the receiver's size limit closes a simulated link at both ends, and is not delivered", () => {
     server.maxMessageBytes = 10;
     const near = open();
     near.send(new Uint8Array(10));
@@ -85,7 +85,7 @@ describe("a message above the receiver's size limit", () => {
     expect(server.counters.messagesReceived).toBe(2);
   });
 
-  test("also closes the link if the accepting side sends it", () => {
+  test("an oversized message from the accepting side closes a simulated link at both ends", () => {
     client.maxMessageBytes = 10;
     open();
     far?.send(new Uint8Array(11));
@@ -96,7 +96,7 @@ describe("a message above the receiver's size limit", () => {
     ]);
   });
 
-  test("does not affect a new link", () => {
+  test("a new simulated link works after an oversized message has closed an earlier link", () => {
     server.maxMessageBytes = 10;
     open().send(new Uint8Array(11));
     world.advance(1_000);
@@ -120,7 +120,7 @@ describe("a stalled reader", () => {
     { how: "paused", stop: () => server.pause(), goOn: () => server.resume() },
     { how: "blocked", stop: () => server.block(), goOn: () => server.unblock() },
   ])(
-    "that is $how makes the sender buffer the bytes beyond the receive window until it reads again",
+    "while the reader of a simulated link is $how, the sender buffers the bytes that exceed the receive window",
     (one) => {
       const near = open();
       one.stop();
@@ -137,7 +137,7 @@ describe("a stalled reader", () => {
     },
   );
 
-  test("has a separate receive window for each link", () => {
+  test("a paused reader has a separate receive window for each simulated link", () => {
     const [first, second] = [open(), open()];
     server.pause();
     sendFrames(first, 6);
@@ -145,7 +145,7 @@ describe("a stalled reader", () => {
     expect([first.unsentBytes, second.unsentBytes]).toEqual([2 * FRAME_BYTES, 0]);
   });
 
-  test("differs from a reader that is only busy, which causes no backpressure", () => {
+  test("a reader that is busy, but not paused or blocked, causes no backpressure on a simulated link", () => {
     const near = open();
     server.work(500, () => {});
     for (let sent = 0; sent < 20; sent += 1) near.send(new Uint8Array(FRAME_BYTES));

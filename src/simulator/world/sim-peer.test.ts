@@ -40,14 +40,14 @@ function broughtBack(beginning: (sim: Simulator) => ProcessStart): Simulator {
 }
 
 describe("a restart", () => {
-  test("keeps the previous seeds unless new seeds are given", () => {
+  test("a restarted simulated peer keeps its previous seeds unless new seeds are given", () => {
     const seedsAfter = (start: ProcessStart) => broughtBack(() => start).peer(1).seedAddresses;
     expect(seedsAfter({})).toEqual(["10.0.0.1:7946"]);
     expect(seedsAfter({ seeds: ["10.0.0.3:7946"] })).toEqual(["10.0.0.3:7946"]);
     expect(seedsAfter({ seeds: [] })).toEqual([]);
   });
 
-  test("with new seeds joins those seeds' cluster, and keeps the new seeds for later restarts", () => {
+  test("a simulated peer that restarts with new seeds joins their cluster, and keeps the new seeds for later restarts", () => {
     const elsewhere = { seeds: ["10.0.0.3:7946"], disk: "lost" } as const;
     const sim = broughtBack(() => elsewhere);
     sim.crash(sim.peer(0));
@@ -58,7 +58,7 @@ describe("a restart", () => {
     expect(sizesAfter(sim)).toEqual([2, 2]);
   });
 
-  test("keeps the previous name unless a new name is given", () => {
+  test("a restarted simulated peer keeps its previous name unless a new name is given", () => {
     const nameAfter = (start: string | ProcessStart) => {
       const sim = loners(1);
       sim.restart(sim.peer(0), start);
@@ -71,7 +71,7 @@ describe("a restart", () => {
 });
 
 describe("the disk of a process that restarts without seeds", () => {
-  test("restores the known members, unless the disk was lost", () => {
+  test("a simulated peer that restarts without seeds restores the known members from its disk, unless the disk was lost", () => {
     // Peer 0 keeps trying to reach the failed peer, so it would rejoin anyway. Check only what the restarted peer
     // itself remembers.
     const knownAfter = (start: ProcessStart) =>
@@ -80,7 +80,7 @@ describe("the disk of a process that restarts without seeds", () => {
     expect(knownAfter({ disk: "lost" })).toBe(0);
   });
 
-  test("restores a stopped peer's members if it is a copy of that peer's disk", () => {
+  test("a simulated peer that restarts with a copy of a crashed peer's disk joins the crashed peer's cluster", () => {
     const sim = loners(4, { seedsOf: (index) => (index === 1 ? [0] : []) });
     sim.runFor(5_000);
     sim.crash(sim.peer(1));
@@ -90,14 +90,14 @@ describe("the disk of a process that restarts without seeds", () => {
     expect(sim.peer(3).peer.members().has(sim.peer(2).address)).toBe(false);
   });
 
-  test("restores a running peer's members if it is a copy of that peer's disk", () => {
+  test("a simulated peer that restarts with a copy of a running peer's disk joins the running peer's cluster", () => {
     const sim = loners(4, { seedsOf: (index) => (index === 1 ? [0] : []) });
     sim.runFor(5_000);
     sim.restart(sim.peer(3), { disk: sim.peer(1) });
     expect(sizesAfter(sim)).toEqual([3, 3, 1, 3]);
   });
 
-  test("restores no members if there is no data directory, even when copied from another peer", () => {
+  test("a simulated peer without a data directory restores no members, even if it is given another peer's disk", () => {
     const sim = loners(3, {
       seedsOf: (index) => (index === 1 ? [0] : []),
       options: { pingPeriodMs: 200 },
@@ -109,7 +109,7 @@ describe("the disk of a process that restarts without seeds", () => {
     expect(sim.peers.map((peer) => peer.native?.sizes.candidates)).toEqual([0, 0, 0]);
   });
 
-  test("has the state from one process run earlier after a backup is restored", () => {
+  test("a simulated peer that restarts with an old disk reads the generation that its second-to-last process saved", () => {
     /**
      * Starts the peer three times, the second time with a clock that is far ahead. Compares the third generation with
      * the first two.
@@ -147,7 +147,7 @@ describe("a seed's DNS name", () => {
     });
   }
 
-  test("is resolved by peers that are already running when its addresses are set", () => {
+  test("running simulated peers join through a seed's DNS name after the name gets an address", () => {
     const sim = namedCluster();
     for (const peer of sim.peers) sim.restart(peer);
     expect(sizesAfter(sim)).toEqual([1, 1, 1]);
@@ -157,7 +157,7 @@ describe("a seed's DNS name", () => {
     expect(sizesAfter(sim, 30_000)).toEqual([3, 3, 3]);
   });
 
-  test("resolves to its current addresses when a peer starts", () => {
+  test("a simulated peer that starts resolves a seed's DNS name to its current addresses", () => {
     const sim = namedCluster();
     sim.setDns(NAME, ["10.0.0.1"]);
     sim.restart(sim.peer(0));
@@ -172,7 +172,7 @@ describe("a seed's DNS name", () => {
 describe("a machine that sleeps", () => {
   /** One peer in a cluster of three sleeps, and then wakes. */
   test.each([true, false])(
-    "is declared failed, and rejoins when it wakes (monotonic clock counts sleep: %s)",
+    "a simulated machine that sleeps is declared failed, and rejoins when it wakes (monotonic clock counts sleep: %s)",
     (counts) => {
       const sim = new Simulator({ seed: 1, peers: 3, options: { pingPeriodMs: 200 } });
       sim.expectAgreement({ withinMs: 10_000 });

@@ -82,11 +82,14 @@ export interface ProcessStart {
   readonly disk?: "lost" | "old" | SimPeer | undefined;
 }
 
-/** The initial member list shared by peers that start converged, for either the legacy or the native protocol. */
+/**
+ * The initial member list of peers that start with every member already listed. `base` is for the legacy protocol, and
+ * `nativeBase` for the native protocol.
+ */
 export interface SharedBases {
   readonly base?: SharedPeers;
   readonly nativeBase?: SharedMembers;
-  /** Whether the peers are given their seeds even though they start converged. */
+  /** Whether the peers are given their seeds even though they already list each other at the start. */
   readonly keepsSeeds?: boolean;
 }
 
@@ -156,7 +159,10 @@ export class SimPeer {
     return this.#seeds.length > 0;
   }
 
-  /** True while the peer has yielded its address to another process. It then lists no members. */
+  /**
+   * True while the peer has withdrawn from the cluster because another process uses its address. The peer then lists no
+   * members.
+   */
   get hasYielded(): boolean {
     return this.native?.hasYielded === true;
   }
@@ -229,7 +235,7 @@ export class SimPeer {
   }
 
   /**
-   * The logs of topics that it holds, for experiments.
+   * The topic message logs that this peer keeps. Experiments read them.
    *
    * @internal
    */
@@ -238,7 +244,7 @@ export class SimPeer {
   }
 
   /**
-   * The fingerprint of the peer's membership state.
+   * A hash of the peer's membership state, for checking whether two peers agree.
    *
    * @internal
    */

@@ -36,7 +36,7 @@ function messages(...texts: string[]): Uint8Array[] {
 }
 
 describe("a call", () => {
-  test("takes two round trips on a new connection, and one on an existing connection", () => {
+  test("a simulated call takes two round trips on a new connection, and one on an existing connection", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -52,7 +52,7 @@ describe("a call", () => {
     expect(transport.connectionCount).toBe(1);
   });
 
-  test("completes asynchronously, and only once", () => {
+  test("a simulated call that times out reports its outcome asynchronously, and only once", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const transport = world.transport(world.host());
@@ -62,7 +62,7 @@ describe("a call", () => {
     expect(notes.all).toEqual([[20, "CALL_TIMEOUT"]]);
   });
 
-  test("delivers its method and messages to the handler, and returns the first answer", () => {
+  test("a simulated call delivers its method and messages to the handler, and returns the handler's first answer", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server((incoming, respond) => {
@@ -78,7 +78,7 @@ describe("a call", () => {
     ]);
   });
 
-  test("keeps at most maxMessages messages of the answer, and counts the dropped messages", () => {
+  test("a simulated call keeps at most maxMessages messages of the answer, and counts the dropped messages", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     call(world.transport(world.host()), world.server(echo), notes, {
@@ -89,7 +89,7 @@ describe("a call", () => {
     expect(notes.all).toEqual([[40, "answered a without 2"]]);
   });
 
-  test("can be answered asynchronously by its handler", () => {
+  test("the handler of a simulated call can answer asynchronously", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server: Host = world.server((_incoming, respond) => {
@@ -102,7 +102,7 @@ describe("a call", () => {
 });
 
 describe("a failing call", () => {
-  test("times out if the handler never answers, the host has vanished, or the address does not exist", () => {
+  test("a simulated call times out if the handler never answers, the host has vanished, or the address does not exist", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const transport = world.transport(world.host());
@@ -122,7 +122,7 @@ describe("a failing call", () => {
     ]);
   });
 
-  test("reports a refused dial without waiting for the timeout", () => {
+  test("a simulated call reports a refused dial without waiting for the timeout", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -132,7 +132,7 @@ describe("a failing call", () => {
     expect(notes.all).toEqual([[20, "CALL_UNREACHABLE"]]);
   });
 
-  test("reports a crash of the server", () => {
+  test("a pending simulated call fails with CALL_UNREACHABLE when the server crashes", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(neverRespond);
@@ -143,7 +143,7 @@ describe("a failing call", () => {
     expect(notes.all).toEqual([[510, "CALL_UNREACHABLE"]]);
   });
 
-  test("is reset if its connection leads to a process that has exited, and the next call dials again", () => {
+  test("a simulated call fails if its pooled connection leads to a process that has exited, and the next call dials again", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -151,7 +151,8 @@ describe("a failing call", () => {
     const transport = world.transport(host);
     call(transport, server, notes);
     world.advance(100);
-    // Crash behind a cut, so that the reset of the old connection is lost.
+    // Crash the server while its packets are dropped, so that the client never receives the reset of the old
+    // connection.
     world.network.cut([server], [host]);
     world.crash(server);
     world.advance(100);
@@ -168,7 +169,7 @@ describe("a failing call", () => {
     ]);
   });
 
-  test("abandons its connection after a timeout, so that the next call does not queue behind it", () => {
+  test("a simulated call that times out abandons its connection, so the next call dials a new connection", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -193,7 +194,7 @@ describe("a failing call", () => {
 });
 
 describe("the connection pool", () => {
-  test("closes the least recently used idle connection", () => {
+  test("a full simulated connection pool closes the least recently used idle connection", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const host = world.host();
@@ -211,7 +212,7 @@ describe("the connection pool", () => {
     expect([a, b, c].map(({ inbound }) => inbound.size)).toEqual([1, 1, 0]);
   });
 
-  test("stays within its limit: a call waits while all connections are busy", () => {
+  test("the simulated connection pool stays within its limit, and makes a call wait while all connections are busy", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const transport = world.transport(world.host(), 2);
@@ -224,7 +225,7 @@ describe("the connection pool", () => {
     expect(notes.all.map(([ms]) => ms)).toEqual([40, 40, 80, 80, 120, 120]);
   });
 
-  test("times out a call that is still waiting for a connection at its deadline", () => {
+  test("a simulated call times out if it is still waiting for a pooled connection at its deadline", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const transport = world.transport(world.host(), 1);
@@ -256,7 +257,7 @@ describe("costs", () => {
     messageBytes: 10,
   };
 
-  test("include CPU and bytes for the dial, the call and each message, on both sides", () => {
+  test("the simulated transport charges both sides CPU time and bytes for the dial, the call and each message", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const host = world.host();
@@ -283,7 +284,7 @@ describe("costs", () => {
     });
   });
 
-  test("include CPU for each kilobyte", () => {
+  test("the simulated transport charges both sides CPU time for each kilobyte", () => {
     const world = new BareWorld({ costs: { kilobyteMs: 1 } });
     const host = world.host();
     const server = world.server((_incoming, respond) => respond([]));
@@ -294,7 +295,7 @@ describe("costs", () => {
     expect(server.counters.cpuMs).toBe(4);
   });
 
-  test("slow a burst down, because the server handles one call at a time", () => {
+  test("a burst of simulated calls takes at least the sum of their CPU costs at the server", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -314,7 +315,7 @@ describe("a call with a deadline", () => {
   const costs = { acceptMs: 3, serveMs: 4, receiveMessageMs: 1, kilobyteMs: 1, dialBytes: 100 };
   const request = { messages: [new Uint8Array(2_000)], timeoutMs: 100 };
 
-  test("costs the server only the setup, and is not handled, if it times out while queued at the server", () => {
+  test("a simulated call that times out while queued at the server is not handled, and costs the server only the setup CPU time", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const server = world.server(() => notes.note("handled"));
@@ -329,7 +330,7 @@ describe("a call with a deadline", () => {
     expect(server.counters.messagesReceived).toBe(0);
   });
 
-  test("costs the server the full CPU time if the caller is still waiting", () => {
+  test("a simulated call that was queued at a paused server costs the full CPU time if the caller is still waiting", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -343,7 +344,7 @@ describe("a call with a deadline", () => {
     expect(server.counters.messagesReceived).toBe(1);
   });
 
-  test("costs the server only the setup if it times out in flight", () => {
+  test("a simulated call that times out in flight costs the server only the setup CPU time", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const server = world.server(() => notes.note("handled"));
@@ -356,7 +357,7 @@ describe("a call with a deadline", () => {
     expect(server.counters.cpuMs).toBe(3 + 2 * 4);
   });
 
-  test("costs nothing if it times out before its connection is ready", () => {
+  test("a simulated call that times out before its connection is ready adds no bytes and no CPU time", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const host = world.host();
@@ -373,7 +374,7 @@ describe("a call with a deadline", () => {
 });
 
 describe("a stalled process", () => {
-  test("answers a call that arrived during a pause after it resumes", () => {
+  test("a paused simulated process answers a queued call after it resumes", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -385,7 +386,7 @@ describe("a stalled process", () => {
     expect(notes.all).toEqual([[1_010, "answered "]]);
   });
 
-  test("neither receives nor sends while it is blocked, but its deadlines still expire", () => {
+  test("a blocked simulated process neither receives nor sends, but its call deadlines still expire", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -407,7 +408,7 @@ describe("a stalled process", () => {
 });
 
 describe("closing the transport", () => {
-  test("closes the connections, and fails each pending call exactly once with STOPPED", async () => {
+  test("closing the simulated transport closes its connections, and fails a pending call exactly once with STOPPED", async () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(neverRespond);
@@ -422,7 +423,7 @@ describe("closing the transport", () => {
     expect(server.counters.messagesSent).toBe(0);
   });
 
-  test("fails later calls asynchronously", async () => {
+  test("a call on a closed simulated transport fails asynchronously with STOPPED", async () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const host = world.host();
@@ -435,7 +436,7 @@ describe("closing the transport", () => {
     expect(host.counters.dials).toBe(0);
   });
 
-  test("also fails calls that are waiting for a connection", async () => {
+  test("closing the simulated transport also fails the calls that are waiting for a connection", async () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const transport = world.transport(world.host(), 1);
@@ -451,7 +452,7 @@ describe("closing the transport", () => {
   });
 });
 
-test("the call, request and answer steps are each reported to the simulation", () => {
+test("the simulated transport reports three steps for a call: sending it, receiving the request and receiving the answer", () => {
   const world = new BareWorld({ network: TEN_MS });
   const host = world.host();
   const server = world.server(echo);

@@ -13,7 +13,10 @@ export interface SimWorld extends World {
   handlerOf(host: Host): CallHandler | undefined;
   /** The service that accepts inbound links for the process at a host. */
   linkServiceOf(host: Host): LinkService | undefined;
-  /** Reports a step to the trace and the checkers. `other` is the sender of an answer. */
+  /**
+   * Records a simulation step in the trace, and reports it to the observers. For a received answer or frame, `other` is
+   * the sender.
+   */
   onStep(kind: StepKind, host: Host, amount: number, other?: Host): void;
 }
 

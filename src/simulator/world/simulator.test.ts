@@ -38,14 +38,14 @@ function msUntilRemoved(sim: Simulator, by: number, of: number, withinMs = 60_00
 }
 
 describe("starting a simulation", () => {
-  test("seeded: peers find each other through the first peer", () => {
+  test("by default, simulated peers start alone and then find each other", () => {
     const sim = new Simulator({ seed: 1, peers: 3 });
     expect(views(sim)).toEqual(["peer-0", "peer-1", "peer-2"]);
     sim.expectAgreement({ withinMs: 10_000 });
     expect(views(sim)).toEqual(new Array(3).fill("peer-0 peer-1 peer-2"));
   });
 
-  test("converged: all peers list each other from the start", () => {
+  test("with start: 'converged', all simulated peers list each other from the start", () => {
     const sim = new Simulator({ seed: 1, peers: 20, start: "converged" });
     expect(sim.agrees).toBe(true);
     expect(namesSeenBy(sim.peer(7))).toHaveLength(20);
@@ -56,7 +56,7 @@ describe("starting a simulation", () => {
     expect(sim.peers.every((peer) => peer.peer.stats().probesTimely > 28)).toBe(true);
   });
 
-  test("stopped: no peer runs until it is started", () => {
+  test("with start: 'stopped', no simulated peer runs until it is started", () => {
     const sim = new Simulator({ seed: 1, peers: 2, start: "stopped" });
     sim.runFor(10_000);
     expect(sim.running).toEqual([]);
@@ -67,7 +67,7 @@ describe("starting a simulation", () => {
     expect(sim.running).toHaveLength(2);
   });
 
-  test("a seed's DNS name resolves to the addresses in the dns option", () => {
+  test("a seed's DNS name resolves to the addresses in the simulator's dns option", () => {
     const sim = new Simulator({
       seed: 1,
       peers: 3,
@@ -91,9 +91,12 @@ describe("starting a simulation", () => {
     ],
     [{ seed: 1, peers: 0 }, "peers must be a whole number from 1 to 100000 (it is 0)"],
     [{ seed: 1, peers: Number.NaN }, "peers must be a whole number from 1 to 100000"],
-  ])("rejects the options %j with a message that explains the mistake", (options, message) => {
-    expect(() => new Simulator(options as SimulatorOptions)).toThrow(message);
-  });
+  ])(
+    "the simulator rejects the options %j with a message that explains the mistake",
+    (options, message) => {
+      expect(() => new Simulator(options as SimulatorOptions)).toThrow(message);
+    },
+  );
 });
 
 describe("faults of a process", () => {
@@ -111,7 +114,7 @@ describe("faults of a process", () => {
   test("a vanished host is detected by a timeout", () => {
     const sim = cluster(4);
     sim.killHost(sim.peer(3));
-    // A probe of 0.5 s has to time out.
+    // The host is removed only after a probe has reached its timeout of 0.5 s.
     const tookMs = msUntilRemoved(sim, 0, 3);
     expect(tookMs).toBeGreaterThan(500);
     expect(tookMs).toBeLessThan(4_000);
@@ -120,7 +123,7 @@ describe("faults of a process", () => {
     expect(sim.running).toHaveLength(4);
   });
 
-  test("the legacy protocol detects a vanished host by its longer timeouts", () => {
+  test("the legacy protocol takes more than 3 s to detect a vanished host", () => {
     const sim = cluster(4, LEGACY_PROTOCOL);
     sim.killHost(sim.peer(3));
     // An exchange of 2 s and a ping of 1 s have to time out.
@@ -208,7 +211,7 @@ describe("faults of a process", () => {
     expect(namesSeenBy(sim.peer(0))).toContain("an hour younger");
   });
 
-  test("a peer with a fast clock starts exchanges more often", () => {
+  test("a simulated peer whose clock runs twice as fast starts twice as many exchanges", () => {
     const sim = cluster(2, LEGACY_PROTOCOL);
     sim.driftClock(sim.peer(1), 2);
     const [before0, before1] = sim.peers.map(({ peer }) => peer.stats().exchangesStarted);
@@ -229,7 +232,7 @@ describe("peers that share a CPU", () => {
 
   /**
    * Returns the names that peer 3 lists throughout one minute. A single check would not be enough, because a slow
-   * member may be listed again after it is recognised as congested.
+   * member that was removed may be listed again later.
    */
   function alwaysSeen(sim: Simulator): string[] {
     let names = namesSeenBy(sim.peer(3));
@@ -240,14 +243,14 @@ describe("peers that share a CPU", () => {
     return names;
   }
 
-  test("delay each other, so a peer on an overloaded peer's CPU is removed too", () => {
+  test("a simulated peer that shares a CPU with an overloaded peer is removed from the cluster too", () => {
     const alone = overloaded({});
     expect(alwaysSeen(alone)).toEqual(["peer-1", "peer-2", "peer-3"]);
     const shared = overloaded({ cpuOf: (index) => Math.floor(index / 2) });
     expect(alwaysSeen(shared)).toEqual(["peer-2", "peer-3"]);
   });
 
-  test("have the same CPU backlog, and peers on another CPU are unaffected", () => {
+  test("simulated peers that share a CPU have the same backlog, and peers on another CPU are unaffected", () => {
     const sim = overloaded({ cpuOf: (index) => Math.floor(index / 2) });
     sim.runFor(10_000);
     const [a, b, c, d] = sim.peers.map(({ host }) => host.backlogMs);
@@ -257,14 +260,14 @@ describe("peers that share a CPU", () => {
     expect(d).toBe(c);
   });
 
-  test("are each charged for their own work", () => {
+  test("simulated peers that share a CPU are each charged only for their own work", () => {
     const sim = overloaded({ cpuOf: () => 0 });
     sim.runFor(10_000);
     const [busy = 0, ...others] = sim.peers.map(({ host }) => host.counters.cpuMs);
     for (const other of others) expect(other).toBeLessThan(busy / 10);
   });
 
-  test("still wait for the work that a crashed peer had queued on their CPU", () => {
+  test("a shared simulated CPU keeps its backlog when the peer that queued the work crashes", () => {
     const sim = overloaded({ cpuOf: (index) => Math.floor(index / 2) });
     sim.runFor(10_000);
     const backlogMs = sim.peer(1).host.backlogMs;
@@ -294,18 +297,21 @@ describe("faults of the network", () => {
     ["refuse", []],
     ["lose", [0.5]],
     ["dropLargePackets", [10]],
-  ])("%s has the same effect with single-use iterators as with arrays", (fault, rest) => {
-    const traceWith = (groupOf) => {
-      const sim = new Simulator({ seed: 1, peers: 2 });
-      if (groupOf) sim[fault](groupOf(sim.peer(1)), groupOf(sim.peer(0)), ...rest);
-      sim.restart(sim.peer(1));
-      sim.runFor(10_000);
-      return sim.traceHash;
-    };
-    const withArrays = traceWith((peer) => [peer]);
-    expect(withArrays).not.toBe(traceWith(undefined));
-    expect(traceWith((peer) => [peer].values())).toBe(withArrays);
-  });
+  ])(
+    "the simulator's %s() has the same effect when its groups are single-use iterators as when they are arrays",
+    (fault, rest) => {
+      const traceWith = (groupOf) => {
+        const sim = new Simulator({ seed: 1, peers: 2 });
+        if (groupOf) sim[fault](groupOf(sim.peer(1)), groupOf(sim.peer(0)), ...rest);
+        sim.restart(sim.peer(1));
+        sim.runFor(10_000);
+        return sim.traceHash;
+      };
+      const withArrays = traceWith((peer) => [peer]);
+      expect(withArrays).not.toBe(traceWith(undefined));
+      expect(traceWith((peer) => [peer].values())).toBe(withArrays);
+    },
+  );
 
   test("a one-way cut drops the calls and answers in that direction only", () => {
     const sim = cluster(2, LEGACY_PROTOCOL);
@@ -352,7 +358,7 @@ describe("faults of the network", () => {
     expect(namesSeenBy(sim.peer(1))).toEqual(["peer-1", "updated"]);
   });
 
-  test("zones have the configured latency", () => {
+  test("a simulated peer in a distant zone joins later, because of the configured zone latency", () => {
     const sim = new Simulator({
       seed: 1,
       peers: 3,
@@ -361,13 +367,13 @@ describe("faults of the network", () => {
     });
     const msUntilListed = (index: number): number | undefined =>
       sim.runUntil(() => sim.peer(index).peer.members().size > 1, { withinMs: 10_000 });
-    // Two round trips: one for the connection, one for the exchange.
+    // Joining takes two round trips: one to connect, and one to exchange member lists.
     expect(msUntilListed(1)).toBeLessThan(100);
     expect(msUntilListed(2)).toBeGreaterThan(1_500);
   });
 });
 
-test("each fault is reported to observers by name", () => {
+test("the simulator reports injected faults to an observer by name, until the observer is removed", () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
   const told: FaultKind[] = [];
   const stop = sim.observe({ onFault: (kind) => told.push(kind) });
@@ -395,13 +401,13 @@ test("each fault is reported to observers by name", () => {
 });
 
 describe("virtual time", () => {
-  test("advances by exactly the given duration, even without events", () => {
+  test("runFor advances virtual time by exactly the given duration", () => {
     const sim = new Simulator({ seed: 1, peers: 1 });
     sim.runFor(12_345);
     expect(sim.nowMs).toBe(12_345);
   });
 
-  test("stops when the awaited condition holds", () => {
+  test("runUntil stops virtual time as soon as its condition holds, and returns undefined on a timeout", () => {
     const sim = cluster(2);
     const startMs = sim.nowMs;
     sim.after(500, () => sim.crash(sim.peer(1)));
@@ -414,7 +420,7 @@ describe("virtual time", () => {
 });
 
 describe("application code in a simulation", () => {
-  test("can await addSeed in virtual time", async () => {
+  test("application code in a simulation can await addSeed in virtual time", async () => {
     const sim = new Simulator({ seed: 1, peers: 2, start: "stopped" });
     for (const simPeer of sim.peers) simPeer.start();
     const reached = sim.peer(0).peer.addSeed(sim.peer(1).address);
@@ -423,7 +429,7 @@ describe("application code in a simulation", () => {
     expect(sim.peer(0).peer.members().has(sim.peer(1).address)).toBe(true);
   });
 
-  test("gets an error if a seed does not answer", async () => {
+  test("addSeed in a simulation rejects with SEED_UNREACHABLE if the seed does not answer", async () => {
     const sim = new Simulator({ seed: 1, peers: 2 });
     sim.killHost(sim.peer(1));
     const outcome = sim
@@ -434,7 +440,7 @@ describe("application code in a simulation", () => {
     expect(await outcome).toBe("SEED_UNREACHABLE");
   });
 
-  test("receives events and reacts to them without any virtual delay", async () => {
+  test("application code in a simulation receives an event and reacts to it without any virtual delay", async () => {
     const sim = cluster(3);
     const crashedMs = sim.nowMs;
     const { peer } = sim.peer(0);
@@ -461,7 +467,7 @@ describe("application code in a simulation", () => {
     expect(namesSeenBy(sim.peer(1))).toEqual(["peer-1", "saw peer-2 fail"]);
   });
 
-  test("can call leave and stop on its own peer, which ends the process", async () => {
+  test("calling leave() or stop() on a simulated peer ends its process", async () => {
     const sim = cluster(4);
     const left = sim.peer(3).peer.leave();
     await sim.runForAsync(10_000);
@@ -473,14 +479,14 @@ describe("application code in a simulation", () => {
     expect(views(sim)).toEqual(new Array(2).fill("peer-0 peer-1"));
   });
 
-  test("produces the same trace with runForAsync as with runFor", async () => {
+  test("a simulation produces the same trace with runForAsync as with runFor", async () => {
     const [a, b] = [new Simulator({ seed: 5, peers: 4 }), new Simulator({ seed: 5, peers: 4 })];
     a.runFor(10_000);
     await b.runForAsync(10_000);
     expect(b.traceHash).toBe(a.traceHash);
   });
 
-  test("sees the peer's event stream end when the process dies", async () => {
+  test("a simulated peer's event stream ends when its process dies", async () => {
     const sim = cluster(2);
     let hasEnded = 0;
     for (const simPeer of sim.peers) {
@@ -497,7 +503,7 @@ describe("application code in a simulation", () => {
 });
 
 describe("expectAgreement", () => {
-  test("returns the elapsed time", () => {
+  test("expectAgreement returns the virtual time that the peers took to agree", () => {
     const sim = cluster(3);
     expect(sim.expectAgreement({ withinMs: 0 })).toBe(0);
     sim.peer(0).peer.updateInfo({ name: "updated" });
@@ -506,7 +512,7 @@ describe("expectAgreement", () => {
     expect(tookMs).toBeLessThan(2_000);
   });
 
-  test("fails with the time, the running peers, a difference between two lists, and the seed", () => {
+  test("the error of expectAgreement names the timeout, the number of running peers, the random seed and a difference between two member lists", () => {
     const sim = cluster(3);
     sim.partition([sim.peer(0)], sim.peers.slice(1));
     sim.runFor(20_000);

@@ -85,7 +85,10 @@ export class Simulator {
     return this.#schedule.steps;
   }
 
-  /** A hash of the trace so far. The same random seed gives the same hash on every machine. */
+  /**
+   * A hash of all simulation steps and injected faults so far. The same random seed gives the same hash on every
+   * machine.
+   */
   get traceHash(): string {
     return this.#observers.trace.hash;
   }
@@ -118,7 +121,7 @@ export class Simulator {
     return this.#processes.at(address);
   }
 
-  // Time.
+  // Methods that advance virtual time, and observe its steps.
 
   /** Advances virtual time by `durationMs`, and synchronously runs everything that becomes due. */
   runFor(durationMs: number): void {
@@ -159,7 +162,7 @@ export class Simulator {
     return this.#observers.add(observer);
   }
 
-  // Faults and repairs.
+  // Methods that inject and repair faults.
 
   /** Kills a peer's process. Its host stays up, and refuses dials. */
   crash(peer: SimProcess): void {
@@ -359,7 +362,7 @@ export class Simulator {
     return [hostsOf(senders), hostsOf(receivers)];
   }
 
-  // Assertions.
+  // Methods that check whether the peers agree on the member list.
 
   /** True when all running peers list exactly each other, with equal records. */
   get agrees(): boolean {
@@ -368,7 +371,7 @@ export class Simulator {
 
   /**
    * Returns whether the given running peers agree about each other and about the reachable legacy peers. A peer that
-   * has yielded its address is expected to list no members.
+   * has withdrawn because another process uses its address is expected to list no members.
    */
   agreeAmong(running: readonly SimPeer[]): boolean {
     return listEachOther(running, this.#processes);

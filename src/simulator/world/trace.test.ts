@@ -20,7 +20,7 @@ const step = fc.tuple(
 );
 
 describe("a trace", () => {
-  test("has the golden hash for fixed steps", () => {
+  test("a simulation trace has the recorded golden hash for a fixed list of steps", () => {
     expect(hashOf([])).toBe("2545f491811c9dc5");
     expect(hashOf([[0.25, 1, 0, 120]])).toBe("c73f6a229599918a");
     const day = 24 * 60 * 60 * 1_000;
@@ -33,14 +33,14 @@ describe("a trace", () => {
     ).toBe("cddeff8baebae663");
   });
 
-  test("records times to the microsecond, over days", () => {
+  test("a simulation trace's hash distinguishes times that differ by one microsecond, even after a week", () => {
     const week = 7 * 24 * 60 * 60 * 1_000;
     expect(hashOf([[week, 1, 0, 0]])).not.toBe(hashOf([[week + 0.001, 1, 0, 0]]));
     // Two times that are 2^32 microseconds apart have the same lower 32 bits.
     expect(hashOf([[1, 1, 0, 0]])).not.toBe(hashOf([[1 + 2 ** 32 / 1_000, 1, 0, 0]]));
   });
 
-  test("distinguishes runs that differ in one number of one step", () => {
+  test("a simulation trace's hash distinguishes runs that differ in one number of one step", () => {
     fc.assert(
       fc.property(
         fc.array(step, { minLength: 1, maxLength: 20 }),
@@ -57,7 +57,7 @@ describe("a trace", () => {
     );
   });
 
-  test("distinguishes runs that differ in the order of two steps", () => {
+  test("a simulation trace's hash distinguishes runs that differ in the order of two steps", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 10 }), step, step, (before, a, b) => {
         fc.pre(JSON.stringify(a) !== JSON.stringify(b));

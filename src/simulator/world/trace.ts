@@ -14,7 +14,7 @@ export class Trace {
     this.#mix(amount | 0);
   }
 
-  /** Sixteen hexadecimal digits. */
+  /** The hash of all steps so far, as sixteen hexadecimal digits. */
   get hash(): string {
     return hex(this.#high) + hex(this.#low);
   }

@@ -66,7 +66,10 @@ function nextItem(reader: ByteReader): ItemFields {
   return readItem(reader, reader.size() + reader.position);
 }
 
-/** Throws if the frame's caller has not been read yet. Every release encodes the caller before the calls. */
+/**
+ * Throws if the frame's `from` field, which identifies the caller, has not been read yet. Every version of the library
+ * encodes that field before the calls.
+ */
 function requireCaller(from: Caller | undefined): Caller {
   if (from === undefined) throw new Error("A call to a store has no caller.");
   return from;

@@ -12,7 +12,8 @@ const NUMBER_TAGS = { first: 0x08, last: 0x78 };
 const MAX_ITEMS = 32_768;
 
 /**
- * A reusable buffer for one item's fields. It replaces `NativeFields`, which would allocate two arrays for each item.
+ * A reusable buffer for the fields of one message nested in a store frame. It is used instead of `NativeFields`, which
+ * would allocate two arrays for each message.
  */
 export class ItemFields {
   key = "";
@@ -46,7 +47,10 @@ export class ItemFields {
 
 const LATEST = new ItemFields();
 
-/** Reads one item into a shared buffer. The result is valid only until the next call. */
+/**
+ * Reads one nested message of a store frame into a shared buffer. The result is valid only until the next call of this
+ * function.
+ */
 export function readItem(reader: ByteReader, end: number): ItemFields {
   LATEST.read(reader, end);
   return LATEST;

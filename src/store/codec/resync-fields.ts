@@ -1,4 +1,5 @@
-// Encodes, decodes and validates the fields that only the pages of a resync have.
+// Encodes, decodes and validates the fields that occur only in resync frames, with which a holder sends its copy to a
+// backup: values packed as raw bytes, and hashes that stand for records that the backup should already have.
 
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";

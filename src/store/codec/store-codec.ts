@@ -90,7 +90,7 @@ export function writeStoreFrame(writer: ByteWriter, frame: StoreFrame): void {
   else writeNotice(writer, frame);
 }
 
-/** On the wire, 0 stands for an absent round or digest. */
+/** Encodes a frame that concerns one shard's copy. On the wire, an undefined `round` or `digest` is written as 0. */
 function writeCopyFrame(writer: ByteWriter, frame: CopyFrame): void {
   const { kind } = frame;
   writer.number(FRAME.shard, frame.shard);
@@ -102,8 +102,8 @@ function writeCopyFrame(writer: ByteWriter, frame: CopyFrame): void {
     writer.flag(FRAME.isLast, frame.isLast);
   }
   if ("summary" in frame) {
-    // If the receipts are omitted, omit the digest too. Every release pulls a copy that has no digest, and gets the
-    // receipts that way.
+    // If the frame omits the receipts (stored write results that deduplicate retries), omit the copy's digest too.
+    // Without a digest, a holder of any library version fetches the whole copy, which includes the receipts.
     const summary = frame.receipts ? frame.summary : { ...frame.summary, digest: undefined };
     writeAll(writer, FRAME.summary, [summary], writeSummary);
   }
@@ -231,8 +231,8 @@ function readCopyFrame(
 }
 
 /**
- * Decodes a summary. All stamps are capped at `highestStamp`, so a forged summary cannot claim to have seen later
- * writes.
+ * Decodes the summary of a shard's copy: its digest, version vector and flags. All timestamps are capped at
+ * `highestStamp`, so a forged summary cannot claim that the copy has seen later writes.
  */
 export function summaryOf(fields: NativeFields): Summary {
   const highestStamp = fields.safeInteger(SUMMARY.highestStamp);

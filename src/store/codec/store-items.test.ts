@@ -1,4 +1,4 @@
-// Tests that each item is encoded to the same bytes that protobuf-es writes for its message in the .proto file.
+// Tests that each message nested in a store frame is encoded to the same bytes that protobuf-es writes for it.
 
 import { fromJson, toBinary } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
@@ -62,11 +62,14 @@ test.each([
   ["Record", { ...RECORD, kind: "expired" }, { ...RECORD, kind: 1 }],
   ["Mark", MARK, MARK],
   ["Missing", MISSING, MISSING],
-])("encodes a %s like protobuf-es, and decodes it again: %j", (role, item, fields) => {
-  const [schema, write, read] = CODECS[role];
-  const bytes = toBinary(schema, fromJson(schema, fields));
-  const writer = new ByteWriter();
-  write(writer, item);
-  expect([...writer.kept()]).toEqual([...bytes]);
-  expect(read(readItem(new ByteReader(bytes), bytes.length))).toMatchObject(item);
-});
+])(
+  "the store codec encodes a %s message to the same bytes as protobuf-es, and decodes it again: %j",
+  (role, item, fields) => {
+    const [schema, write, read] = CODECS[role];
+    const bytes = toBinary(schema, fromJson(schema, fields));
+    const writer = new ByteWriter();
+    write(writer, item);
+    expect([...writer.kept()]).toEqual([...bytes]);
+    expect(read(readItem(new ByteReader(bytes), bytes.length))).toMatchObject(item);
+  },
+);

@@ -1,5 +1,5 @@
-// Encodes, decodes and validates the items of a store's frames: the messages inside `Store` in
-// proto/gossip/v1/gossip.proto. Each has a table of its tags.
+// Encodes, decodes and validates the messages nested in a store's frames (inside `Store` in
+// proto/gossip/v1/gossip.proto). Each message type has a table of its protobuf tags.
 
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { MAX_TIMEOUT_MS } from "../core/copy/receipts.js";
@@ -144,7 +144,10 @@ function outcomeOf(item: ItemFields): Answer["outcome"] {
   return version === LOADING_VERSION ? "loading-elsewhere" : "other-version";
 }
 
-/** The tags that are specific to a receipt. A receipt also contains the fields of an answer and of a caller. */
+/**
+ * The protobuf tags specific to a receipt, which is a write's result stored to deduplicate retries. A receipt also
+ * contains the fields in `ANSWER` and `CALLER`.
+ */
 const RECEIPT = { shard: 0x10, ageMs: 0x30 } as const;
 
 export function writeReceipt(writer: ByteWriter, receipt: Receipt): void {
@@ -174,8 +177,8 @@ const RECORD = {
   guessedSince: 0x70,
 } as const;
 /**
- * A decoder that ignores the kind reads a cleared prefix as a delete of the key equal to that prefix. This is safe,
- * because the clear covers that key.
+ * The wire codes of a record's kind. A decoder that ignores the kind reads the tombstone of `clear(prefix)` as a delete
+ * of the key that equals the prefix. This is safe, because `clear` deletes that key too.
  */
 const RECORD_KINDS = { plain: 0, expired: 1, prefix: 2, emptyPrefix: 3, touched: 4 } as const;
 
@@ -214,7 +217,10 @@ export function recordOf(item: ItemFields, kind = kindOf(item)): StoreRecord {
   };
 }
 
-/** Decodes a record of a `writes` frame. Only that frame may contain a touch without its value. */
+/**
+ * Decodes a record of a `writes` frame. Only that frame may contain a `touched` record, which changes a key's expiry
+ * and omits its value.
+ */
 export function changeOf(item: ItemFields): StoreRecord {
   const isTouch = item.number(RECORD.kind) === RECORD_KINDS.touched;
   return recordOf(item, isTouch ? "touched" : kindOf(item));
@@ -249,7 +255,7 @@ export function markOf(item: ItemFields, highestStamp: number): TermMark {
 }
 
 const MISSING = { address: 0x1a, missingForMs: 0x38 } as const;
-/** The placeholder that every release sends when a missing holder's address is unknown. */
+/** The placeholder that every version of the library sends when the address of an absent holder is unknown. */
 const NO_ADDRESS = "a journal";
 
 export function writeMissing(writer: ByteWriter, { address, missingForMs }: MissingHolder): void {

@@ -7,7 +7,10 @@ import { clockAt } from "../model/store-frames.js";
 import { forgotten } from "../model/store-record.js";
 import { BackupFeed } from "./backup-feed.js";
 
-/** The holder is in term 1, and has committed the stamps up to 10. */
+/**
+ * The state that the holder reports of its copy: its current run of writes has the ID (term) 1, and it has committed
+ * those writes up to timestamp 10.
+ */
 const HOLDER = summary({ openTerm: 1, marks: [mark(1, 10)] });
 const WHOLE = {
   kind: "resync",
@@ -35,7 +38,7 @@ function namesOf(...records) {
   return names;
 }
 
-test("a resync drops the records and receipts that the holder lacks, but only after its last page", () => {
+test("after the last page of a resync, and not before, a backup drops the records and stored write results that the holder lacks", () => {
   const { copy, page, stamps } = backupWith(A, B, record(20, { term: 2 }));
   copy.receipts.add(receipt(1), 0);
   expect(page({ isFirst: false }), "a page without a beginning").toBe(false);
@@ -48,11 +51,21 @@ test("a resync drops the records and receipts that the holder lacks, but only af
 });
 
 test.each([
-  ["a write that is ahead of its page stays", record(12), [record(5)], 12],
-  ["a write that no page has stays", record(12), [], 12],
-  ["a later page replaces a write", record(12), [record(13)], 13],
-  ["an undone write of another term goes", record(12, { term: 2 }), [record(5)], 5],
-])("during a resync, %s", (_, own, records, k) => {
+  [
+    "keeps a write that is newer than the record in the holder's snapshot",
+    record(12),
+    [record(5)],
+    12,
+  ],
+  ["keeps a new write whose key is absent from the holder's snapshot", record(12), [], 12],
+  ["replaces a write with a newer record from the holder's snapshot", record(12), [record(13)], 13],
+  [
+    "replaces an earlier holder's rolled-back write with the record in the holder's snapshot",
+    record(12, { term: 2 }),
+    [record(5)],
+    5,
+  ],
+])("during a resync, a backup %s", (_, own, records, k) => {
   const { page, stamps } = backupWith(own);
   page({ records });
   expect(stamps()).toEqual({ k });
@@ -62,7 +75,7 @@ test.each([
   ["same", { a: 5 }, false],
   ["resync", {}, true],
 ])(
-  "a 'resync' page drops unsent records and confirms expiry times, but a 'same' page does not: %s",
+  "a backup drops unsent records and trusts its expiry times after a 'resync' frame, but not after a 'same' frame: %s",
   (kind, left, isChecked) => {
     const { copy, page, stamps } = backupWith(A, B);
     copy.onClockStepped();
@@ -71,7 +84,7 @@ test.each([
   },
 );
 
-test("a resync keeps the records that the holder lists by name, even across several pages", () => {
+test("during a resync, a backup keeps the records for which the holder sends only hashes, even across several frames", () => {
   const { page, stamps } = backupWith(A, B, record(7));
   page({ names: namesOf(A), isLast: false });
   expect(page({ names: namesOf(B), isFirst: false })).toBe(true);
@@ -79,14 +92,24 @@ test("a resync keeps the records that the holder lists by name, even across seve
 });
 
 test.each([
-  ["as many as it has", [A], { names: namesOf(A), isLast: false }, false],
-  ["more than it has", [A], { names: namesOf(A, B), isLast: false }, true],
-  ["a later version", [record(4)], { names: namesOf(record(5)) }, true],
-  ["another key", [A], { names: [{ ...namesOf(A)[0], keyHash: 1 }] }, true],
-  ["a replaced version", [record(12)], { names: namesOf(record(5)) }, false],
-  ["a replaced and a missing one", [record(12)], { names: namesOf(record(5), A) }, true],
+  ["a record that the backup has", [A], { names: namesOf(A), isLast: false }, false],
+  ["more records than the backup has", [A], { names: namesOf(A, B), isLast: false }, true],
+  ["a newer version than the backup has", [record(4)], { names: namesOf(record(5)) }, true],
+  ["a key that the backup lacks", [A], { names: [{ ...namesOf(A)[0], keyHash: 1 }] }, true],
+  [
+    "a version that a later write replaced at the backup",
+    [record(12)],
+    { names: namesOf(record(5)) },
+    false,
+  ],
+  [
+    "one replaced record and one that the backup lacks",
+    [record(12)],
+    { names: namesOf(record(5), A) },
+    true,
+  ],
 ])(
-  "a backup requests all records only if it lacks a record that the holder named (named: %s)",
+  "a backup requests a full resync only if it lacks a record for which the holder sent just a hash: hashes of %s",
   (_, own, fields, needsAll) => {
     const { feed, page } = backupWith(...own);
     expect(page(fields)).toBe(!needsAll && fields.isLast !== false);
@@ -100,7 +123,7 @@ test.each([
   ["onLoaded", 1_100, 1_000],
   ["onExpiriesChecked", 5_000, 1_000],
 ])(
-  "after %s, a resync that names an expiry of %i leaves a local expiry of 1000 at %i",
+  "after a backup's copy gets %s(), a resync that reports an expiry time of %i leaves a local expiry time of 1000 at %i",
   (event, expiresAtMs, expected) => {
     const own = record(5, { expiresAtMs: 1_000 });
     const { copy, page } = backupWith(own);
@@ -117,7 +140,7 @@ test("a backup ignores a duplicate or older write", () => {
   expect([copy.records.get("k").value, stamps()]).toEqual(["v", { a: 6, b: 6, k: 8 }]);
 });
 
-test("a write advances the backup's version vector only if the backup is in sync and the write is from the holder's term", () => {
+test("a write advances a backup's version vector only after the resync, and only if the current holder made the write", () => {
   const { copy, feed, page } = backupWith();
   feed.onWrite(record(9, { term: NO_TERM }), 0);
   feed.onWrite(record(11), 0);
@@ -128,14 +151,14 @@ test("a write advances the backup's version vector only if the backup is in sync
   expect(copy.summary.marks).toEqual([mark(1, 12)]);
 });
 
-test("a touch without a value is completed only from the local value with the same stamp", () => {
+test("a backup fills in the value of a replicated touch only if it has that key's value with the same timestamp", () => {
   const touch = record(5, { kind: "touched", touched: 9 });
   expect(backupWith(record(5)).feed.withValue(touch)).toEqual(record(5, { touched: 9 }));
   for (const own of [A, record(4), record(5, { kind: "expired" })])
     expect(backupWith(own).feed.withValue(touch)).toBeUndefined();
 });
 
-test("a backup forgets records only after its resync completes, and never forgets a newer version", () => {
+test("a backup drops the records that its holder has dropped only after its resync completes, and keeps a newer version of such a record", () => {
   const { copy, feed, page, stamps } = backupWith(A, record(8));
   for (const each of [A, B, record(7)]) feed.onWrite(forgotten(each), 0);
   expect(stamps()).toEqual({ a: 5, k: 8 });
@@ -143,7 +166,7 @@ test("a backup forgets records only after its resync completes, and never forget
   expect([stamps(), copy.summary.marks]).toEqual([{ k: 8 }, HOLDER.marks]);
 });
 
-test("if the holder has no terms, a value forgotten just before its expiry is recorded as expired and seen", () => {
+test("if the holder has no version vector and drops a value just before its expiry, the backup logs the value as expired and adds it to its own version vector", () => {
   const own = record(5, { expiresAtMs: clockAt(4_000) });
   const { copy, feed, page } = backupWith(own);
   const changes = [];
@@ -154,7 +177,7 @@ test("if the holder has no terms, a value forgotten just before its expiry is re
   expect(copy.summary.marks).toEqual([mark(NO_TERM, 5)]);
 });
 
-test("the copy of a locally open shard rejects writes and resyncs from another holder", () => {
+test("a member's copy of a shard that it serves itself rejects writes and resyncs from another holder", () => {
   const { copy, feed, page } = backupWith();
   copy.setHeld(true);
   expect(() => feed.onWrite(A, 0)).toThrow("takes no write");

@@ -1,8 +1,9 @@
-// Keeps a backup's copy equal to its holder's copy, by applying the pages of a resync and the writes that arrive
-// between them. The holder has already merged this copy, so the holder's state is authoritative.
+// Keeps a backup's copy equal to its holder's copy. It applies a resync, in which the holder sends its copy in batches
+// (pages), and the writes that arrive between the pages. The holder has already merged this copy, so the holder's state
+// is authoritative.
 //
-// Invariant: until a resync completes, the copy forgets no record and its version vector does not grow. After that, the
-// copy has every change of the holder's term, in order.
+// Invariant: until a resync completes, the copy defers the holder's requests to drop records, and its version vector
+// does not grow. After that, the copy has every change of the holder's current run of writes (its term), in order.
 
 import { assert } from "../../../base/core/assert.js";
 import { EXPIRY_LAG_MS } from "../cluster/transfer.js";
@@ -21,28 +22,31 @@ interface Resync {
   readonly versions: VersionVector;
   readonly term: number;
   /**
-   * The records that the holder only names instead of sending, by digest. Undefined after they have been compared with
-   * the copy.
+   * The hashes that the holder sends in place of records that this backup should already have, keyed by record digest.
+   * Undefined after they have been compared with the copy.
    */
   names: Map<number, RecordName> | undefined;
-  /** Keys that the copy had before the resync, and that no page has mentioned so far. */
+  /** Keys that the copy had before the resync, and for which the holder has sent neither a record nor a hash so far. */
   readonly unnamedKeys: Set<string>;
   /**
-   * The receipts that the copy had before the resync. Any that the holder does not send again belong to writes that it
-   * rolled back.
+   * The receipts (stored write results that deduplicate retries) that the copy had before the resync. If the holder
+   * does not send one of them again, the holder has rolled that write back.
    */
   readonly earlierReceipts: readonly Receipt[];
 }
 
-/** Applies a holder's writes and resync pages to one copy, for the duration of one adoption. */
+/**
+ * Applies one holder's writes and resync frames to a backup's copy. A new instance is created each time a holder takes
+ * control of the copy.
+ */
 export class BackupFeed {
   readonly #copy: Copy;
   #state: "behind" | "lacking" | Resync | "in-sync" = "behind";
-  /** The holder's term, once the copy is in sync. */
+  /** The ID of the holder's current run of writes, as used in version vectors. Set when the resync completes. */
   #term = NO_TERM;
   /**
-   * Records that the holder forgot while the resync was incomplete, by key. They are forgotten here when the resync
-   * completes.
+   * Records that the holder evicted or purged while the resync was incomplete, by key. This backup drops them when the
+   * resync completes.
    */
   readonly #toForget = new Map<string, StoreRecord>();
 
@@ -50,7 +54,10 @@ export class BackupFeed {
     this.#copy = copy;
   }
 
-  /** True if the latest resync named a record that the copy lacks, so the holder must send all records. */
+  /**
+   * True if, in the latest resync, the holder sent only the hash of a record that this copy lacks. The holder must then
+   * send all records in full.
+   */
   get needsAll(): boolean {
     return this.#state === "lacking";
   }
@@ -68,8 +75,8 @@ export class BackupFeed {
   }
 
   /**
-   * Fills in the value of a touch that arrived without one. Returns undefined if the copy lacks that value, for example
-   * because it has already expired here.
+   * Fills in the value of a replicated `touch` (an expiry change), which arrives without the value. Returns undefined
+   * if the copy lacks that value, for example because it has already expired here.
    */
   withValue(touch: StoreRecord): StoreRecord | undefined {
     const own = this.#copy.records.get(touch.key);
@@ -77,7 +84,10 @@ export class BackupFeed {
     return isSame ? { ...touch, kind: "value", value: own.value } : undefined;
   }
 
-  /** Applies a page of a resync. Returns true if the page completes the resync. */
+  /**
+   * Applies one batch (page) of the copy that the holder sends during a resync. Returns true if the page completes the
+   * resync.
+   */
   onPage(page: PageFrame, now: number): boolean {
     const copy = this.#copy;
     assert(!copy.isHeld, "an open shard takes no resync");
@@ -109,8 +119,8 @@ export class BackupFeed {
   }
 
   /**
-   * Collects the record names from the pages, and compares them with the copy when all have arrived. Returns false if
-   * the copy lacks a named record.
+   * Collects the hashes (`names`) that the holder sends in place of records, and compares them with the copy when all
+   * have arrived. Returns false if the copy lacks one of those records.
    */
   #collectNames(resync: Resync, page: PageFrame): boolean {
     const { names, unnamedKeys } = resync;
@@ -121,15 +131,15 @@ export class BackupFeed {
     resync.names = undefined;
     this.#match(names, unnamedKeys);
     if (names.size === 0) return true;
-    // A later write may have replaced a named record.
+    // A hash without a matching record is acceptable if a later write has replaced that record in this copy.
     const keysAhead = [...unnamedKeys].filter((key) => isUnlisted(records.get(key), resync));
     const hashes = new Set(keysAhead.map(hashOf));
     return [...names.values()].every(({ keyHash }) => hashes.has(keyHash));
   }
 
   /**
-   * Removes from `names` each name that matches a local record, and adds the keys of all other local records to
-   * `unnamedKeys`.
+   * Compares the holder's record hashes (`names`) with the local records. Removes each matching hash from `names`, and
+   * adds the keys of the local records without a match to `unnamedKeys`.
    */
   #match(names: Map<number, RecordName>, unnamedKeys: Set<string>): void {
     const copy = this.#copy;
@@ -151,7 +161,8 @@ export class BackupFeed {
     for (const record of records) {
       const own = copy.records.get(record.key);
       resync.unnamedKeys.delete(record.key);
-      // A page contains only acknowledged writes, so a newer write to the key may have arrived before the page.
+      // A resync frame contains only acknowledged writes, so a newer write to the key may have arrived before the
+      // frame.
       const isAhead = own && isUnlisted(own, resync) && compareVersions(own, record) > 0;
       if (!isAhead) copy.put(record);
     }
@@ -181,7 +192,10 @@ export class BackupFeed {
   }
 }
 
-/** Whether the record is a write that the holder had not yet committed when it listed its keys. */
+/**
+ * Whether the record is a write that the holder had not yet committed when it took the snapshot of its keys for this
+ * resync.
+ */
 function isUnlisted(record: StoreRecord | undefined, { term, versions }: Resync): boolean {
   return record?.term === term && !versions.hasDropped(record);
 }

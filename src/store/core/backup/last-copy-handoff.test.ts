@@ -4,7 +4,10 @@ import { emptyUsage } from "../../../../test/support/store/usage.js";
 import { Copy } from "../copy/copy.js";
 import { LastCopyHandoff } from "./last-copy-handoff.js";
 
-/** Starts a handoff of two copies, of one page each, to the heirs `a` and `b`. */
+/**
+ * Starts handing a leaving member's two copies, which fit in one frame each, to the members `a` and `b`. Member `c` is
+ * the fallback.
+ */
 function begun() {
   const channels = Object.fromEntries([..."abc"].map((at) => [at, recordingChannel(at)]));
   const [wanted, states, onEnd] = [new Set(), {}, vi.fn()];
@@ -26,7 +29,7 @@ function begun() {
   return { handoff, channels, wanted, states, onEnd, heirsAfterAck, ...channels };
 }
 
-test("a handoff completes exactly once, when two heirs have acknowledged every copy", () => {
+test("a leaving member's handoff of its last copies completes exactly once, when two members have acknowledged every copy", () => {
   const { handoff, a, b, c, wanted, onEnd, heirsAfterAck } = begun();
   expect([a, b, a].map(heirsAfterAck)).toEqual([0, 0, 1]);
   expect(onEnd).not.toHaveBeenCalled();
@@ -37,16 +40,19 @@ test("a handoff completes exactly once, when two heirs have acknowledged every c
   expect([c.sent, wanted.size]).toEqual([[], 0]);
 });
 
-test.each(["silent", "failed", "refusing"])("the next candidate replaces a %s heir", (state) => {
-  const { handoff, a, wanted, states, heirsAfterAck } = begun();
-  states.a = state;
-  handoff.onRefusal(state === "refusing" ? "a" : "no heir");
-  expect([a, a].map(heirsAfterAck)).toEqual([0, 0]);
-  expect([...wanted]).toEqual(["b", "c"]);
-  expect([...handoff.onTick()]).toEqual(["b", "c"]);
-});
+test.each(["silent", "failed", "refusing"])(
+  "a leaving member hands its last copies to the next member in line when a recipient is %s",
+  (state) => {
+    const { handoff, a, wanted, states, heirsAfterAck } = begun();
+    states.a = state;
+    handoff.onRefusal(state === "refusing" ? "a" : "no heir");
+    expect([a, a].map(heirsAfterAck)).toEqual([0, 0]);
+    expect([...wanted]).toEqual(["b", "c"]);
+    expect([...handoff.onTick()]).toEqual(["b", "c"]);
+  },
+);
 
-test("after an heir's link changes, all copies are resent and acknowledgements on the old link are ignored", () => {
+test("when the link to a recipient changes, a leaving member resends its last copies and ignores acknowledgements on the old link", () => {
   const { handoff, channels, a, heirsAfterAck } = begun();
   for (const channel of [undefined, recordingChannel("a")]) {
     channels.a = channel;

@@ -1,7 +1,9 @@
 // When a member leaves and no holder can take its copies, it hands them to heirs: members that have not opened the
-// store. An heir lists them in the registry like any other copy, so the next holder merges and then releases them.
+// store. An heir lists the copies in the registry like any other copy, so the next holder merges and then discards
+// them.
 //
-// Invariant: an heir counts only after it has acknowledged the last page of every copy, and has refused no page.
+// Invariant: an heir counts as having the data only after it has acknowledged the last frame of every copy, and has
+// refused no frame.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
@@ -11,7 +13,10 @@ import { sendCopy } from "../cluster/transfer.js";
 import type { Copy } from "../copy/copy.js";
 
 const HEIRS = 2;
-/** After this many silence periods without an answer, the next candidate is tried. */
+/**
+ * If a recipient of the copies does not answer for this multiple of the silence timeout, the copies go to the next
+ * member instead.
+ */
 const SILENT_PERIODS = 4;
 
 interface Heir {
@@ -21,9 +26,12 @@ interface Heir {
 
 type Context = Pick<StoreContext, "mesh" | "silence" | "channelTo">;
 
-/** Sends a leaving member's last copies to its heirs. */
+/**
+ * Sends a leaving member's copies to members that have not opened the store (heirs), when no holder remains to take
+ * them.
+ */
 export class LastCopyHandoff implements Waiter {
-  /** The number of heirs that have acknowledged all copies. */
+  /** The number of recipients that have acknowledged all of the leaving member's copies. */
   heirCount = 0;
   readonly #context: Context;
   readonly #copies: readonly Copy[];

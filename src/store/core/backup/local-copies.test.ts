@@ -24,8 +24,8 @@ class Rig {
   a = recordingChannel("a");
   b = recordingChannel("b");
   /**
-   * The listings that the member has announced, each as "epoch state round". An epoch that it generates itself is
-   * always 1.
+   * The registry entries that the member has published about its copies, each as the string "holderEpoch state round".
+   * When the member generates a `holderEpoch` itself, the value is always 1.
    */
   listings = [];
   clocks = { common: 50_000, own: 50_000 };
@@ -76,7 +76,7 @@ function fromDisk(shard = 0) {
   return copy;
 }
 
-test("a copy is listed in the registry from its first record until its release, and announced once for each change", () => {
+test("a backup lists its copy in the registry from the first record until the holder releases the copy, and publishes each change of the entry once", () => {
   const rig = adopted();
   const { copy } = rig.copies.of(0);
   expect(rig.listings).toEqual([]);
@@ -97,7 +97,7 @@ test("a copy is listed in the registry from its first record until its release, 
   expect(() => copy.put(record(6))).toThrow("discarded");
 });
 
-test("fencing: a copy refuses the writes and receipts of its former holder", () => {
+test("after a new holder takes control of a backup's copy, the backup refuses writes and write results from the former holder", () => {
   const rig = adopted();
   rig.reply("onAdopt", { shard: 0, round: 1, holderEpoch: 8 }, rig.b);
   expect(rig.write(record(5), record(6, { kind: "touched" }), record(7, { shard: 1 }))).toEqual([
@@ -113,27 +113,43 @@ test.each([
   ["link", {}, "b"],
   ["round", { round: 1 }, "a"],
   ["shard", { shard: 1 }, "a"],
-])("a pull, resync or release with the wrong %s does not change the copy", (_, fields, from) => {
-  const rig = adopted();
-  const replies = ["onPull", "onResync", "onRelease"].map((handler) =>
-    rig.reply(handler, { ...PAGE, ...fields }, rig[from]),
-  );
-  expect([replies, rig.listings]).toEqual([[["refusal"], ["refusal"], []], []]);
-});
+])(
+  "a backup does not act on a pull, resync or release frame with the wrong %s",
+  (_, fields, from) => {
+    const rig = adopted();
+    const replies = ["onPull", "onResync", "onRelease"].map((handler) =>
+      rig.reply(handler, { ...PAGE, ...fields }, rig[from]),
+    );
+    expect([replies, rig.listings]).toEqual([[["refusal"], ["refusal"], []], []]);
+  },
+);
 
 test.each([
   ["from a member that is not the holder", { holderOf: () => "b" }, 3, ["refusal"]],
-  ["of a shard that is open here", { claimOf: () => ({ state: "open" }) }, 3, ["refusal"]],
-  ["of a shard that moves away", { claimOf: () => ({ state: "moving" }) }, 3, ["summary"]],
-  ["that is repeated", {}, 2, ["summary"]],
-  ["that comes late", {}, 1, []],
-])("a backup sends the expected reply to an adoption %s", (_, directory, round, replies) => {
-  const rig = adopted();
-  Object.assign(rig.context.directory, directory);
-  expect(rig.reply("onAdopt", { ...ADOPTION, round })).toEqual(replies);
-});
+  [
+    "for a shard that the backup serves itself",
+    { claimOf: () => ({ state: "open" }) },
+    3,
+    ["refusal"],
+  ],
+  [
+    "for a shard that the backup is handing over",
+    { claimOf: () => ({ state: "moving" }) },
+    3,
+    ["summary"],
+  ],
+  ["that is a duplicate", {}, 2, ["summary"]],
+  ["that is stale", {}, 1, []],
+])(
+  "a backup sends the expected reply (its copy's state, a refusal or nothing) when asked to hand control of its copy to a holder: a request %s",
+  (_, directory, round, replies) => {
+    const rig = adopted();
+    Object.assign(rig.context.directory, directory);
+    expect(rig.reply("onAdopt", { ...ADOPTION, round })).toEqual(replies);
+  },
+);
 
-test("a summary includes the receipts only if they fit in one frame", () => {
+test("a backup sends its stored write results with the description of its copy only if they fit in one frame", () => {
   const { copies, a } = adopted();
   const { copy } = copies.of(0);
   const summaryAfter = (added) => {
@@ -154,13 +170,16 @@ test("a summary includes the receipts only if they fit in one frame", () => {
 test.each([
   [8, "page"],
   [9, "refusal"],
-])("with %i transfers queued, a pull is answered with a %s", (waiting, kind) => {
-  const rig = adopted();
-  rig.a.pages.waiting = waiting;
-  expect(rig.reply("onPull", ADOPTION)).toEqual([kind]);
-});
+])(
+  "with %i transfers queued, a backup answers a request to send its copy with a '%s' frame",
+  (waiting, kind) => {
+    const rig = adopted();
+    rig.a.pages.waiting = waiting;
+    expect(rig.reply("onPull", ADOPTION)).toEqual([kind]);
+  },
+);
 
-test("a pull in progress is refused when another holder adopts the copy", () => {
+test("a backup aborts sending its copy with a refusal when another holder takes control of the copy", () => {
   const rig = adopted();
   rig.write(record(5));
   rig.a.pages.proceed = (sendPage) => {
@@ -170,14 +189,14 @@ test("a pull in progress is refused when another holder adopts the copy", () => 
   expect(rig.reply("onPull", ADOPTION)).toEqual(["page", "refusal"]);
 });
 
-test("a copy refuses a replaced holder's writes without a new adoption only if it is not listed in the registry", () => {
+test("before a new holder has fenced it, a backup's copy refuses a replaced holder's writes only if the copy is not listed in the registry", () => {
   const [listed, unlisted] = [adopted(), adopted()];
   listed.write(record(5));
   for (const { context } of [listed, unlisted]) context.directory.holderOf = () => "b";
   expect([listed.write(record(6)), unlisted.write(record(6))]).toEqual([[], ["write-refused"]]);
 });
 
-test("a touch of a value that the backup lacks makes it refuse the whole frame", () => {
+test("a backup refuses a whole frame of writes if the frame touches a value that the backup lacks", () => {
   const rig = adopted();
   rig.write(record(5));
   expect(rig.write(record(5, { kind: "touched", touched: 6 }))).toEqual([]);
@@ -196,7 +215,7 @@ test.each([
   ["onResync", { records: [], packed: {} }, true, 201, ["refusal"]],
   ["onResync", { records: [] }, true, 201, []],
 ])(
-  "a backup refuses only values, and only if memory is exhausted and the store exceeds twice maxBytes: %s, case %#",
+  "a backup that is out of memory refuses a frame only if it carries values and the store exceeds twice maxBytes: %s, case %#",
   (handler, fields, isExhausted, bytes, replies) => {
     const rig = adopted();
     rig.context.guard.isExhausted = isExhausted;
@@ -205,7 +224,7 @@ test.each([
   },
 );
 
-test("an heir detaches its copy from the previous holder, and accepts handoff pages only from the first page to the last", () => {
+test("a member that receives a leaving member's last copy detaches its own copy from the previous holder, and refuses frames after the transfer's last frame", () => {
   const rig = adopted();
   const replies = [{ isLast: false }, { isFirst: false }, { isFirst: false }].map((fields) =>
     rig.reply("onKeep", { ...PAGE, ...fields }, rig.b),
@@ -214,7 +233,7 @@ test("an heir detaches its copy from the previous holder, and accepts handoff pa
   expect([rig.keys, rig.listings]).toEqual([["k"], ["1 partial 0", "1 whole 0"]]);
 });
 
-test("after a refused page, an heir does not complete the copy", () => {
+test("a member that has refused one frame of a leaving member's last copy refuses the rest, and lists the copy as partial", () => {
   const rig = new Rig();
   rig.reply("onKeep", { ...PAGE, isLast: false });
   for (const refusesCopies of [true, false]) {
@@ -227,7 +246,7 @@ test("after a refused page, an heir does not complete the copy", () => {
 });
 
 test.each(["restore", "takeIn"])(
-  "%s merges a copy loaded from disk into the local copy, which then needs a new adoption",
+  "%s() merges a copy loaded from disk into the local copy, and detaches the result from its holder",
   (method) => {
     const rig = adopted();
     rig.write(record(5));
@@ -252,7 +271,7 @@ test("a holder merges a copy from disk before it serves the shard, and discards 
 });
 
 test.each(["common", "own"])(
-  "copies loaded from disk have no digest while the %s clock disagrees with the clock at load time",
+  "copies loaded from disk report no digest while the member's '%s' clock differs by more than 5 s from the clock that was used to load them",
   (clock) => {
     const rig = new Rig();
     const { copies, clocks } = rig;
@@ -277,7 +296,7 @@ test.each(["common", "own"])(
   },
 );
 
-test("a backup's journal gets its records and receipts", () => {
+test("a backup writes replicated records and their write results to its journal", () => {
   const [rig, types] = [new Rig(), []];
   rig.copies.logTo({ add: ({ type }) => types.push(type) });
   rig.reply("onAdopt", ADOPTION);
@@ -291,7 +310,7 @@ test.each([
   [["own"], undefined, false],
   [[], { weight: 1 }, false],
 ])(
-  "a member takes work only if it is a holder with a positive weight: holders %j, candidacy %j",
+  "a member takes a store's work only if it is a holder with a positive weight: holders %j, announced weight %j",
   (holders, candidacy, takesWork) => {
     const { context, copies } = new Rig();
     context.directory = { holders: new Set(holders), candidates: new Map([["own", candidacy]]) };

@@ -1,8 +1,8 @@
 // Manages the copies of a store at this member, and handles the frames that their holders send.
 //
-// Invariant (fencing): a copy accepts writes only from the holder that adopted it last, and a holder merges a copy
-// before it serves. So a write from an earlier holder is either included in that merge, or refused and never
-// acknowledged.
+// Invariant (fencing): a holder takes control of a copy with an `adopt` frame, and a copy accepts writes only from the
+// holder that did so last. A holder also merges the copy before it serves. So a write from an earlier holder is either
+// included in that merge, or refused and never acknowledged.
 
 import { GENERATION_EPOCH_MS } from "../../../base/core/members/own-record.js";
 import { claimKey } from "../../../shards/core/shard-entries.js";
@@ -31,21 +31,26 @@ import { BackupFeed } from "./backup-feed.js";
 /** Two clocks that differ by at most this much count as equal. */
 const SAME_CLOCK_MS = 5_000;
 
-/** A local copy, and the adoption that binds it to a holder. */
+/**
+ * This member's copy of a shard, and the fencing state that identifies the one holder whose writes the copy accepts.
+ */
 export interface LocalCopy {
   readonly copy: Copy;
   holderEpoch: number;
   round: Listing["round"];
   /**
-   * The channel over which the copy was adopted. Undefined if this member is the holder, or after it has refused the
-   * holder's data.
+   * The channel to the holder that controls this copy. Undefined if this member is the holder, or after this member has
+   * refused the holder's data.
    */
   channel: Channel | undefined;
-  /** Whether the copy has all writes that were acknowledged under its current adoption. */
+  /** Whether the copy is in sync: it has all writes that the holder that controls it has acknowledged. */
   isCurrent: boolean;
   feed: BackupFeed;
   listed: Listing | undefined;
-  /** The incoming last-copy handoffs, by sender. An adoption aborts them. */
+  /**
+   * The transfers in progress from leaving members that hand their last copy of this shard to this member, by sender.
+   * They are aborted when a holder takes control of the copy.
+   */
   readonly handoffs: Map<Channel, Merge>;
 }
 
@@ -85,8 +90,8 @@ export class LocalCopies {
   log: ChangeLog | undefined;
   readonly #context: Context;
   /**
-   * The clock from which the expiry times of copies loaded from disk were computed. Set while such copies wait to be
-   * merged.
+   * The wall clock's offset at the time when copies were loaded from disk, and whether that clock has proved wrong. The
+   * copies' expiry times depend on it. Set while such copies wait to be merged.
    */
   #loadClock: { readonly offsetMs: number; isWrong: boolean } | undefined;
   /** Copies whose expiry times were already unreliable when they were loaded, even if `#loadClock` proves correct. */
@@ -113,8 +118,8 @@ export class LocalCopies {
   }
 
   /**
-   * Registers and announces a copy loaded from disk. If this member has inherited a copy of the same shard, that copy
-   * is merged into the loaded one.
+   * Registers a copy loaded from disk, and lists it in the registry. If a leaving member has already handed this member
+   * a copy of the same shard, that copy is merged into the loaded copy.
    */
   restore(copy: Copy, now: number): void {
     const inherited = this.all.get(copy.shard);
@@ -126,8 +131,8 @@ export class LocalCopies {
   }
 
   /**
-   * Merges a copy from an absent member's disk into the local copy. If the local copy is already current, the loaded
-   * copy is discarded instead.
+   * Merges a copy from an absent member's disk into the local copy. If the local copy already has all of its holder's
+   * acknowledged writes, the loaded copy is discarded instead.
    */
   takeIn(copy: Copy, now: number): void {
     const local = this.of(copy.shard);
@@ -162,17 +167,20 @@ export class LocalCopies {
     for (const local of loaded) {
       if (isWrong || this.#doubtfulOnDisk.has(local.copy)) local.copy.onClockStepped();
       else local.copy.onExpiriesChecked();
-      // End the adoption, so that the holder requests the copy's summary again.
+      // Detach the copy from its holder, so that the holder asks for the copy's digest and version vector again.
       if (!local.copy.isHeld) this.#disown(local, now);
     }
   }
 
-  /** Receives, as an heir, one page of a leaving member's last copy. */
+  /**
+   * Receives one batch (page) of a copy that a leaving member hands to this member because no holder remains to take
+   * it.
+   */
   onKeep(channel: Channel, page: PageFrame, now: number): void {
     const { shard, summary, isFirst, isLast } = page;
     const { mayInherit, shortage } = this.#context;
     const local = mayInherit() && !shortage.allowance.refusesCopies ? this.of(shard) : undefined;
-    // Abort the handoff, so that the pages after a refused page cannot complete the copy.
+    // If this member refuses the page, abort the transfer, so that later pages cannot mark the copy as complete.
     if (local === undefined) this.all.get(shard)?.handoffs.delete(channel);
     else if (isFirst) {
       if (local.round !== undefined) this.#disown(local, now);
@@ -186,7 +194,10 @@ export class LocalCopies {
     this.announce(local, now);
   }
 
-  /** Binds the copy to a holder. Without a channel, the holder is this member. */
+  /**
+   * Puts the copy under a holder's control, which fences off writes from earlier holders. Without a channel, the holder
+   * is this member.
+   */
   adopt(
     local: LocalCopy,
     to: Pick<LocalCopy, "holderEpoch" | "round" | "channel">,
@@ -220,8 +231,8 @@ export class LocalCopies {
   }
 
   /**
-   * Handles an adoption. Only the shard's current holder may adopt the copy, or two members could keep taking it from
-   * each other forever.
+   * Handles a holder's request to take control of this member's copy, which fences off earlier holders. Only the
+   * shard's current holder may do so, or two members could keep taking the copy from each other forever.
    */
   onAdopt(channel: Channel, { shard, round, holderEpoch }: AdoptFrame, now: number): void {
     const { directory, mesh, missing } = this.#context;
@@ -229,7 +240,8 @@ export class LocalCopies {
     if (isOpenHere || !this.#isCurrentHolder(channel, shard))
       return channel.send({ kind: "refusal", shard, round });
     const local = this.of(shard);
-    // Ignore a stale adoption that was delayed on an earlier link.
+    // Ignore a stale `adopt` frame that was delayed on an earlier link. `round` is the holder's sequence number for
+    // these frames.
     if (holderEpoch === local.holderEpoch && round < (local.round ?? round)) return;
     const { summary, receipts } = local.copy;
     const isWorthChecking = channel.dialect.movesByCopy || summary.isRecovered;
@@ -301,8 +313,8 @@ export class LocalCopies {
   }
 
   /**
-   * A last-resort memory limit. Holders react to a memory shortage long before it is reached, unless they are faulty or
-   * unaware of the shortage.
+   * True if the store has exceeded its last-resort memory limit. Holders react to a memory shortage long before this
+   * limit, unless they are faulty or unaware of the shortage.
    */
   get #isOverrun(): boolean {
     const { guard, usage, rules } = this.#context;
@@ -310,8 +322,8 @@ export class LocalCopies {
   }
 
   /**
-   * Returns the record, with the value filled in if it is a touch. A record that cannot be accepted ends the adoption,
-   * before any record of its frame is stored.
+   * Returns the replicated record. If it is a touch, which arrives without a value, the value is filled in. If the
+   * record cannot be accepted, the copy is detached from its holder, so that no record of the frame is stored in it.
    */
   #checked(channel: Channel, record: StoreRecord): StoreRecord {
     const { shard, kind } = record;
@@ -324,8 +336,8 @@ export class LocalCopies {
   }
 
   #refuses(channel: Channel, { listed, copy }: LocalCopy, needsRoom: boolean): boolean {
-    // A new holder cannot find an unlisted copy to fence it, so the copy itself must check whether the sender is still
-    // the holder.
+    // A new holder cannot fence a copy that is not listed in the registry, so such a copy must itself check whether the
+    // sender is still the holder.
     const isReplaced = listed === undefined && !this.#isCurrentHolder(channel, copy.shard);
     return isReplaced || (needsRoom && this.#isOverrun);
   }
@@ -334,7 +346,10 @@ export class LocalCopies {
     return (this.#context.directory.holderOf(shard) ?? address) === address;
   }
 
-  /** Returns the copy if the given adoption is still valid. Otherwise sends the holder a refusal. */
+  /**
+   * Returns the copy if the sender still controls it, which means that the channel and `round` match the latest
+   * accepted `adopt` frame. Otherwise sends a refusal.
+   */
   #adopted(channel: Channel, { shard, round }: Adoption | PageFrame): LocalCopy | undefined {
     const local = this.all.get(shard);
     if (local?.channel === channel && local.round === round) return local;
@@ -342,8 +357,8 @@ export class LocalCopies {
   }
 
   /**
-   * Ends the copy's adoption by giving it a fresh epoch. A holder that had adopted the copy sees the new epoch, and
-   * merges the copy again.
+   * Detaches the copy from its holder, and lists it in the registry under a new random `holderEpoch`. The holder sees
+   * that the ID has changed, and merges the copy again.
    */
   #disown(local: LocalCopy, now: number): void {
     this.adopt(

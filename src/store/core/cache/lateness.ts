@@ -3,15 +3,21 @@
 
 import { Relapses } from "../../../base/core/throttling/relapses.js";
 
-/** A reader may delay writes for the fraction `share` of the time, plus a burst allowance of `spareMs`. */
+/**
+ * A member with a near cache may delay writes, by confirming invalidations late, for the fraction `share` of the time,
+ * plus a burst allowance of `spareMs`.
+ */
 const ALLOWED = { share: 0.01, spareMs: 150 };
 /**
- * Backoff for a barred reader. The time without a lease doubles with each relapse, because every retry delays writes
- * again.
+ * How long a reader that delayed writes is denied a lease for its near cache. The time doubles with each relapse,
+ * because every new lease may delay writes again.
  */
 const BARRED = { baseMs: 10_000, maxMs: 40_000 };
 
-/** The delays that one reader has caused at one holder. */
+/**
+ * Tracks how long one reader's near cache has delayed writes at one holder, and bars the reader from caching if the
+ * delay is excessive.
+ */
 export class Lateness {
   #lateMs = 0;
   #countedAtMs = Number.NEGATIVE_INFINITY;
@@ -30,7 +36,8 @@ export class Lateness {
     if (this.#lateMs <= ALLOWED.spareMs) return;
     this.#relapses.onFault(now - this.#barredUntilMs);
     this.#barredUntilMs = now + this.#relapses.pauseMs;
-    // Time spent barred does not show that the reader has recovered, so it does not reduce the accumulated delay.
+    // Time during which the reader is barred from caching does not show that it has recovered, so that time does not
+    // reduce the accumulated delay.
     this.#countedAtMs = this.#barredUntilMs;
   }
 }

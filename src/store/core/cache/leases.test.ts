@@ -33,35 +33,35 @@ function member(holders = ["a"]) {
 }
 
 describe.each([
-  ["cached entries", "use", "allowsCache"],
-  ["own shards", "useOwn", "allowsOwn"],
+  ["a member's near cache", "use", "allowsCache"],
+  ["a holder's reads of its own shards", "useOwn", "allowsOwn"],
 ] as const)("a lease for %s", (_, method, permission) => {
-  test("is requested by the first read, but does not cover that read", () => {
+  test("the first read requests a lease, but is not covered by that lease", () => {
     const { [method]: use, asked } = member();
     expect(use(5)).toBe(false);
     expect(asked).toEqual(["renew a at 5"]);
   });
 
-  test("runs from the time of its request, not its arrival, and expires before other members stop waiting for it", () => {
+  test("a read lease expires 250 ms after it was requested, even if the answer arrives late, and before other members stop waiting for it", () => {
     const { [method]: use, answer } = member();
     answer(1_000, 1_200);
     expect([use(1_249), use(1_250), use(1_000 + LEASE_WAIT_MS)]).toEqual([true, false, false]);
   });
 
-  test("is not extended by an answer whose request time lies in the future", () => {
+  test("a read lease is not extended by an answer whose request time lies in the future", () => {
     const { [method]: use, answer } = member();
     answer(9_000, 0);
     expect([use(249), use(250)]).toEqual([true, false]);
   });
 
-  test("is renewed by a read in its last 100 ms", () => {
+  test("a read in the last 100 ms of a lease requests a renewal", () => {
     const { [method]: use, answer, asked } = member();
     answer(0, 1);
     for (const now of [150, 151, 152]) use(now);
     expect(asked).toEqual(["renew a at 151"]);
   });
 
-  test("is neither extended nor ended by a refusal", () => {
+  test("a refused renewal neither extends nor ends a read lease", () => {
     const { [method]: use, answer } = member();
     answer(0, 1);
     answer(200, 201, { [permission]: false });
@@ -69,7 +69,7 @@ describe.each([
   });
 });
 
-test("a lease covers only the entries cached over the link on which it was granted", () => {
+test("a near-cache lease from one holder does not cover the entries cached from another holder", () => {
   const { use, answer } = member(["a", "b"]);
   answer(0, 1);
   expect([use(2, "a"), use(2, "b")]).toEqual([true, false]);
@@ -86,15 +86,18 @@ test.each([
   [16, false],
   [15, true],
   [-5_000, true],
-])("after the time of day jumps by %i ms, a lease stays valid: %s", (jumpMs, isValid) => {
-  const { use, answer, clock } = member();
-  use(0);
-  answer(0, 1);
-  clock.offsetMs += jumpMs;
-  expect([use(50), use(100)]).toEqual([isValid, isValid]);
-});
+])(
+  "after the wall clock jumps by %i ms, a near-cache lease is still valid: %s",
+  (jumpMs, isValid) => {
+    const { use, answer, clock } = member();
+    use(0);
+    answer(0, 1);
+    clock.offsetMs += jumpMs;
+    expect([use(50), use(100)]).toEqual([isValid, isValid]);
+  },
+);
 
-test("after a machine sleep, a lease is valid only if it was requested after waking", () => {
+test("after the machine has slept, a near-cache lease is valid only if it was requested after waking", () => {
   const { use, answer, clock } = member();
   use(0);
   clock.offsetMs += 5_000;
@@ -105,13 +108,13 @@ test("after a machine sleep, a lease is valid only if it was requested after wak
   expect(use(41)).toBe(true);
 });
 
-test("a holder that no other member could replace needs no lease", () => {
+test("a holder that no other member could replace reads its own shards without a lease", () => {
   const { useOwn, context, asked } = member();
   context.directory.isReplaceable = false;
   expect([useOwn(0), asked]).toEqual([true, []]);
 });
 
-test("a read of a locally held shard is checked against the lease at the time when the read was made", () => {
+test("a holder may answer a delayed read of its own shard if its lease was valid when the read was made", () => {
   const { leases, answer } = member();
   answer(0, 900);
   expect(leases.useOwn(249, 900)).toBe(true);
@@ -163,20 +166,23 @@ describe("a holder without a lease of its own", () => {
     ["holder", true],
     ["caller", false],
     ["itself", false],
-  ])("answers a read from this kind of reader (%s): %s", (reader, isAllowed) => {
-    const { leases, answer } = holder();
-    expect(leases.mayAnswer(READERS[reader], 0, 0)).toBe(isAllowed);
-    answer(0, 1);
-    expect(leases.mayAnswer(READERS[reader], 249, 900)).toBe(true);
-  });
+  ])(
+    "a holder that has no read lease itself answers only other holders' reads: a read from '%s' is allowed: %s",
+    (reader, isAllowed) => {
+      const { leases, answer } = holder();
+      expect(leases.mayAnswer(READERS[reader], 0, 0)).toBe(isAllowed);
+      answer(0, 1);
+      expect(leases.mayAnswer(READERS[reader], 249, 900)).toBe(true);
+    },
+  );
 
-  test("renews the near-cache lease of another holder, but not of a member that only calls the store", () => {
+  test("a holder that has no read lease itself renews the near-cache lease of another holder, but not of a member that only calls the store", () => {
     const { leases, asked } = holder();
     expect([leases.mayRenew(READERS.holder, 0), asked]).toEqual([true, []]);
     expect(leases.mayRenew(READERS.caller, 0)).toBe(false);
   });
 
-  test("renews a caller's lease only after it gets its own, and renews its own lease at the same time", () => {
+  test("a holder renews a non-holder's near-cache lease only while its own read lease is valid, and requests a renewal of its own lease at the same time", () => {
     const { leases, answer, asked } = holder();
     answer(0, 1);
     expect([leases.mayRenew(READERS.caller, 50), asked]).toEqual([true, ["renew a at 50"]]);

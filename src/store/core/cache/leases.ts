@@ -1,6 +1,6 @@
-// The leases that this member has received from holders. A holder's lease lets this member use the entries that it
-// cached from that holder. A lease from any holder also lets this member serve reads of its own shards, because the
-// granting holder knew of no successor.
+// The leases that this member has received from holders. A lease from a holder lets this member use the entries that it
+// cached from that holder. A lease from any holder also lets this member serve reads of its own shards, because it
+// shows that the granting holder knew of no member that had replaced this member.
 //
 // Invariant: a lease runs from the time of its request, so it expires here before it expires at the granting holder.
 
@@ -16,7 +16,7 @@ export const LEASE_WAIT_MS = 270;
 const RENEWAL_MS = 100;
 /** The minimum interval between two lease requests to one holder, depending on whether the first was answered. */
 const ASK_AGAIN_MS = { answered: 40, unanswered: 1_000 };
-/** How many holders are asked at a time, so that one blocked holder does not delay reads. */
+/** How many holders are asked for a lease at the same time, so that one blocked holder does not delay reads. */
 const ASKED_HOLDERS = 2;
 /** A larger forward jump of the wall clock means that the machine has slept, or that its clock was set. */
 const CLOCK_JUMP_MS = 15;
@@ -31,7 +31,7 @@ export interface Lease {
 
 type Context = Pick<StoreContext, "mesh" | "directory" | "wallClockMs" | "wake" | "channelTo">;
 
-/** The leases of one store. */
+/** The read leases that this member has received from the holders of one store. */
 export class Leases {
   readonly #context: Context;
   readonly #leases = new WeakMap<Channel, Lease>();
@@ -66,8 +66,9 @@ export class Leases {
   }
 
   /**
-   * Whether this holder may answer a read. A reader that is itself a holder confirms each claim, so it would know of a
-   * successor. Any other reader is answered only while this holder has its own lease.
+   * Whether this holder may answer a read without the risk of returning stale data. A reader that is itself a holder
+   * confirms each claim, so it would know if this holder had been replaced. Any other reader is answered only while
+   * this holder has a valid lease from another holder.
    */
   mayAnswer({ isOwn, address }: Channel, madeAtMs: number, now: number): boolean {
     return (!isOwn && this.#context.directory.isAdmitted(address)) || this.useOwn(madeAtMs, now);
@@ -85,8 +86,8 @@ export class Leases {
   }
 
   /**
-   * Whether this member's lease covers a read made at `madeAtMs`, so that no successor can have accepted a write before
-   * it. Renews the lease like {@link use}.
+   * Whether this holder's lease covers a read of its own shard made at `madeAtMs`. If so, no member that replaced this
+   * holder can have accepted a write before that time. Renews the lease like {@link use}.
    */
   useOwn(madeAtMs: number, now: number): boolean {
     if (!this.#context.directory.isReplaceable) return true;

@@ -1,7 +1,8 @@
 // Caches the answers to reads, so that this member can repeat them without calling the keys' holders.
 //
-// Invariant: an entry is used only under a lease from the link that granted it, and only if its shard has had a single,
-// unchanged claim since the read was sent. A revocation always arrives before the next lease on the same link.
+// Invariant: an entry is used only under a lease received on the same link as the entry, and only if its shard has had
+// a single, unchanged claim since the read was sent. An entry's invalidation always arrives before the next lease on
+// that link.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
@@ -50,8 +51,8 @@ export class NearCache {
   readonly #context: Context;
   readonly #leases: Leases;
   /**
-   * Two generations of entries, by key hash. When the recent generation fills half of the cache, it replaces the older
-   * generation.
+   * The cached entries by key hash, in two maps that approximate LRU eviction. When `#recent` fills half of the cache,
+   * it replaces `#older`.
    */
   #recent = new Map<number, Entry>();
   #older = new Map<number, Entry>();
@@ -85,15 +86,18 @@ export class NearCache {
     return entry.answer;
   }
 
-  /** Decides whether a read that is sent to the holder should request a grant. Returns undefined if not. */
+  /**
+   * Decides whether a read that is sent to the holder should ask for permission to cache the answer. Returns undefined
+   * if not.
+   */
   request(operation: Operation, channel: Channel, now: number): GrantRequest | undefined {
     const { hash, shard, expiryLagMs = Infinity } = operation;
     const { rules, directory, guard } = this.#context;
     if (rules.nearCacheBytes === 0 || !channel.dialect.hasLeases || guard.isHeapShort)
       return undefined;
     this.#reads ??= new RecentReads();
-    // Skip keys that are read rarely: the entry would be too old at the next read, and would only cost a revocation.
-    // Even a hot key reaches this code only once per `expiryLagMs`, hence the factor of two.
+    // Do not cache keys that are read rarely: the entry would be too old at the next read, and would only cost an
+    // invalidation. Even a hot key reaches this code only once per `expiryLagMs`, hence the factor of two.
     if (this.#reads.note(hash, now) >= 2 * expiryLagMs) return undefined;
     if (directory.claimsOf(shard).size !== 1) return undefined;
     const lease = this.#leases.of(channel);
@@ -132,7 +136,10 @@ export class NearCache {
     this.#claimVersions[shard] = (this.#claimVersions[shard] ?? 0) + 1;
   }
 
-  /** Called after the memory guard's check. If the heap is low, drops the older generation of entries. */
+  /**
+   * Called after the process's memory use has been checked. If little heap is free, drops the less recently used part
+   * of the cache.
+   */
   onMemoryChecked(): void {
     if (this.#context.guard.isHeapShort) this.#rotateGenerations();
   }

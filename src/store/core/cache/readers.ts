@@ -11,13 +11,14 @@ import { shardOf } from "../model/store-frames.js";
 import { Lateness } from "./lateness.js";
 import { LEASE_WAIT_MS } from "./leases.js";
 
-/** When a shard has this many grants, the older half of them is revoked. */
+/** When this many cached entries of one shard exist across all near caches, the older half of them is invalidated. */
 const MAX_GRANTS = 4_096;
-/** Revocations for a reader without a lease are batched until its next lease, or until this many have accumulated. */
+/** Invalidations for a reader without a lease are batched until its next lease, or until this many have accumulated. */
 const MAX_UNSENT = 1_024;
 /**
- * A reader counts as late for each full tick in which it has not acknowledged a revocation. Because ticks are counted
- * instead of time, a stall of this process adds at most one tick.
+ * The timer interval for measuring late readers. A reader counts as late for each full tick in which it has not
+ * acknowledged a cache invalidation. Because ticks are counted instead of time, a stall of this process adds at most
+ * one tick.
  */
 const TICK_MS = 5;
 
@@ -25,9 +26,12 @@ interface Reader {
   readonly channel: Channel;
   leaseEndsAtMs: number;
   readonly lateness: Lateness;
-  /** Revoked hashes that have not yet been sent to the reader. */
+  /** The hashes of invalidated keys that have not yet been sent to the reader. */
   unsent: number[];
-  /** The revocation being collected from those unsent hashes that calls are waiting for. */
+  /**
+   * The next invalidation for this reader, which has not been sent yet. It collects the key hashes for which calls must
+   * await the reader's acknowledgement.
+   */
   open: Revocation | undefined;
 }
 
@@ -40,29 +44,31 @@ interface Revocation {
 }
 
 interface ShardGrants {
-  /** The readers of each key hash, with the oldest hash first. */
+  /** For each key hash, the members that have cached the key. The hash that was cached first comes first. */
   readonly readers: Map<number, Reader[]>;
   count: number;
-  /** For each key hash, the number of readers that have not yet acknowledged its revocation. */
+  /**
+   * For each key hash, the number of readers that have not yet acknowledged dropping the key from their near caches.
+   */
   readonly revoking: Map<number, number>;
 }
 
 type Context = Pick<StoreContext, "directory" | "shardCount" | "guard" | "timers">;
 
-/** Tracks the grants, leases and revocations of one holder's readers. */
+/** Tracks, at one holder, which members have cached which keys, their leases, and the pending cache invalidations. */
 export class Readers {
   readonly timeouts = new UnannouncedTimeouts();
   readonly #context: Context;
   readonly #onRevoked: (shard: number) => void;
   readonly #readers = new WeakMap<Channel, Reader>();
   readonly #shards: (ShardGrants | undefined)[] = [];
-  /** Pending revocations by id. */
+  /** The cache invalidations that await a reader's acknowledgement, by id. */
   readonly #revocations = new Map<number, Revocation>();
-  /** The readers that have an open revocation. */
+  /** The readers for which a cache invalidation is waiting to be sent. */
   readonly #due: Reader[] = [];
   /**
-   * The hashes of cached keys that were written in the current or the previous sweep period. These keys get no new
-   * grants.
+   * The hashes of cached keys that were written since the second-to-last call of `sweep`. Readers may not cache these
+   * keys again yet.
    */
   #written = [new Set<number>(), new Set<number>()] as const;
   #lastId = 0;
@@ -73,7 +79,7 @@ export class Readers {
     context.timers.on("revocation", (now) => this.#onTimeout(now));
   }
 
-  /** Whether any key of the shard is cached, or is being revoked. */
+  /** Whether any key of the shard is in a member's near cache, or has a pending invalidation. */
   hasAny(shard: number): boolean {
     const grants = this.#shards[shard];
     return grants !== undefined && grants.count + grants.revoking.size > 0;
@@ -97,7 +103,10 @@ export class Readers {
     return true;
   }
 
-  /** Returns true if the member may cache the answer that is about to be sent. */
+  /**
+   * Decides whether the member may cache the answer that is about to be sent. If so, records the member as a reader of
+   * the key and returns true.
+   */
   grant(channel: Channel, hash: number, now: number): boolean {
     const { directory, guard, shardCount } = this.#context;
     const [reader, shard] = [this.#readerOf(channel), shardOf(hash, shardCount)];
@@ -114,8 +123,8 @@ export class Readers {
   }
 
   /**
-   * Revokes a key at all its readers, and returns true if it was cached. The writer is skipped, because it has already
-   * dropped the key itself.
+   * Invalidates a key in the near caches of all its readers, and returns true if it was cached. The writer is skipped,
+   * because it has already dropped the key itself.
    */
   revoke(hash: number, now: number, writer?: Channel): boolean {
     const grants = this.#grantsOf(hash);
@@ -138,7 +147,7 @@ export class Readers {
     if (revocation?.reader.channel === channel) this.#end(revocation);
   }
 
-  /** Sends the revocations collected during this step. */
+  /** Sends the cache invalidations that have been collected since the last flush. */
   flush(): void {
     for (let reader = this.#due.pop(); reader !== undefined; reader = this.#due.pop())
       this.#send(reader);

@@ -1,6 +1,8 @@
 // Remembers which keys this member has recently read from their holders, so that only repeatedly read keys are cached.
 
-/** The number of slots. A key is forgotten after reads of about this many other keys. */
+/**
+ * The number of slots in the hash table of recent reads. A key is forgotten after reads of about this many other keys.
+ */
 const SLOTS = 8_192;
 
 /** The latest reads of one store, by the hashes of their keys. */

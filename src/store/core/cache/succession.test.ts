@@ -49,7 +49,10 @@ function rig() {
     else claims[shard].set(address, claim);
     succession.onClaimChanged(shard, now);
   };
-  /** Completes the pending confirmations, except those that must wait for the `silent` member. */
+  /**
+   * Completes the pending requests to confirm this member's claims, except those that must wait for the `silent`
+   * member.
+   */
   const answer = (now, silent?) => {
     for (const request of [...requests]) {
       if (silent !== undefined && request.skips?.(silent) !== true) continue;
@@ -84,7 +87,7 @@ function rig() {
   };
 }
 
-test("a successor waits for one lease after the holders have confirmed its open claim", () => {
+test("a member that has taken over a shard waits one lease period after the other holders confirm its claim", () => {
   const { open, answer, isWaitingAt, onEnded } = rig();
   open(0);
   expect(isWaitingAt(5_000)).toBe(true);
@@ -94,7 +97,7 @@ test("a successor waits for one lease after the holders have confirmed its open 
   expect(onEnded).toHaveBeenLastCalledWith(0);
 });
 
-test("after the old holder's lease expires, a successor waits one more lease for the near cache of an unresponsive caller", () => {
+test("after the old holder's lease expires, a new holder waits one more lease period for the near cache of an unresponsive non-holder", () => {
   const { open, answer, isWaitingAt, succession } = rig();
   open(0, "caller");
   answer(0, "caller");
@@ -104,7 +107,7 @@ test("after the old holder's lease expires, a successor waits one more lease for
   expect(isWaitingAt(2 * LEASE_WAIT_MS)).toBe(false);
 });
 
-test("a caller's confirmation ends the successor's wait for that caller's near cache, but not its wait for the old holder", () => {
+test("when a non-holder confirms a take-over, the new holder stops waiting for that member's near cache, but still waits for the old holder", () => {
   const { open, answer, isWaitingAt, setClaim } = rig();
   open(0, "caller");
   answer(10);
@@ -120,7 +123,7 @@ test("a caller's confirmation ends the successor's wait for that caller's near c
   expect(late.isWaitingAt(LEASE_WAIT_MS + 1)).toBe(false);
 });
 
-test("a caller's confirmation of earlier claims does not count for a later claim", () => {
+test("a new holder keeps waiting if a non-holder has confirmed only its earlier claims, and not the latest claim", () => {
   const { succession, requests, open, failRival, context } = rig();
   context.checkCrash = () => true;
   succession.confirm(() => {}, 0);
@@ -140,21 +143,24 @@ test.each([
       succession.onCrashed("rival", 100);
     },
   ],
-])("if the old holder %s, the successor waits only for an unresponsive caller", (_, endRival) => {
-  const world = rig();
-  world.open(0, "caller");
-  endRival(world);
-  expect(world.isWaitingAt(100 + LEASE_WAIT_MS - 1)).toBe(true);
-  expect(world.isWaitingAt(100 + LEASE_WAIT_MS)).toBe(false);
-  expect(world.requests.size, "only the callers are still asked").toBe(1);
-});
+])(
+  "if the old holder %s, the new holder waits just one more lease period, for an unresponsive non-holder's near cache",
+  (_, endRival) => {
+    const world = rig();
+    world.open(0, "caller");
+    endRival(world);
+    expect(world.isWaitingAt(100 + LEASE_WAIT_MS - 1)).toBe(true);
+    expect(world.isWaitingAt(100 + LEASE_WAIT_MS)).toBe(false);
+    expect(world.requests.size, "only the callers are still asked").toBe(1);
+  },
+);
 
 test.each([
-  ["a failed holder that may still run", { hasCrashed: false, openAtMs: 2_999 }, true],
+  ["a failed holder that may still be running", { hasCrashed: false, openAtMs: 2_999 }, true],
   ["a holder that has crashed", { hasCrashed: true, openAtMs: 0 }, false],
-  ["a failure that all members know of", { hasCrashed: false, openAtMs: 3_000 }, false],
+  ["a holder that failed three seconds ago", { hasCrashed: false, openAtMs: 3_000 }, false],
 ])(
-  "when taking over after %s (%j), the successor waits: %s",
+  "a member that takes a shard over from %s (%j) waits before it serves: %s",
   (_, { hasCrashed, openAtMs }, waits) => {
     const { context, failRival, open, succession } = rig();
     context.checkCrash = () => hasCrashed;
@@ -164,7 +170,7 @@ test.each([
   },
 );
 
-test("the crash of an unrelated member does not end a successor's wait for a failed holder", () => {
+test("the crash of an unrelated member does not end a new holder's wait for the failed previous holder", () => {
   const { failRival, open, succession } = rig();
   failRival(0);
   open(0);
@@ -176,7 +182,7 @@ test.each([
   [[], false],
   [["rival"], true],
 ])(
-  "after a hand-over with the members %j excluded, the successor waits for an unresponsive caller: %s",
+  "after a hand-over in which the members %j are excluded as blocked, the new holder waits for an unresponsive non-holder: %s",
   (excluded, waits) => {
     const { directory, open, succession } = rig();
     Object.assign(directory, { givers: ["rival"], excluded: new Set(excluded) });
@@ -185,7 +191,7 @@ test.each([
   },
 );
 
-test("a member counts as possibly replaced if another holder has opened its shard, or if it is not listed as a holder", () => {
+test("a member counts as possibly replaced if another holder has also opened its shard, or if it is not listed as a holder", () => {
   const { open, setClaim, succession } = rig();
   const replaced = () => ["rival", "other", "gone"].filter((at) => succession.mayBeReplaced(at));
   open(0);
@@ -194,7 +200,7 @@ test("a member counts as possibly replaced if another holder has opened its shar
   expect(replaced()).toEqual(["gone"]);
 });
 
-test("a claim's confirmation may skip an unresponsive caller, but not an unresponsive holder", () => {
+test("a shard claim can be confirmed without an unresponsive non-holder, but not without an unresponsive holder", () => {
   expect(["caller", "other"].map((at) => rig().isConfirmedWithout(at))).toEqual([true, false]);
 });
 
@@ -202,23 +208,29 @@ const setOwn = (flags) => (world) =>
   world.directory.candidates.set("own", { ...ADMITTED, ...flags });
 
 test.each([
-  ["the caller has a copy", ({ directory }) => directory.copies.set("caller", {})],
-  ["the caller has a journal", ({ directory }) => directory.journals.set("caller", "")],
-  ["a holder has an older release", ({ directory }) => (directory.dialect.guardsCallers = false)],
-  ["this holder is new", setOwn({ isAdmitted: false })],
-  ["this holder has stalled", setOwn({ isStalled: true })],
-  ["this holder has no open shard", ({ setClaim }) => setClaim("own", { state: "wanted" }, 0, 1)],
-])("a claim's confirmation also waits for a caller if %s", (_, change) => {
+  ["that member has a copy", ({ directory }) => directory.copies.set("caller", {})],
+  ["that member has a journal", ({ directory }) => directory.journals.set("caller", "")],
+  [
+    "some holder runs an older version",
+    ({ directory }) => (directory.dialect.guardsCallers = false),
+  ],
+  ["the claiming holder is new", setOwn({ isAdmitted: false })],
+  ["the claiming holder has stalled", setOwn({ isStalled: true })],
+  [
+    "the claiming holder has no open shard",
+    ({ setClaim }) => setClaim("own", { state: "wanted" }, 0, 1),
+  ],
+])("a shard claim must also be confirmed by a member that is not a holder if %s", (_, change) => {
   const world = rig();
   change(world);
   expect(world.isConfirmedWithout("caller")).toBe(false);
 });
 
 test.each([
-  ["until it lists them", 200, false],
+  ["until it lists those members", 200, false],
   ["for three seconds at most", 3_000, true],
 ])(
-  "a stalled holder that lists no other holder, and is missing members from its list, repeats the confirmation %s",
+  "a stalled holder that lists no other holder, and whose member list lacks some members, asks again for confirmation of its claims %s",
   (_, endMs, missesAtEnd) => {
     const { context, directory, succession, answer } = rig();
     const onDone = vi.fn();

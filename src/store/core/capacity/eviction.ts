@@ -1,7 +1,7 @@
 // Maintains the least-recently-used order in an evicting store, and evicts the oldest values.
 //
-// Invariant: recording a use costs the same for any access pattern. Enough reads are reported to the backup for it to
-// have approximately the same order.
+// Invariant: recording a use costs the same for any access pattern. The holder reports enough reads to the backup for
+// the backup to have approximately the same order.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Readers } from "../cache/readers.js";
@@ -15,15 +15,18 @@ import type { OpenShard } from "./tombstones.js";
  */
 const REPORTS_IN_A_LIFE = 4;
 /**
- * The minimum for the span between two reports of a key, in stamp units. Without it, every read of a small, hot cache
- * would be reported.
+ * The minimum interval between two reports of a key's reads to the backup, in microseconds. Without it, every read of a
+ * small, hot cache would be reported.
  */
 const MIN_REPORT_SPAN = 2 ** 20;
-/** How long a near cache's hits may remain unreported, in stamp units (microseconds). */
+/** How long a near cache may take to report its hits to the holder, in microseconds. */
 const UNREPORTED_HITS = 2_000_000;
-/** Stamps within the same millisecond differ by at most this much. */
+/** Store timestamps are in microseconds, so timestamps within the same millisecond differ by at most this much. */
 const STAMPS_IN_MS = 1_000;
-/** After a take-over of large shards, sorting pauses for `everyMs` each time it has sorted `values` values. */
+/**
+ * Throttles the sorting of keys into LRU order after a take-over: it pauses for `everyMs` each time it has sorted
+ * `values` values.
+ */
 const SORTED = { values: 10_000, everyMs: 50 };
 
 type Context = Pick<StoreContext, "stamps" | "rules" | "timers" | "shortage">;
@@ -67,7 +70,10 @@ export class Eviction {
     if (keys.push(key) >= MAX_USES) this.report(shard);
   }
 
-  /** Queues a shard for sorting by use. Call it when the shard opens here, or another copy is merged into it. */
+  /**
+   * Queues a shard to have its keys sorted into LRU order. Call it when the shard opens here, or another copy is merged
+   * into it.
+   */
   onKeysAdded(shard: OpenShard): void {
     if (this.#isOn) this.#unsorted.add(shard);
   }
@@ -112,7 +118,10 @@ export class Eviction {
     return true;
   }
 
-  /** Returns a stamp for a use. It is later than all writes of this millisecond and all previous uses. */
+  /**
+   * Returns the timestamp to record as a key's last use. It is later than all writes of this millisecond and all
+   * previous uses.
+   */
   #nextUse(now: number): number {
     const stamp = this.#context.stamps.at(now) + STAMPS_IN_MS;
     this.#lastUse = Math.max(stamp, this.#lastUse + 1);

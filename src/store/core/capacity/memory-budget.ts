@@ -14,9 +14,15 @@ import type { Eviction } from "./eviction.js";
 import type { OpenShard } from "./tombstones.js";
 import { Tombstones } from "./tombstones.js";
 
-/** Eviction frees a little more than is needed, so that it runs in batches. */
+/**
+ * Eviction frees a little more than is needed, so that it runs in batches: the fraction `share` of the memory limit, up
+ * to `mostBytes`.
+ */
 const EVICTED = { share: 0.01, mostBytes: 64 * 1_024 };
-/** The work limit of one step: the maximum number of evictions, and roughly how many values are checked for expiry. */
+/**
+ * Limits the work of one memory check: the maximum number of evictions, and roughly how many values are checked for
+ * expiry.
+ */
 const STEP = { evictions: 2_048, expiries: 20_000 };
 /** For this long after a holder has gone, the store keeps the capacity that it had with that holder. */
 const KEPT_CAPACITY_MS = 3_600_000;
@@ -34,7 +40,7 @@ type Context = Pick<
   | "missing"
 >;
 
-/** Enforces one holder's share of the store's memory limit. */
+/** Keeps the shards that are open at one holder within their part of the store's `maxBytes`. */
 export class MemoryBudget {
   /** The size of the writes that are waiting for their backups' acknowledgements. */
   pendingBytes = 0;
@@ -44,10 +50,13 @@ export class MemoryBudget {
   readonly #open: ReadonlyMap<number, OpenShard>;
   readonly #eviction: Eviction;
   readonly #tombstones: Tombstones;
-  /** The bytes of tombstones that were exempt from the budget when it last ran out. */
+  /**
+   * The bytes of tombstones that must be kept and do not count against the memory limit, as computed when the limit was
+   * last reached.
+   */
   #reservedBytes = 0;
   #holderCount = 0;
-  /** The number of holders assumed for the budget, and the time until which it may exceed the actual number. */
+  /** After a holder has gone, the memory limit is still computed for `count` holders, until the time `untilMs`. */
   #assumedHolders = { count: 0, untilMs: 0 };
   /** The estimated maximum number of copies that one member may have to keep. */
   #mostCopies: number;
@@ -62,8 +71,8 @@ export class MemoryBudget {
   }
 
   /**
-   * The size of this holder's values as a fraction of its share. Tombstones are not counted, because they are dropped
-   * to make space for values.
+   * The size of this holder's values as a fraction of the bytes that its open shards may use. Tombstones are not
+   * counted, because they are dropped to make space for values.
    */
   get fullness(): number {
     let bytes = 0;
@@ -81,8 +90,8 @@ export class MemoryBudget {
   }
 
   /**
-   * Recomputes the share from the number of holders. The share leaves space for a dead member's copies, so it need not
-   * shrink when one member goes.
+   * Recomputes this holder's memory limit from the number of holders. The limit leaves space for a dead member's
+   * copies, so it need not shrink when one member goes.
    */
   countHolders(now: number): void {
     const { directory, shardCount } = this.#context;
@@ -95,7 +104,7 @@ export class MemoryBudget {
       now < this.#assumedHolders.untilMs ? this.#assumedHolders.count : 0,
     );
     const usual = (2 * shardCount) / Math.max(1, count - 1);
-    // The margin covers uneven shares: two standard deviations of a random placement.
+    // The margin covers an uneven distribution of copies: two standard deviations of a random placement.
     this.#mostCopies = Math.min(shardCount, usual + 2 * Math.sqrt(usual) + 1);
   }
 
@@ -156,8 +165,8 @@ export class MemoryBudget {
   }
 
   /**
-   * Shrinks the open shards to this holder's share. Shards that do not serve yet cannot shrink, so their excess is
-   * exempt. Otherwise the other shards would lose values in their place.
+   * Shrinks the open shards to this holder's memory limit. Shards that do not serve yet cannot shrink, so their excess
+   * is not counted. Otherwise the other shards would lose values in their place.
    */
   #shrinkShare(now: number): void {
     const maxBytes = withSlack(this.#maxBytes);

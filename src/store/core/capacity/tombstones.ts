@@ -1,9 +1,9 @@
-// Decides when a holder forgets tombstones. A tombstone is needed only to override a change that the holder's copy has
-// not seen, and only a missing copy can have such a change.
+// Decides when a holder drops tombstones. A tombstone is needed only to override a change that the holder's copy has
+// not seen, and only a copy at an absent member can have such a change.
 //
-// Invariant: while a copy is missing, each shard keeps its most recent deletes, however old they are and however full
-// the store is. With journals this always applies, because any disk may have a copy. A shard that is not serving
-// forgets nothing.
+// Invariant: while a member with a copy is absent, each shard keeps its most recent deletes, however old they are and
+// however full the store is. With journals this always applies, because any disk may have a copy. A shard that is not
+// serving drops nothing.
 
 import type { Channel } from "../cluster/channel.js";
 import { DAY_MS } from "../cluster/missing-holders.js";
@@ -13,7 +13,9 @@ import { clockAt } from "../model/store-frames.js";
 import type { StoreRecord, TombstoneKind } from "../model/store-record.js";
 import { TOMBSTONE_MS } from "../model/store-record.js";
 
-/** The space reserved for the most recent deletes, across all shards. It is in addition to `maxBytes`. */
+/**
+ * The space reserved for the tombstones of the most recent deletes, across all shards. It is in addition to `maxBytes`.
+ */
 const RESERVE_BYTES = 4 * 1_024 * 1_024;
 
 /** A shard that is open at this member. */
@@ -34,8 +36,8 @@ export class Tombstones {
   }
 
   /**
-   * Only a serving shard may forget records, and not while it is paused: after a stall, its holder may have been
-   * replaced.
+   * Whether the holder may purge the shard's records. The shard must be serving, and must not be paused: after a stall,
+   * its holder may have been replaced.
    */
   mayForget({ copy, replicas }: OpenShard, now: number): boolean {
     return replicas?.isServing === true && !this.#context.isPaused(copy.shard, now);
@@ -73,7 +75,9 @@ export class Tombstones {
     return this.#forget(shard, "expired", { keptBytes: 0 }, now);
   }
 
-  /** Forgets the older half of the delete tombstones, but keeps at least the reserve. */
+  /**
+   * Drops the older half of the shard's delete tombstones, but keeps at least the bytes that `reservedBytesOf` returns.
+   */
   dropOlderDeletes(shard: OpenShard, now: number): number {
     const half = shard.copy.records.bytesOf("deleted") / 2;
     const keptBytes = Math.max(half, this.reservedBytesOf(shard, now));
@@ -85,8 +89,8 @@ export class Tombstones {
   }
 
   /**
-   * How long the most recently lost copy has been missing. A listed copy that is out of date counts as having just gone
-   * missing.
+   * How long ago a holder with a copy last went missing. Returns 0 while the registry lists a copy of the shard that is
+   * out of date.
    */
   #missingForMs({ replicas }: OpenShard, now: number): number {
     return replicas?.isSettled === true ? this.#context.missing.latestForMs(now) : 0;

@@ -1,5 +1,5 @@
 // This member's pending calls to one store. Each call goes to its shard's holder. Calls are resent in order whenever
-// the holder, its claim or the link changes.
+// their route (the holder, its claim or the link) changes.
 //
 // Invariant: each route receives a shard's unanswered calls in id order, and only answers from the current route are
 // accepted. A read is answered from local memory only if this member has no pending write to its key.
@@ -21,8 +21,9 @@ import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
 import type { WaitReason } from "../model/wait-reason.js";
 
 /**
- * Normally the next write releases the receipts of earlier calls. After a burst that leaves this many bytes of
- * receipts, a separate frame releases them.
+ * A holder stores each write's result to deduplicate retries. Normally the caller's next write lets the holder discard
+ * the earlier results. After a burst that leaves this many bytes of results, the caller sends a separate frame for that
+ * purpose.
  */
 const RELEASED_BYTES = 32 * 1_024;
 const RELEASE_MS = 1_000;
@@ -67,14 +68,17 @@ class Pending {
   readonly operation: Operation;
   readonly endsAtMs: number;
   readonly onResult: OnResult;
-  /** For a read, the group of reads that it belongs to. For a write, the group of reads that it follows. */
+  /**
+   * A group of consecutive unanswered reads of this call's key. A read belongs to the group, and a write directly
+   * follows it.
+   */
   reads: Reads | undefined;
   /** The call's node in its shard's queue of ids. */
   readonly place: QueueNode<number>;
   route: Route | undefined;
   wasPosted = false;
   grantRequest: GrantRequest | undefined;
-  /** The bytes that the call occupies in its channel's window. */
+  /** The bytes that the call occupies in its channel's flow-control window. */
   sentBytes = 0;
 
   constructor(
@@ -104,16 +108,21 @@ export class Calls {
   readonly #context: Context;
   readonly #cache: NearCache;
   readonly #readOwn: ReadOwn;
-  /** For each hash bucket, the number of pending calls that a later read must not overtake. */
+  /**
+   * For each bucket of key hashes, the number of pending calls, such as writes, that a later read must not overtake.
+   */
   readonly #writeCounts = new Uint32Array(WRITE_COUNTS);
   #clearCount = 0;
-  /** Oldest first, which is also the order of their deadlines. */
+  /** The pending calls, oldest first, which is also the order of their deadlines. */
   readonly #pending = new LinkedQueue<Pending>();
   readonly #byId = new BusyMap<number, QueueNode<Pending>>();
   readonly #idsByShard: readonly LinkedQueue<number>[];
   /** For each key, the pending reads that no write has followed yet. */
   readonly #reads = new BusyMap<string, Reads>();
-  /** The bytes of receipts that each holder has stored for this member since the last release. */
+  /**
+   * For each holder's channel, the bytes of call results that the holder keeps to deduplicate this member's retries,
+   * and that this member has not yet allowed it to discard.
+   */
   readonly #receiptBytes = new Map<Channel, number>();
   readonly #routes = new Map<number, Route | undefined>();
   readonly #caller: number;
@@ -154,7 +163,10 @@ export class Calls {
     return oldest === undefined ? "queue" : progressOf(oldest);
   }
 
-  /** Answers a `get` from this member's own memory if possible, without running a step of the core. */
+  /**
+   * Answers a `get` synchronously from a shard that this member holds, or from the near cache. Returns undefined if the
+   * call must be queued instead.
+   */
   readAtOnce(operation: Operation, now: number): Answer | undefined {
     if (this.#areRoutesStale || this.#hasPendingWrite(operation)) return undefined;
     let answer: Answer | undefined;
@@ -170,7 +182,7 @@ export class Calls {
     const endsAtMs = now + this.#context.rules.timeoutMs;
     const pending = new Pending(this.#idsOf(operation).push(id), operation, endsAtMs, onResult);
     pending.reads = this.#readsOf(operation, id);
-    // Drop the cached entry here, because the holder sends no revocation to the writer.
+    // Drop the key from the near cache here, because the holder sends no invalidation to the writer.
     if (OPERATIONS[operation.name].changesValue) this.#cache.drop(operation.hash);
     this.#count(operation, 1);
     this.#byId.set(id, this.#pending.push(pending));
@@ -178,7 +190,10 @@ export class Calls {
     if (!this.#areRoutesStale) this.#send(pending, this.#routeOf(operation.shard), now);
   }
 
-  /** To be called when a claim or a link has changed. */
+  /**
+   * Marks the calls' destinations as stale, so that the next `update` looks them up again. Call it when a claim or a
+   * link has changed.
+   */
   onRoutesChanged(): void {
     this.#areRoutesStale = true;
   }
@@ -332,8 +347,8 @@ export class Calls {
   }
 
   /**
-   * Queues the call until the channel's window has capacity. Only the id is captured, so the value is freed if the call
-   * completes first.
+   * Queues the call until the channel's flow-control window has capacity. The callback captures only the call's id, so
+   * the value is freed if the call completes first.
    */
   #awaitWindow(id: number, route: Route, channel: Channel, now: number): void {
     channel.calls.begin((now) => {
@@ -343,13 +358,13 @@ export class Calls {
     channel.calls.startWaiting(now);
   }
 
-  /** Adds the call to the channel, and returns the bytes that it occupies in the window. */
+  /** Adds the call to the channel, and returns the bytes that it occupies in the flow-control window. */
   #post(pending: Pending, route: Route, channel: Channel, now: number): number {
     const { id, operation } = pending;
     assert(id > route.lastPostedId, "a route gets its calls once, and in their order");
     route.lastPostedId = id;
-    // Request a grant only on the first attempt. A late answer to that attempt could otherwise carry a grant from
-    // before a change of the claims.
+    // Ask for permission to cache the answer only on the call's first attempt. On a retry, a late answer to the first
+    // attempt could carry a permission from before the shard's claims changed.
     if (isCacheable(operation) && !channel.isOwn && !pending.wasPosted)
       pending.grantRequest = this.#cache.request(operation, channel, now);
     else pending.grantRequest = undefined;
@@ -373,7 +388,10 @@ export class Calls {
     };
   }
 
-  /** Whether all holders support the operation. Any holder may be the shard's backup, which must store the receipt. */
+  /**
+   * Whether all holders support the operation. Any holder may be the shard's backup, which must store the operation's
+   * result to deduplicate retries.
+   */
   #isSupported({ name }: Operation, { address }: Route): boolean {
     if (OLDEST_DIALECT.knows(name)) return true;
     const { directory, mesh } = this.#context;

@@ -42,7 +42,7 @@ test("an unanswered ping is resent over a remaining link when its own link close
   expect(pingedLinks).toEqual([1, 2]);
 });
 
-test("a late pong triggers another ping, and only a timely pong withdraws the suspicion", () => {
+test("a late pong from a member suspected of being blocked triggers another ping, and only a timely pong withdraws the suspicion", () => {
   const { pingedLinks, words, pongAfter } = search();
   pongAfter(500, "b:1");
   expect([pingedLinks.length, words.size]).toEqual([2, 1]);
@@ -51,11 +51,11 @@ test("a late pong triggers another ping, and only a timely pong withdraws the su
 });
 
 test.each([
-  ["one slow member", [100, 2_000], 1],
-  ["the quicker of two slow members", [2_000, 300], 3],
-  ["very slow members", [1_000, 1_000], 8],
+  ["one slow member does not count as overload", [100, 2_000], 1],
+  ["with two slow members, the quicker one sets the factor", [2_000, 300], 3],
+  ["the factor is capped at 8", [1_000, 1_000], 8],
 ])(
-  "timeouts scale by the expected overload factor for %s, and return to normal after three seconds",
+  "late pongs lengthen a store's timeouts by an overload factor for three seconds: %s",
   (_, delaysMs, factor) => {
     const { members, pongAfter } = search();
     const [, now] = delaysMs.map((delayMs, index) => pongAfter(delayMs, `b:${index}`));
@@ -63,7 +63,7 @@ test.each([
   },
 );
 
-test("repeated stalls of this process lengthen the timeouts, but a single pause does not", () => {
+test("repeated stalls of this process lengthen a store's timeouts, but a single pause does not", () => {
   const { members } = search();
   members.onTick(0, 5_000);
   members.onTick(20, 5_000);
@@ -73,10 +73,13 @@ test("repeated stalls of this process lengthen the timeouts, but a single pause 
 });
 
 test.each([
-  ["a holder", "witness", true],
-  ["a caller", "doubt", false],
-])("the final announcement of %s about a silent holder is '%s'", (_, word, isHolder) => {
-  const { words, pongAfter } = search(() => isHolder);
-  pongAfter(2_000, "b:1");
-  expect(words.get("b:1")).toBe(word);
-});
+  ["another holder", "witness", true],
+  ["a member that only calls the store", "doubt", false],
+])(
+  "when a holder ignores pings for two seconds, %s reports it in the registry with the value '%s'",
+  (_, word, isHolder) => {
+    const { words, pongAfter } = search(() => isHolder);
+    pongAfter(2_000, "b:1");
+    expect(words.get("b:1")).toBe(word);
+  },
+);

@@ -1,9 +1,9 @@
 // Detects a member whose application is not responding, long before the member is declared failed. A member that is
-// waiting for it announces a doubt. The other holders then ping the suspect themselves, and announce that they are
-// witnesses if it stays silent.
+// waiting for an answer publishes a suspicion (`doubt`) in the registry. The other holders then ping the suspect
+// themselves, and publish `witness` if it stays silent.
 //
-// Invariant: two witnesses are required, and a member that gets no answer from two or more members announces nothing.
-// Time is counted in ticks, so a stall of this process cannot cause an accusation.
+// Invariant: two witnesses are required, and a member that gets no answer from two or more members publishes nothing.
+// Time is counted in timer ticks, so a stall of this process cannot cause an accusation.
 
 import { bytesOfText } from "../../../base/core/byte-text.js";
 import { thrownCode } from "../../../base/core/thrown.js";
@@ -18,7 +18,10 @@ import { TICKS, TICKS_UNTIL_SILENT } from "./silence.js";
 /** The registry table for suspicions. The key is the silent member's address, and the value is `doubt` or `witness`. */
 export const SILENT_TABLE = "store-silent";
 const WITNESSES = 2;
-/** The cluster counts as overloaded while there have been `signs` signs of overload within `withinMs`. */
+/**
+ * The cluster counts as overloaded after `signs` late members or local stalls within `withinMs`. Timeouts then grow by
+ * a factor of up to `maxFactor`.
+ */
 const OVERLOAD = { signs: 2, withinMs: 3_000, maxFactor: 8 };
 
 export interface BlockedMembersContext {
@@ -54,8 +57,8 @@ export class BlockedMembers implements Patience {
   }
 
   /**
-   * The member that witnesses have confirmed as silent, if there is exactly one. Members that announce their own
-   * blocked thread are not counted.
+   * The member that at least two holders have reported as not answering pings, if there is exactly one such member.
+   * Members that announce their own blocked thread are not counted.
    */
   get silent(): string | undefined {
     const { registry, mesh } = this.#context;
@@ -66,8 +69,8 @@ export class BlockedMembers implements Patience {
   }
 
   /**
-   * The factor by which timeouts are lengthened under overload. Without it, equally slow holders would replace each
-   * other, and each move would slow them down further.
+   * The factor by which timeouts are lengthened under overload. Without it, equally slow holders would take over each
+   * other's shards, and each move would slow them down further.
    */
   factorAt(now: number): number {
     if (this.#signs.size < OVERLOAD.signs) return 1;
@@ -156,8 +159,8 @@ export class BlockedMembers implements Patience {
   }
 
   /**
-   * Records a delay as a sign of overload. Its strength is the factor by which timeouts would have to grow for that
-   * delay not to trigger a ping.
+   * Records a late pong or a local stall as a sign of overload. It stores the factor by which timeouts would have to
+   * grow for that delay not to trigger a ping.
    */
   #noteDelay(source: string | number, ticks: number, now: number): void {
     const factor = Math.min(OVERLOAD.maxFactor, ticks / TICKS.untilPing);
@@ -171,8 +174,8 @@ export class BlockedMembers implements Patience {
   #judge(address: string, watch: Watch, mayAnnounce: boolean, now: number): void {
     const { registry, holdsWith } = this.#context;
     const isDoubted = registry.ownersOf(SILENT_TABLE, address).size > 0;
-    // Only holders become witnesses. A caller has less load than a holder, and cannot judge how slow the other holders
-    // are.
+    // Only another holder may confirm that a suspected member is silent. A member that only calls the store has less
+    // load, and cannot judge how slow the holders are.
     if (isDoubted && holdsWith(address)) watch.doubtedTicks += 1;
     if (!mayAnnounce || this.#isWitnessed(address)) return;
     if (watch.doubtedTicks >= TICKS_UNTIL_SILENT) this.#announce("witness", address, now);

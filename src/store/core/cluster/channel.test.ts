@@ -4,11 +4,15 @@ import { Channel } from "./channel.js";
 const [FIRST, SECOND] = [{}, {}];
 
 test.each([
-  ["the other backup acknowledges", (channel) => channel.addAnswer({ id: 2 }, SECOND), [1, 2]],
+  [
+    "the second write is acknowledged by its backup",
+    (channel) => channel.addAnswer({ id: 2 }, SECOND),
+    [1, 2],
+  ],
   ["a read is answered", (channel) => channel.addAnswer({ id: 3 }, undefined), [1, 3]],
-  ["its time is over", (channel) => channel.stopLingering(), [1]],
+  ["the batching delay ends", (channel) => channel.stopLingering(), [1]],
 ])(
-  "the answer to the first of two concurrent writes is held for batching until %s",
+  "a holder delays its answer to the first of two concurrent writes, to batch it, until %s",
   (_, happen, ids) => {
     const frames = [];
     const send = ({ answers }) => frames.push(answers.map(({ id }) => id));

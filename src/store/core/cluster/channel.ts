@@ -1,5 +1,5 @@
-// One store's traffic over one link. A channel batches items into frames, and sends them as fast as the link accepts
-// them.
+// One store's traffic over one link. A channel batches calls, answers and replicated writes into frames, and sends them
+// as fast as the link accepts them.
 //
 // Invariant: writes and the frames passed to `send` are sent in order, and each acknowledgement applies to the oldest
 // unacknowledged frame.
@@ -27,8 +27,8 @@ import { SenderClock } from "./sender-clock.js";
 
 const WINDOW_BYTES = 512 * 1_024;
 /**
- * While a member leaves, up to this many windows of pages may be in flight. Otherwise a flood of calls would starve the
- * transfer.
+ * While a member leaves, the flow-control window for transferring shard copies is up to this many times larger.
+ * Otherwise a flood of calls would starve the transfer.
  */
 const HURRIED_WINDOWS = 4;
 const CALL_WINDOW_BYTES = 2 * 1_024 * 1_024;
@@ -38,16 +38,19 @@ const CALL_WINDOW_BYTES = 2 * 1_024 * 1_024;
  */
 const BURST_BYTES = 256 * 1_024;
 
-/** With more than this many bytes queued, the channel counts as congested, and reads from its member are deferred. */
+/**
+ * With more than this many bytes queued, the channel counts as congested, and read calls from the member at its other
+ * end are deferred.
+ */
 const CONGESTED_BYTES = 4 * 1_024 * 1_024;
 
 /**
- * The maximum time for which items are held for batching. Calls and writes wait for the reply to the previous frame,
- * and answers wait for further answers.
+ * The maximum delay for batching. Calls and replicated writes wait for the reply to the previous frame, and answers
+ * wait for further answers.
  */
 const LINGER_MS = 5;
 
-/** The frames that are still being filled with items. */
+/** The frames that are still being filled, and have not been queued for sending. */
 interface OpenBatches {
   calls: Batch<CallsFrame> | undefined;
   answers: Batch<AnswersFrame> | undefined;
@@ -85,14 +88,14 @@ export class Channel {
   readonly address: string;
   readonly isOwn: boolean;
   readonly dialect: Dialect;
-  /** The flow-control window for pages of copies in flight. */
+  /** The flow-control window for transferring shard copies, which are sent in batches (pages). */
   readonly pages = new TransferWindow<number>(WINDOW_BYTES);
   readonly pace = new LinkPace();
   /** The flow-control window for calls that await their answers. */
   readonly calls = new TransferWindow<number>(CALL_WINDOW_BYTES);
   readonly senderClock = new SenderClock();
   isOver = false;
-  /** Whether it is queued for {@link flushDue}. */
+  /** Whether this channel is queued for {@link flushDue}. */
   #isDue = false;
   readonly #context: ChannelContext;
   readonly #unsent = new LinkedQueue<Batch>();
@@ -100,7 +103,9 @@ export class Channel {
   readonly #open: OpenBatches = { calls: undefined, answers: undefined, writes: undefined };
   #awaitsAnswers = false;
   #awaitsAck = false;
-  /** The unacknowledged frames that carry the remote member's writes to the backups. */
+  /**
+   * The unacknowledged frames that replicate to the backups the writes that this channel's remote member has requested.
+   */
   readonly #replicating: Batch[] = [];
   #burstBytes = 0;
   #unsentBytes = 0;
@@ -121,7 +126,8 @@ export class Channel {
   }
 
   /**
-   * The delay after which {@link stopLingering} should be called to send held items, or Infinity if it is not needed.
+   * The delay after which {@link stopLingering} should be called to send the data that is held back for batching, or
+   * Infinity if no call is needed.
    */
   get lingerMs(): number {
     if (this.#unsent.size > 0) return this.#context.hasRoom() ? 1 : Infinity;
@@ -129,8 +135,9 @@ export class Channel {
   }
 
   /**
-   * Returns how much of the window a page occupies: normally at least `workBytes`, and more on a slow link. A store
-   * that yields to another store's transfers has only one full page in flight at a time.
+   * Returns how many bytes of the flow-control window one batch (page) of a copy transfer occupies: normally at least
+   * `workBytes`, and more on a slow link. A store that yields to another store's transfers has only one full page in
+   * flight at a time.
    */
   windowBytesOf(pageBytes: number, workBytes: number): number {
     const { isHurried, givesWay } = this.#context;
@@ -145,7 +152,8 @@ export class Channel {
     if (this.isOver) return;
     const { kind } = body;
     if (kind !== "ack") this.#close("writes");
-    // A revocation must not overtake its grant.
+    // Queue the batched answers first, so that a cache invalidation cannot overtake the answer that allowed caching the
+    // key.
     if (kind === "revoke") this.#close("answers");
     const listeners = listener && [listener];
     this.#queue({ body, bytes, listeners, isAcknowledged: false });
@@ -197,7 +205,10 @@ export class Channel {
     this.#open.answers.bytes += ITEM_BYTES + (answer.value?.length ?? 0);
   }
 
-  /** Adds a record and its receipt to the same frame, and returns that frame. */
+  /**
+   * Adds a write's record and its receipt (the result, stored to deduplicate retries) to the same replication frame,
+   * and returns that frame.
+   */
   addWrite(record: StoreRecord | undefined, receipt?: Receipt): Batch {
     this.#closeIfFull("writes");
     this.#open.writes ??= this.#begin<WritesFrame>({ kind: "writes", records: [], receipts: [] });
@@ -284,7 +295,7 @@ export class Channel {
     return { body, bytes: 0, listeners, isAcknowledged: false };
   }
 
-  /** Queues the open frame of that kind. Returns false if there is none. */
+  /** Queues the frame of that kind that is still being filled. Returns false if there is no such frame. */
   #close(kind: keyof OpenBatches): boolean {
     const batch = this.#open[kind];
     if (batch === undefined) return false;

@@ -18,7 +18,7 @@ export interface ChannelsContext
 /** Creates the channels, and flushes their batched frames. */
 export class Channels {
   readonly own: Channel;
-  /** The total bytes of copy pages sent over all channels. */
+  /** The total bytes sent over all channels to transfer shard copies. */
   pageBytes = 0;
   readonly #context: ChannelsContext;
   readonly #byLinkId = new Map<number, Channel>();

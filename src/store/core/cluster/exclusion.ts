@@ -1,8 +1,8 @@
 // Decides which blocked holders of a store are excluded, so that other holders replace them.
 //
 // Invariant: at most half of the holders are excluded, and at least `minMembers` remain. A member that does not
-// announce its own block is excluded only if there are two other holders. It needs a lease from one of them to read its
-// own shards.
+// announce its own block is excluded only if there are two other holders. Such a member needs a lease from one of those
+// holders to read its own shards.
 
 import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Dialect } from "../compat/dialect.js";
@@ -10,7 +10,7 @@ import { commonDialect, OWN_DIALECT } from "../compat/dialect.js";
 
 const MIN_HOLDERS = 3;
 
-/** The excluded holders of a store, as seen by one member. */
+/** Which holders of a store are excluded from holding shards because they are blocked, as seen by one member. */
 export interface Exclusion {
   readonly excluded: ReadonlySet<string>;
   /** Whether other holders could take over this member's shards while it is still running. */

@@ -1,26 +1,27 @@
-// Limits the bytes of pages in flight on a link, so that calls do not queue behind them for long. Without this limit,
-// calls time out while a shard is copied over a slow link.
+// Limits the bytes in flight when a shard's copy is transferred in batches (pages), so that calls do not queue behind
+// the transfer for long. Without this limit, calls time out while a shard is copied over a slow link.
 //
 // The link's rate is estimated from the spacing of acknowledgements. Their latency would be misleading: a busy member
 // acknowledges late, but several pages at once, and a smaller window would only slow its transfer down.
 
-/** The queueing delay that the window may add on top of one round trip. */
+/** The queueing delay that a copy transfer's flow-control window may add on top of one round trip. */
 const QUEUE_MS = 50;
 /**
- * The minimum size of a rate sample. It exceeds one frame of a slow link, because the pages in such a frame are
- * acknowledged together.
+ * The minimum number of acknowledged bytes from which the link's rate is sampled. It exceeds one frame of a slow link,
+ * because all data in such a frame is acknowledged together.
  */
 const SAMPLE_BYTES = 48_000;
 /**
- * The minimum window. It fits two samples, because only back-to-back samples can show that the link has become faster.
+ * The minimum flow-control window. It fits two rate samples, because only back-to-back samples can show that the link
+ * has become faster.
  */
 const MIN_WINDOW_BYTES = 2 * SAMPLE_BYTES;
 /** The rate estimate is the maximum of this many recent samples. */
 const SAMPLES = 8;
 
-/** Estimates the window for one channel's pages. */
+/** Sizes the flow-control window for copy transfers on one channel, from the link's measured rate. */
 export class LinkPace {
-  /** In bytes per millisecond. */
+  /** The most recent samples of the link's rate, in bytes per millisecond. */
   readonly #rates: number[] = [];
   #leastRoundTripMs = Infinity;
   #sampleBytes = 0;

@@ -1,5 +1,6 @@
-// Tracks the holders of a store that have failed, and may return with old copies or with writes of their own. Members
-// exchange this list with each adoption, so it survives a rolling deploy.
+// Tracks the holders of a store that have failed, and may return with old copies or with writes of their own. A holder
+// and a backup exchange this list whenever the holder takes control of the backup's copy, so the list survives a
+// rolling deploy.
 //
 // Invariant: a failed holder counts as missing until it has been back for a few seconds, or until thirty days have
 // passed.
@@ -9,11 +10,14 @@ import type { StoreDirectory } from "./store-directory.js";
 
 export const DAY_MS = 86_400_000;
 const REMEMBERED_MS = 30 * DAY_MS;
-/** The maximum number of missing holders. Beyond it, the longest-missing holder is forgotten. */
+/**
+ * The maximum number of failed holders that are remembered as missing. Beyond it, the longest-missing holder is
+ * forgotten.
+ */
 export const MAX_MISSING = 16;
 /**
- * How long a returned holder still counts as missing. After a split heals, the other side's listings all arrive within
- * this time.
+ * How long a returned holder still counts as missing. After a split heals, the registry entries for all of the other
+ * side's copies arrive within this time.
  */
 const RETURN_MS = 5_000;
 
@@ -44,7 +48,7 @@ export class MissingHolders {
       .map(([address, { sinceMs }]) => ({ address, missingForMs: Math.ceil(now - sinceMs) }));
   }
 
-  /** Records that a shard has started to serve without a journal that may have a newer copy. */
+  /** Records that a shard has started to serve although an absent member's journal may have a newer copy. */
   onJournalAbsent(now: number): void {
     this.onFailed(undefined, now);
   }

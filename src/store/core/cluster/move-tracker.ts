@@ -12,7 +12,7 @@ export interface Move {
   readonly durationMs: number;
   /** The number of shards that have a new holder. */
   readonly shards: number;
-  /** The members that have failed or were excluded. */
+  /** The members that have failed, or that were replaced as holders because they were blocked. */
   readonly failed: readonly string[];
   /** The members that have read copies from their disks. */
   readonly recovered: readonly string[];
@@ -26,9 +26,12 @@ interface OpenMove {
   readonly recovered: Set<string>;
 }
 
-/** Tracks the current move of one store. */
+/** Tracks one store's failover, hand-over or recovery in progress, in order to summarise it when it completes. */
 export class MoveTracker {
-  /** The holder epoch of each shard before the move. */
+  /**
+   * For each shard, the `holderEpoch` before the current failover, hand-over or recovery. This ID changes whenever a
+   * holder opens the shard.
+   */
   #epochs: Map<number, number>;
   #move: OpenMove | undefined;
 
@@ -60,8 +63,8 @@ export class MoveTracker {
   }
 
   /**
-   * Completes the current move. Call it when no moves are pending. Returns undefined if the store has only opened, or
-   * only changed its backups.
+   * Returns the summary of the failover, hand-over or recovery that has just completed. Call it when no shards are
+   * moving. Returns undefined if the store has only opened, or only changed its backups.
    */
   end(directory: StoreDirectory, shardCount: number): Move | undefined {
     const before = [...this.#epochs];
@@ -103,8 +106,8 @@ function epochsIn(directory: StoreDirectory, shardCount: number): Map<number, nu
 }
 
 /**
- * Whether a listed copy was loaded from disk. Such a copy has its own epoch, although its member has not opened the
- * shard.
+ * Whether a copy listed in the registry was loaded from disk. Such a copy has a `holderEpoch` that no holder assigned
+ * to it, and its member has not opened the shard.
  */
 function isFromDisk({ state, round, holderEpoch }: Listing, claim: Claim | undefined): boolean {
   const hasOpened = claim?.state === "open" || claim?.state === "moving";
@@ -116,7 +119,8 @@ function kindOf(
   shards: number,
 ): Move["kind"] | undefined {
   if (recovered.size > 0) return "recovery";
-  // Without a new copy this is no failover: a member that was excluded before it failed has already been replaced.
+  // A failure counts as a failover only if a new copy was made. A member that was blocked before it failed may already
+  // have been replaced.
   if (failed.size > 0 && hasNewCopy) return "failover";
   return shards > 0 ? "hand-over" : undefined;
 }

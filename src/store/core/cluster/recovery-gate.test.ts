@@ -13,12 +13,15 @@ function openedEmpty(agoMs: number, wasLost = false) {
   return { ...RUNNING, versions: { isComplete: true, since: 1_000 * (WALL_MS - agoMs), wasLost } };
 }
 
-/** The fields of an announcement, in their order on the wire. */
+/** The fields of the journal state that a member publishes in the registry, in their order on the wire. */
 function fields(id: number, { hasLostTwo = false, awaited = [], givenUp = [] } = {}) {
   return [id, hasLostTwo, awaited, givenUp, [], false];
 }
 
-/** A recovery gate with a fake member around it. Each event method also runs `update`, and returns its result. */
+/**
+ * A fake member with a `RecoveryGate`, which keeps shards closed while absent journals may have newer copies. Each
+ * event method also runs `update`, and returns its result.
+ */
 class Member {
   now = 0;
   isSeeking = false;
@@ -99,27 +102,30 @@ class Member {
   }
 }
 
-/** Journal 1 has restarted alone, and remembers journals 2 and 3. */
+/** Returns a member with journal id 1 that has restarted alone, and remembers the journals 2 and 3 of other members. */
 function restarted(): Member {
   return new Member().begin(1, [2, 3]);
 }
 
-/** Journal 1 has been running alongside journals 2 to 4, of which `failedIds` have failed. */
+/**
+ * Returns a member with journal id 1 that has been running alongside the members with journals 2 to 4. Those in
+ * `failedIds` have failed.
+ */
 function survivorOf(...failedIds: number[]): Member {
   const member = new Member([2, 3, 4]).begin(1);
   for (const id of failedIds) member.lose(id);
   return member;
 }
 
-describe("the roster of journals", () => {
-  test("contains the other members' journals, and update returns true only when it changes", () => {
+describe("a member's list of known journals", () => {
+  test("a member's list of known journals has the other members' journals, and update() returns true only when that list changes", () => {
     const member = new Member([2]).begin(1);
     expect([3, 3, 0].map((id) => member.hear(fields(id)))).toEqual([true, false, false]);
     expect(member.gate.roster).toEqual([2, 3]);
     expect(member.gate.update(0)).toBe(false);
   });
 
-  test("keeps the journals of the previous run during and after loading", () => {
+  test("a restarted member keeps its saved list of known journals during and after loading", () => {
     const { gate } = new Member();
     expect(gate.roster).toEqual([]);
     gate.restore([2]);
@@ -132,7 +138,7 @@ describe("the roster of journals", () => {
     ["during", 0],
     ["after", 10_000],
   ])(
-    "drops absent journals when every shard has its copies again, %s the wait for them",
+    "a member forgets absent journals when every shard has its copies again, %s the wait for them",
     (_, now) => {
       const member = survivorOf(2, 3).at(now);
       expect(member.gate.roster).toEqual([2, 3, 4]);
@@ -142,7 +148,7 @@ describe("the roster of journals", () => {
     },
   );
 
-  test("drops no journal while a restarted member is still waiting, because the copies may be stale", () => {
+  test("a restarted member forgets no absent journal while it still waits for them, even if every shard has its copies", () => {
     const member = restarted();
     member.regainAllCopies();
     expect(member.gate.roster).toEqual([2, 3]);
@@ -151,7 +157,7 @@ describe("the roster of journals", () => {
 });
 
 describe("after a restart", () => {
-  test("a shard waits until every journal of the roster is back, at any address", () => {
+  test("after a restart, a shard loaded from disk waits until every previously known journal is back, at any address", () => {
     const member = restarted();
     member.hear(fields(2));
     expect([member.verdictOn(FROM_DISK), member.gate.awaitedCount]).toEqual(["wait", 1]);
@@ -160,16 +166,19 @@ describe("after a restart", () => {
   });
 
   test.each([
-    ["a running process has kept", "open", RUNNING],
-    ["was never whole", "wait", PARTIAL],
+    ["has stayed in a running process's memory", "open", RUNNING],
+    ["was never complete", "wait", PARTIAL],
     ["has just opened empty", "wait", openedEmpty(9_999)],
     ["opened empty ten seconds ago", "open", openedEmpty(10_000)],
-    ["has just opened after a known loss", "open", openedEmpty(0, true)],
-  ])("a copy that %s gets the verdict %s", (_, verdict, copy) => {
-    expect(restarted().verdictOn(copy)).toBe(verdict);
-  });
+    ["has just opened empty after a known data loss", "open", openedEmpty(0, true)],
+  ])(
+    "while a restarted member waits for absent journals, a shard whose copy %s gets the decision '%s'",
+    (_, verdict, copy) => {
+      expect(restarted().verdictOn(copy)).toBe(verdict);
+    },
+  );
 
-  test("a copy that has merged a current copy does not wait for absent journals", () => {
+  test("after a restart, a shard that has merged an up-to-date copy opens without waiting for absent journals", () => {
     expect(restarted().verdictOn(FROM_DISK, true)).toBe("open");
   });
 
@@ -177,7 +186,7 @@ describe("after a restart", () => {
     [undefined, 10_500],
     [3_000, 3_500],
   ])(
-    "with recoveryMs %s, the wait ends with the verdict unsure at %i ms, even if another member starts during it",
+    "with recoveryMs %s, a restarted member stops waiting for absent journals at %i ms and marks its copy 'unsure', even if another member starts during the wait",
     (recoveryMs, endMs) => {
       const member = new Member().at(500);
       member.rules.recoveryMs = recoveryMs;
@@ -190,20 +199,20 @@ describe("after a restart", () => {
     },
   );
 
-  test("the wait for journals is extended while the member has not found its cluster", () => {
+  test("a restarted member extends its wait for absent journals while it has not found its cluster", () => {
     const member = restarted();
     member.isSeeking = true;
     member.at(10_000);
     expect([member.verdictOn(FROM_DISK), member.timers.nextAtMs]).toEqual(["wait", 21_000]);
   });
 
-  test("the verdict changes from unsure to open when the absent journals return late", () => {
+  test("a copy loaded from disk stops being marked 'unsure' when the absent journals return after the timeout", () => {
     const member = restarted().at(10_000);
     for (const id of [2, 3]) member.hear(fields(id));
     expect(member.verdictOn(FROM_DISK)).toBe("open");
   });
 
-  test("a member stops waiting for a journal that another member has given up on", () => {
+  test("a restarted member stops waiting for an absent journal that another member has given up on", () => {
     const member = restarted();
     member.hear(fields(4, { givenUp: [3] }));
     expect(member.verdictOn(FROM_DISK)).toBe("wait");
@@ -214,14 +223,14 @@ describe("after a restart", () => {
 });
 
 describe("in a running cluster", () => {
-  test("a single failed journal delays no complete in-memory copy, even a new one, and is not announced", () => {
+  test("when a single member with a journal fails, shards with a complete in-memory copy open without waiting, and no wait is announced", () => {
     const member = survivorOf(2);
     const verdicts = [RUNNING, openedEmpty(0), PARTIAL].map((copy) => member.verdictOn(copy));
     expect(verdicts).toEqual(["open", "open", "wait"]);
     expect(member.announced).toEqual([fields(1)]);
   });
 
-  test("two failed journals delay every copy that was not current, until one of the journals returns", () => {
+  test("when two members with journals fail, a shard without an up-to-date copy stays closed until one of them returns", () => {
     const member = survivorOf(2, 3);
     expect([member.verdictOn(RUNNING), member.verdictOn(RUNNING, true)]).toEqual(["wait", "open"]);
     expect(member.announced.at(-1)).toEqual(fields(1, { hasLostTwo: true, awaited: [2, 3] }));
@@ -229,7 +238,7 @@ describe("in a running cluster", () => {
     expect(member.verdictOn(RUNNING)).toBe("open");
   });
 
-  test("a leave, a changed journal id, or the failure of a member without a journal does not count as a second failure", () => {
+  test("a shard does not wait for journals if one member with a journal fails and other members only leave, change their journal id, or fail without a journal", () => {
     const member = survivorOf(2);
     member.lose(3, "left");
     member.hear(fields(5), "host-4");
@@ -238,7 +247,7 @@ describe("in a running cluster", () => {
     expect(member.verdictOn(RUNNING)).toBe("open");
   });
 
-  test("the wait for failed journals restarts when the first member starts, and at no other event", () => {
+  test("the timeout for failed members' journals restarts when the first member starts up, but not for later starts or other announcements", () => {
     const member = survivorOf(2, 3).at(1_000);
     member.hear(fields(4));
     member.hear(fields(0, { hasLostTwo: true }));
@@ -249,7 +258,7 @@ describe("in a running cluster", () => {
     expect(member.timers.nextAtMs).toBe(12_000);
   });
 
-  test("another member's restart delays a newly opened empty copy, until the journals that member awaits are back", () => {
+  test("a shard that has just opened empty waits while another, restarted member is waiting for absent journals", () => {
     const member = survivorOf();
     member.hear(fields(5, { awaited: [1, 2, 6] }));
     expect([member.verdictOn(openedEmpty(0)), member.gate.awaitedCount]).toEqual(["wait", 1]);
@@ -257,21 +266,21 @@ describe("in a running cluster", () => {
     expect(member.verdictOn(openedEmpty(0))).toBe("open");
   });
 
-  test("two failures announced by another member also delay local copies, but do not count as a restart", () => {
+  test("when another member announces two failed journals, a shard waits for them unless it has an up-to-date copy", () => {
     const member = survivorOf();
     member.hear(fields(2, { hasLostTwo: true, awaited: [5, 6] }));
     expect(member.verdictOn(RUNNING)).toBe("wait");
     expect(member.verdictOn(openedEmpty(0), true)).toBe("open");
   });
 
-  test("update does nothing if no relevant event has occurred", () => {
+  test("the recovery gate does not reset its timer if no journal has appeared or disappeared", () => {
     const member = survivorOf();
     member.timers.set = vi.fn();
     member.at(1).regainAllCopies();
     expect(member.timers.set).not.toHaveBeenCalled();
   });
 
-  test("the holder is notified only when a verdict may have changed", () => {
+  test("the recovery gate notifies the holder only when its decision to keep shards closed may have changed", () => {
     const member = survivorOf();
     const counts = [2, 3, 4].map((id) => {
       member.lose(id);
@@ -282,7 +291,7 @@ describe("in a running cluster", () => {
 });
 
 describe("journal announcements", () => {
-  test("a loading member makes other members wait for its journal until it has listed its copies", () => {
+  test("a member that is loading its journal makes other members wait for it until it has listed its copies in the registry", () => {
     const member = new Member();
     member.gate.announceLoading(1, 0);
     member.hear(fields(2));
@@ -290,13 +299,13 @@ describe("journal announcements", () => {
     expect(member.announced).toEqual([fields(0, { awaited: [1] }), fields(1, { awaited: [3] })]);
   });
 
-  test("a failed load withdraws the loading announcement", () => {
+  test("a member that fails to load its journal withdraws its announcement that it is loading", () => {
     const member = new Member();
     member.gate.announceLoading(1, 0);
     expect(member.begin(0).announced.at(-1)).toBe("withdrawn");
   });
 
-  test("a member without a journal makes an announcement only while it awaits absent journals", () => {
+  test("a member without a journal publishes a journal state only while it waits for absent journals", () => {
     const member = new Member([2, 3]).begin(0);
     for (const id of [2, 3]) member.lose(id);
     member.regainAllCopies();
@@ -306,7 +315,7 @@ describe("journal announcements", () => {
     ]);
   });
 
-  test("each announced list contains at most 200 journals", () => {
+  test("a member announces at most 200 journals as awaited, and at most 200 as given up", () => {
     const roster = Array.from({ length: 201 }, (_, index) => index + 2);
     const named = roster.slice(0, 200);
     const { announced } = new Member().begin(1, roster).at(10_000);
@@ -314,14 +323,14 @@ describe("journal announcements", () => {
   });
 
   test.each([
-    ["the member's own", fields(0, { awaited: [5] }), "self"],
-    ["one without fields", [], "other"],
+    ["is the member's own", fields(0, { awaited: [5] }), "self"],
+    ["has no fields", [], "other"],
     [
-      "one with this member's id and invalid lists",
+      "has the member's own journal id and invalid lists",
       [1, false, [0, -1, 1.5, "5", null], 5],
       "other",
     ],
-  ])("ignores an irrelevant or invalid announcement: %s", (_, announcement, address) => {
+  ])("a member ignores a journal announcement that %s", (_, announcement, address) => {
     const member = new Member().begin(1);
     member.hear(announcement, address);
     expect([member.verdictOn(FROM_DISK), member.gate.roster]).toEqual(["open", []]);
@@ -334,7 +343,7 @@ test.each([
   [[true, false], false],
   [[true, undefined], false],
 ])(
-  "a slow journal may be suspended only if all other holders announce fast journals: %j gives %s",
+  "a member may suspend its slow journal only if all other holders announce fast journals: their isQuick flags %j give %s",
   (others, mayYield) => {
     const member = new Member().begin(1);
     for (const [index, isQuick] of others.entries())

@@ -1,7 +1,7 @@
 // Keeps a shard closed while members may still return with a newer copy in their journals. A journal is identified by
 // the id of its data directory, because addresses change.
 //
-// Invariant: the roster contains every journal that this member has seen since all shards last had their copies. Any
+// Invariant: this member's roster lists every journal that it has seen since all shards last had their copies. Any
 // journal with a later write than ours is either in our roster, or in the roster of a journal that is in our roster.
 
 import { assert } from "../../../base/core/assert.js";
@@ -12,7 +12,10 @@ import { newId } from "./store-context.js";
 import { JOURNALS_TABLE } from "./store-directory.js";
 
 export const DEFAULT_RECOVERY_MS = 10_000;
-/** The maximum number of journals in each list of an announcement. */
+/**
+ * The maximum number of journal ids in each list that a member publishes in the registry, such as the journals that it
+ * waits for.
+ */
 const MAX_ANNOUNCED = 200;
 
 /** The journal state that a member announces in the registry. */
@@ -25,7 +28,7 @@ interface Announcement {
   readonly givenUp: readonly number[];
   /** The journals of absent members that this announcer has read, and whose copies it lists. */
   readonly standsFor: readonly number[];
-  /** Whether the member's journal works and its appends are fast. Release 0.4.0 never sets this. */
+  /** Whether the member's journal works and its appends are fast. Version 0.4.0 of the library never sets this. */
   readonly isQuick: boolean;
 }
 
@@ -46,19 +49,28 @@ export class RecoveryGate implements Gate {
   /** The new id that this member's journal got because another journal had the same id. */
   drawnId: number | undefined;
   readonly #roster = new Set<number>();
-  /** The roster of the previous run. It is merged into `#roster` when this member has listed its copies. */
+  /**
+   * The ids of the journals that this member's previous process knew, as read from disk. They are added to `#roster`
+   * when this member has listed its copies in the registry.
+   */
   #restored: readonly number[] = [];
   readonly #context: Context;
   readonly #onChanged: () => void;
-  /** By address: the other members' announcements. */
+  /** The journal state that each other member has published, by address. */
   readonly #others = new Map<string, Announcement>();
   readonly #failed = new Set<number>();
   readonly #givenUp = new Set<number>();
   readonly #standsFor = new Set<number>();
   #awaited: ReadonlySet<number> = new Set();
-  /** Undefined until this member has listed its copies. */
+  /**
+   * The id of this member's journal, or 0 if it has none. Undefined until this member has listed its copies in the
+   * registry.
+   */
   #ownId: number | undefined;
-  /** True if this member started with a persisted roster, and is still waiting for journals in it. */
+  /**
+   * True if this member has read a list of other members' journals from disk at its start, and is still waiting for
+   * some of them.
+   */
   #isStarting = false;
   #hasLostTwo = false;
   #isQuick = false;
@@ -110,8 +122,8 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Records that this member has listed the copies of an absent member's journal. It then also waits for the journals
-   * in that journal's roster.
+   * Records that this member has read an absent member's journal, and has listed its copies in the registry. This
+   * member then also waits for the journals in `roster`, which the absent member knew.
    */
   standIn(id: number, roster: readonly number[]): void {
     this.#standsFor.add(id);
@@ -139,7 +151,10 @@ export class RecoveryGate implements Gate {
     this.#restored = roster;
   }
 
-  /** Call this when this member has listed its copies. `id` is its journal's id, or 0 if it has no journal. */
+  /**
+   * Call this when this member has listed its copies in the registry. `id` is its journal's id, or 0 if it has no
+   * journal.
+   */
   begin(id: number, now: number): void {
     if (this.#restored.length > 0) {
       for (const each of this.#restored) this.#roster.add(each);
@@ -178,12 +193,18 @@ export class RecoveryGate implements Gate {
     this.#isDue = true;
   }
 
-  /** Called when a claim or a copy has changed, because every shard may have its copies again. */
+  /**
+   * Called when a claim or a copy has changed. Schedules a check of whether every shard has its copies again, which
+   * ends the wait for absent journals.
+   */
   onShardsChanged(): void {
     this.#isDue ||= this.#wait !== undefined || this.#givenUp.size + this.#standsFor.size > 0;
   }
 
-  /** Returns true if the roster has changed. */
+  /**
+   * Recomputes which absent journals are awaited, and publishes this member's journal state. Returns true if the list
+   * of known journals, or this member's journal id, has changed.
+   */
   update(now: number): boolean {
     if (!this.#isDue && now < this.#waitEndsAtMs) return false;
     this.#isDue = false;
@@ -208,8 +229,8 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Picks a new journal id if a cloned data directory has the same one. The later process keeps the id, because the
-   * earlier process may be its own dead predecessor.
+   * Picks a new journal id if another member announces the same id, as with a cloned data directory. Of the two
+   * processes, the one that started later keeps the id, because the earlier process may be its dead predecessor.
    */
   #replaceDuplicateId(): boolean {
     const { membership } = this.#context.mesh;
@@ -258,7 +279,10 @@ export class RecoveryGate implements Gate {
     this.#failed.delete(id);
   }
 
-  /** Returns the journals of the roster for which this member still waits. */
+  /**
+   * Updates the timeout for absent journals, and returns the ids of the known journals for which this member still
+   * waits.
+   */
   #updateWait(present: ReadonlySet<number>, now: number): number[] {
     const absent = [...this.#roster].filter((id) => !present.has(id));
     if (this.#wait !== undefined && now >= this.#wait.endsAtMs) {
@@ -281,8 +305,8 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Publishes this member's announcement if it has changed. Awaited journals are included only after a restart or two
-   * failures, because every member observes a single failure or a leave itself.
+   * Publishes this member's journal state in the registry if it has changed. The journals that it waits for are
+   * included only after a restart or two failures, because every member observes a single failure or a leave itself.
    */
   #announce(awaited: readonly number[], now: number): void {
     const { registry, directory } = this.#context;

@@ -6,7 +6,7 @@ test.each([
   ["a sleep of the sender", [0, 100, 1_100], [5, 3_100, 4_100], [5, 5, 3_000]],
   ["an hour of drift", [0, 3_600_000], [5, 3_601_000], [5, 1_000]],
 ])(
-  "a frame's times are shifted by the clock offset, not by the frame's delay: %s",
+  "the estimated offset of a sender's clock follows lasting changes, but ignores delayed frames: %s",
   (_, sent, read, offsets) => {
     const clock = new SenderClock();
     expect(sent.map((ms, index) => clock.offsetOf(ms, read[index]))).toEqual(offsets);

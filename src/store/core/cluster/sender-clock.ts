@@ -1,13 +1,13 @@
 // Converts the times in another member's frames to the local clock. A delayed frame, for example after a pause of this
-// process, must not lengthen a key's lifetime. So it is converted with the offset measured from earlier, punctual
-// frames.
+// process, must not lengthen a key's lifetime. So its times are converted with the clock offset measured from earlier
+// frames that were not delayed.
 
 const PUNCTUAL_MS = 500;
 /** The maximum relative drift between two monotonic clocks. */
 const DRIFT = 0.001;
 /**
- * An apparent delay that stays constant for this long is a new clock offset: the sender's clock stopped while its
- * machine slept.
+ * If frames appear delayed by a constant amount for this long, that amount is accepted as a new clock offset: the
+ * sender's clock stopped while its machine slept.
  */
 const LASTING_MS = 1_000;
 

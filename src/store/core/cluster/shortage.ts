@@ -1,5 +1,6 @@
-// Announces to other members how much memory the guard allows one store at this member. Only holders evict values and
-// refuse writes, so a backup that is low on memory depends on its holders to shrink its copies.
+// Announces to other members how much memory one store may use at this member, as set by the process's memory guard.
+// Only holders evict values and refuse writes, so a backup that is low on memory depends on its holders to shrink its
+// copies.
 
 import type { Usage } from "../copy/copy.js";
 import type { Allowance, GuardedStore } from "../memory/memory-guard.js";
@@ -8,14 +9,17 @@ import type { StoreContext } from "./store-context.js";
 import type { Shortage } from "./store-directory.js";
 import { encodeShortage, NO_SHORTAGE, SHORTAGES_TABLE } from "./store-directory.js";
 
-/** A smaller relative change of the size limit of a copy is not announced. */
+/** A change in the memory limit for each copy is announced only if it exceeds this fraction. */
 const NOTABLE_CHANGE = 0.03;
 /**
- * An improvement is announced no sooner than this after the previous announcement, so that a member at its limit does
- * not flood the registry.
+ * An easing of the memory shortage is announced no sooner than this after the previous announcement, so that a member
+ * at its limit does not flood the registry.
  */
 const RELIEF_MS = 500;
-/** A member keeps refusing copies for at least this long, because each change of that state makes shards move. */
+/**
+ * A member that is short of memory keeps refusing new copies for at least this long, because each change of that state
+ * makes shards move.
+ */
 const NO_COPIES_MS = 15_000;
 const REPORT_EVERY_MS = 600_000;
 
@@ -55,7 +59,10 @@ export class OwnShortage implements GuardedStore {
     return this.#announced !== NO_SHORTAGE;
   }
 
-  /** True if the guard has set a new allowance since the last update, possibly because another store has grown. */
+  /**
+   * True if the memory guard has changed this store's memory allowance since the last update, possibly because another
+   * store has grown.
+   */
   get hasNewAllowance(): boolean {
     return this.allowance !== this.#seen;
   }
@@ -94,7 +101,10 @@ export class OwnShortage implements GuardedStore {
   }
 }
 
-/** Whether `a` allows less than `b` in any respect. */
+/**
+ * Whether memory shortage `a` is stricter than `b` in any respect: a notably lower size limit, or refusing writes or
+ * copies.
+ */
 function isWorse(a: Shortage, b: Shortage): boolean {
   return (
     a.maxCopyBytes < (1 - NOTABLE_CHANGE) * b.maxCopyBytes ||

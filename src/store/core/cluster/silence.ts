@@ -7,8 +7,8 @@ import type { Patience } from "./patience.js";
 
 export const TICKS_UNTIL_SILENT = 10;
 /**
- * `untilPing`: how many ticks a member may owe an answer before it is pinged. `untilDoubt`: how many ticks it may owe a
- * pong before a doubt is announced.
+ * `untilPing`: for how many timer ticks a member may owe an answer before it is pinged. `untilDoubt`: for how many
+ * ticks it may owe a pong before it is reported in the registry as possibly blocked.
  */
 export const TICKS = { untilPing: 2, untilDoubt: 5 };
 
@@ -17,8 +17,8 @@ export interface Waiter {
   /** Called at each tick. Returns the members from which this waiter expects an answer. */
   onTick(now: number): Iterable<string>;
   /**
-   * Whether the waiter still cares about a member. If so, a silent member stays marked as silent even after its work
-   * has moved to other members.
+   * Whether this part of the store still needs to know if the member is silent. If so, a silent member stays marked as
+   * silent even after its work has moved to other members.
    */
   hasUseFor?(address: string): boolean;
   /** Called when a member becomes silent, or stops being silent. */

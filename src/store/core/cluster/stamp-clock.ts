@@ -1,18 +1,19 @@
-// The clock from which a member takes its stamps. Seeing a stamp ahead of the time of day advances this clock for the
-// whole store. So a clock that was wrong in the past cannot make a later write look older than an earlier write.
+// The hybrid logical clock that timestamps a member's writes. Seeing a timestamp ahead of the wall clock advances this
+// clock for the whole store. So a clock that was wrong in the past cannot make a later write look older than an earlier
+// write.
 
 import type { Membership } from "../../../mesh/core/member-lookup.js";
 
 /**
- * Stamps more than a year ahead are ignored. Other members reject stamps that are decades ahead, so a forged stamp must
- * not spread to every shard.
+ * Timestamps more than a year ahead do not advance the clock. Other members reject timestamps that are decades ahead,
+ * so a forged timestamp must not spread to every shard.
  */
 const MAX_LEAD_MS = 365 * 86_400_000;
 
-/** Generates the stamps of one store at one member. */
+/** Generates the hybrid logical timestamps, in microseconds, of one store at one member. */
 export class StampClock {
   readonly #membership: Pick<Membership, "wallMs">;
-  /** The largest offset from the monotonic clock that is implied by any stamp seen so far. */
+  /** The largest offset from the local monotonic clock that is implied by any write timestamp seen so far. */
   #seenOffsetMs = Number.NEGATIVE_INFINITY;
 
   constructor(membership: Pick<Membership, "wallMs">) {
