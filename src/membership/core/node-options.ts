@@ -1,4 +1,4 @@
-// The options of a node.
+// The options of `Node`, the membership state machine of one peer.
 
 import type { Limits } from "../../base/core/limits.js";
 import type { PeerInfo } from "../../base/core/members/record.js";
@@ -9,13 +9,12 @@ import type { HistoryStep } from "./table/history.js";
 import type { TableChange } from "./table/membership-table.js";
 import type { SharedMembers } from "./table/shared-members.js";
 
-/** Observes each change of the table, and each step in a member's history. */
+/** Observes each change of the membership table, and each event that is added to a member's history. */
 interface NativeObserver {
   onTableChange?(change: TableChange): void;
   onHistoryStep?(address: string, step: HistoryStep): void;
 }
 
-/** The options of a `Node`. */
 export interface NodeOptions {
   /** Our advertised address. */
   readonly address: string;
@@ -26,11 +25,11 @@ export interface NodeOptions {
   /** The initial time of day, in milliseconds since 2024. Defaults to `generation`. */
   readonly wallMs?: number | undefined;
   /**
-   * This machine's clock time. Set if the clock was set back, in which case `wallMs` comes from an earlier process
-   * instance.
+   * The time on this machine's system clock, in milliseconds since 2024. It differs from `wallMs` if that clock has
+   * been set back, in which case `wallMs` comes from an earlier run of this peer.
    */
   readonly systemMs?: number | undefined;
-  /** The version that our record begins at; see `startVersion`. */
+  /** The initial version of our own member record; see `startVersion`. */
   readonly version: number;
   readonly limits: Limits;
   readonly timing: Timing;

@@ -17,7 +17,7 @@ import type { CodedSymbol } from "./table/sketch.js";
 import type { TableEntry } from "./table/table-entry.js";
 import type { Wiring } from "./wiring.js";
 
-/** The read-only side of a node. */
+/** The read-only queries of `Node`, the membership state machine of one peer. */
 export class NodeView {
   readonly #parts: Wiring;
 
@@ -76,7 +76,7 @@ export class NodeView {
     return this.#parts.updates.arrivals.figures;
   }
 
-  /** The outcomes of the exchanges that we began. */
+  /** Counts the outcomes of the anti-entropy exchanges that this peer started. */
   get exchangeOutcomes(): ExchangeOutcomes {
     return this.#parts.prober.pending.exchangeOutcomes;
   }
@@ -91,7 +91,9 @@ export class NodeView {
     return this.#parts.wallClock.wallMs(now);
   }
 
-  /** The wall-clock time against which the node validates other peers' records. */
+  /**
+   * The cluster's estimated wall-clock time, against which this node validates the timestamps in other peers' records.
+   */
   commonMs(now: number): number {
     return this.#parts.wallClock.commonMs(now);
   }
@@ -101,7 +103,7 @@ export class NodeView {
     return this.#parts.identity.process;
   }
 
-  /** The features that each member supports besides membership. */
+  /** The optional protocol features that each member supports, besides membership itself. */
   get capabilities(): MemberCapabilities {
     return this.#parts.capabilities;
   }
@@ -125,7 +127,10 @@ export class NodeView {
     return this.#parts.table.fingerprint;
   }
 
-  /** The first `length` coded symbols of the sketch over all records. Used by test checkers. */
+  /**
+   * The first `length` coded symbols of the table's sketch, a rateless invertible Bloom lookup table over all records.
+   * Used by test checkers.
+   */
   symbols(length: number): readonly CodedSymbol[] {
     return this.#parts.table.symbols(length);
   }
@@ -161,7 +166,7 @@ export class NodeView {
     return isMember(this.#parts.table.get(address)?.record);
   }
 
-  /** How many native members are listed, this peer included. */
+  /** How many live members that speak the native (not the legacy) protocol are listed, including this peer. */
   get liveCount(): number {
     return this.#parts.table.liveCount;
   }
@@ -177,8 +182,8 @@ export class NodeView {
   }
 
   /**
-   * True after a long absence, while we must not share our list. Its members may have died long ago, and the other
-   * peers may have forgotten them.
+   * True if this peer has had no contact with the cluster for so long that it must not share its member list. The
+   * listed members may have died long ago, and the other peers may have dropped their tombstones.
    */
   isOutOfDate(now: number): boolean {
     return this.#parts.absence.isLong(now);

@@ -13,7 +13,7 @@ test("forget() with the peer's own address is a no-op, even after the peer has l
   expect(lone.core.own.status).toBe("left");
 });
 
-test("a leaving peer notifies a member over a new link if the existing link hangs", () => {
+test("a leaving peer announces its leave to a member over a new link if the existing link hangs", () => {
   const lone = new LoneNode({ limits: { maxLinks: 1 } });
   const alice = lone.meets(ALICE);
   alice.tells(forged(ALICE));
@@ -29,7 +29,7 @@ test("a leaving peer notifies a member over a new link if the existing link hang
   expect(told).toMatchObject([{ frame: { records: [{ status: "left" }] } }]);
 });
 
-test("ignores the result of an indirect probe that was sent before the machine slept", () => {
+test("a peer ignores the result of an indirect probe that it sent before its machine slept", () => {
   for (const stepMs of [0, 60_000]) {
     const lone = new LoneNode();
     const alice = lone.meets(ALICE);
@@ -48,7 +48,7 @@ test("ignores the result of an indirect probe that was sent before the machine s
   }
 });
 
-test("links from one IP address get a single vote on the cluster's time, whatever addresses they claim", () => {
+test("links from one IP address get a single vote when a peer estimates the cluster's wall-clock time, whatever addresses they claim", () => {
   const { core, now } = new LoneNode();
   for (const [index, remoteIp] of [
     "10.1.0.1",

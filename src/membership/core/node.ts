@@ -58,7 +58,8 @@ export class Node extends NodeView {
     const record = this.#parts.table.get(address)?.record;
     if (record === undefined || address === this.#parts.address || this.lists(address)) return;
     this.#enter(now);
-    // This tombstone outlives those that other peers hold, so that nobody re-adds the member from their tombstones.
+    // Make this tombstone outlive the member's tombstones at other peers, so that no peer adds the member back from an
+    // older tombstone.
     const expiresAt = Math.max(record.expiresAt, this.#parts.wallClock.expiry(now));
     this.#parts.rumorSender.announce(deadRecord(record, "forgotten", expiresAt), now);
     this.#dispatcher.drain(now);
@@ -71,8 +72,8 @@ export class Node extends NodeView {
   }
 
   /**
-   * Opens a link to that member for messages, or keeps the existing links open. If `isAwaited` is set, the links are
-   * also monitored for silence.
+   * Opens a link to the member for application messages, or keeps the existing links open. Set `isAwaited` if an answer
+   * from the member is expected: the links are then also monitored for silence.
    */
   useLink(address: string, isAwaited: boolean, now: number): void {
     const { control, links, silentLinks } = this.#parts;
@@ -86,13 +87,16 @@ export class Node extends NodeView {
     }
   }
 
-  /** Records that messages were sent on that link. Returns true if the next timeout has changed. */
+  /**
+   * Records that application messages were sent on the link, so that it is monitored for silence. Returns true if the
+   * driver must reschedule its timer.
+   */
   onMessagesSent(linkId: number, now: number): boolean {
     const link = this.#parts.links.get(linkId);
     return link !== undefined && this.#parts.silentLinks.watch(link, now);
   }
 
-  /** True until we know whether a legacy peer listens at a seed's address. */
+  /** True if `address` belongs to a seed and we do not know yet whether a legacy peer listens there. */
   isUntriedSeed(address: string): boolean {
     return this.#parts.seeds.dials.isUntried(address);
   }
@@ -123,8 +127,9 @@ export class Node extends NodeView {
   }
 
   /**
-   * Determines which protocol dialect an address speaks, and reports it in a `dialect` effect. `isRemembered` means
-   * that the address is only remembered from earlier, so the process there now may belong to another cluster.
+   * Dials an address to find out whether it speaks the native protocol, and reports the result in a `dialect` effect.
+   * `isRemembered` means that the address is only remembered from earlier, so the process that is there now may belong
+   * to another cluster.
    */
   findDialect(address: string, isRemembered: boolean, now: number): void {
     this.#parts.control.open(address, { type: "dialect", isRemembered }, true, now);
@@ -183,9 +188,9 @@ export class Node extends NodeView {
   }
 
   /**
-   * The fast path for a frame of application messages, which shows the modules only that its link works. No deadline
-   * changes unless {@link hasEffects} is true afterwards, so the driver can deliver the messages without running a full
-   * step. Returns false if the frame must go through {@link handle} instead.
+   * The fast path for a frame of application messages. For membership, such a frame only proves that its link works. No
+   * timer deadline changes unless {@link hasEffects} is true afterwards, so the driver can deliver the messages without
+   * rescheduling its timer. Returns false if the frame must go through {@link handle} instead.
    */
   passMessages(linkId: number, frame: Frame, now: number): boolean {
     const { links, stalls } = this.#parts;

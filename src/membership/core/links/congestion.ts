@@ -11,12 +11,15 @@ import type { BackoffRange } from "../../../base/core/timing/shared-timing.js";
 import type { LinkState } from "./link-table.js";
 import type { ModuleContext } from "./module.js";
 
-/** How many members must be slow before we assume congestion. A single slow member is no evidence about the rest. */
+/**
+ * How many members must answer slowly before we assume congestion. A single slow member is no evidence about the other
+ * members.
+ */
 const SLOW_MEMBERS = 2;
 const PATIENCE_FACTOR = 6;
 /**
- * For `STRAINED_MS` after a slightly late answer, at most this many dials may be in flight. Otherwise dials would pile
- * up before congestion is detected.
+ * For `STRAINED_MS` after a member answers later than the probe timeout but within the link timeout, at most this many
+ * dials may be in flight. Otherwise dials would pile up before congestion is detected.
  */
 const STRAINED_DIALS = 4;
 const STRAINED_MS = 10_000;
@@ -30,7 +33,7 @@ const OVERDUE_BACKOFF: BackoffRange = { baseMs: 5_000, maxMs: 60_000 };
 interface SlowAnswer {
   atMs: number;
   readonly tookMs: number;
-  /** The member has been slow ever since a time when we had it marked as failed. */
+  /** True if the member answered slowly while our table listed it as failed, and has not answered in time since. */
   readonly isReturning: boolean;
 }
 
@@ -46,8 +49,9 @@ export class Congestion {
   /** When the last slightly late answer arrived: after the probe timeout, but within the link timeout. */
   #shortDelayAtMs = Number.NEGATIVE_INFINITY;
   /**
-   * When the last answer that took at least a link timeout arrived. Slightly late answers expire relative to this time,
-   * because otherwise distant members would prolong congestion indefinitely.
+   * When we last received an answer that took at least a link timeout. A member's status as slow expires relative to
+   * this time, even if it has answered slightly late since. Otherwise distant members, which are always slightly late,
+   * would prolong congestion indefinitely.
    */
   #longDelayAtMs = Number.NEGATIVE_INFINITY;
   /**
@@ -66,7 +70,7 @@ export class Congestion {
     return [...this.#slow.keys()];
   }
 
-  /** When the last late answer arrived. */
+  /** When we last received an answer to a probe or dial that took longer than the probe timeout. */
   get lateAtMs(): number {
     return Math.max(this.#shortDelayAtMs, this.#longDelayAtMs);
   }
@@ -96,8 +100,8 @@ export class Congestion {
   }
 
   /**
-   * Whether the member recently refuted a failure. If so, it has been slow to answer other peers, even if it has not
-   * yet been slow to answer us.
+   * Whether the member recently refuted a claim that it had failed. Such a claim shows that the member was slow to
+   * answer other peers, even if it has not yet been slow to answer us.
    */
   #hasJustRefuted(address: string): boolean {
     const { table, peerStatistics } = this.#context;
@@ -107,7 +111,8 @@ export class Congestion {
   }
 
   /**
-   * The extra wait for slow members. It grows with the observed delays, so mild congestion does not hold up a failover.
+   * How much longer to wait for a slow member's answer. The wait grows with the observed delays, so mild congestion
+   * does not hold up a failover.
    */
   get #patienceMs(): number {
     const tookMs = Math.max(...Array.from(this.#slow.values(), (answer) => answer.tookMs));
@@ -143,8 +148,8 @@ export class Congestion {
     if (dials.some((link) => !this.#overdue.has(link))) return againAtMs;
     const latest = dials.at(-1);
     if (latest === undefined) return now;
-    // All watchers of a failed member dial it, so count their dials too. It has about as many watchers as we have
-    // neighbours.
+    // Every watcher of a failed member dials that member, so include the other watchers' dials in the backoff. Our own
+    // number of neighbours serves as an estimate of the number of watchers.
     const ofOthers = table.live(address) === undefined ? table.neighbours().size : 0;
     const pauseMs = backoffMs(this.#overdue.size + ofOthers, OVERDUE_BACKOFF);
     return now < latest.openedAtMs + pauseMs ? againAtMs : now;
@@ -176,7 +181,8 @@ export class Congestion {
     const { table, timing, limits } = this.#context;
     if (tookMs <= timing.probeTimeoutMs) {
       this.#throttleDialsUntilMs = Number.NEGATIVE_INFINITY;
-      // Clear only this member. If all peers resumed all their dials at once, the overload would return.
+      // Mark only the member that answered as healthy again. If every peer cleared all its slow members and resumed all
+      // its dials at once, the overload would return.
       this.#slow.delete(address);
       return;
     }
@@ -203,13 +209,13 @@ export class Congestion {
   }
 
   /**
-   * Forgets slow members whose last answer is old, or that have no link on which they could show that they have
-   * recovered.
+   * Removes a member from the set of slow members if its last slow answer is old, or if it has no link on which it
+   * could show that it has recovered.
    */
   prune(now: number): void {
     for (const [address, { atMs, tookMs }] of this.#slow) {
       const isLinked = this.#context.links.to(address) !== undefined;
-      // Its next answer may take as long as the last.
+      // Allow for the member's next answer to take as long as its last answer did.
       const dueAtMs = atMs + Math.min(tookMs, LATE_ACK_MS);
       if (!isLinked || now - dueAtMs > LATE_ACK_MS) this.#slow.delete(address);
     }

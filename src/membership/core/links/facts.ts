@@ -1,4 +1,5 @@
-// The facts (events and commands) that a module reports instead of calling a higher module directly.
+// Defines facts: the internal events and commands of the membership core. A module reports a fact instead of calling a
+// higher-level module directly, and the dispatcher delivers it.
 
 import type { ProbeAnswer } from "../replication/exchange-frames.js";
 import type { MemberRecord } from "../table/member-record.js";
@@ -21,7 +22,10 @@ export interface LinkEnded {
   readonly isLast: boolean;
 }
 
-/** A link has served the purpose that we opened it for, or has failed to. */
+/**
+ * The outcome of a dial: the link has served the purpose that we opened it for, such as contacting a seed, or has
+ * failed to.
+ */
 export interface DialEnded {
   readonly type: "dial-ended";
   readonly address: string;
@@ -45,23 +49,29 @@ export interface ProbeAnswered {
   readonly isTimely: boolean;
 }
 
-/** An event that has happened, or a command for a higher module. */
+/**
+ * An internal message between the modules of the membership core: either an event that has happened, or a command for a
+ * higher-level module.
+ */
 export type Fact =
   /** A ping period has passed. */
   | { readonly type: "period" }
-  /** An input, and all the facts that it caused, have been handled. */
+  /**
+   * The core has finished handling one input, such as a frame or a timeout, including all the facts (internal events)
+   * that the input caused.
+   */
   | { readonly type: "settled" }
-  /** The driver has read the input that was pending at an `await-input` effect. */
+  /** The I/O driver has read all network input that was pending when the core emitted an `await-input` effect. */
   | { readonly type: "input-read" }
-  /** This process did not run for this duration. */
+  /** This process did not run for `durationMs`, for example because of a GC pause. */
   | { readonly type: "stalled"; readonly durationMs: number }
   /** The wall clock jumped relative to the monotonic clock, because it was set or the machine slept. */
   | { readonly type: "clock-stepped"; readonly byMs: number }
   /** The address conflict is over: no other process uses our address. */
   | { readonly type: "resumed" }
-  /** Another member's entry changed. */
+  /** Another member's entry in the membership table changed. */
   | { readonly type: "member-changed"; readonly change: TableChange }
-  /** A frame has arrived. Its own handlers run after this fact. */
+  /** A frame has arrived on a link. This event is dispatched before the handlers for the frame's type run. */
   | { readonly type: "heard"; readonly link: LinkState; readonly frame: Frame }
   /** We accepted a hello. A peer resends its hello on the same link when the content changes. */
   | {
@@ -108,7 +118,7 @@ export type Fact =
   /** Begin an exchange on this link. */
   | { readonly type: "exchange"; readonly link: LinkState; readonly address: string }
   /**
-   * Spread a failure report: our declaration that a member has failed, which a majority of its watchers has not
-   * confirmed.
+   * A command to gossip a failure report: we have declared a member failed, but a majority of that member's watchers
+   * has not confirmed the failure.
    */
   | { readonly type: "report-failure"; readonly record: MemberRecord; readonly reason: string };

@@ -18,7 +18,10 @@ export interface Hello {
   readonly originals: readonly string[];
   /** The sender's time of day, in milliseconds since 2024; 0 if not sent. */
   readonly clock: number;
-  /** A random ID that each process picks. It is 0 from releases without cluster ids. */
+  /**
+   * A random ID that identifies the sender's process. It is 0 if the sender runs an old release that has no cluster
+   * ids.
+   */
   readonly process: number;
   /**
    * The ids of the sender's cluster, with the current id first. Empty if the sender has never been part of a cluster.
@@ -49,7 +52,8 @@ export interface IndirectProbe {
   readonly address: string;
   readonly generation: number;
   /**
-   * For a quality check, the number of probes that the watcher must send before it replies. 0 requests a single probe.
+   * If this request is a link quality check (a series of probes that measures packet loss), the number of probes that
+   * the watcher must send before it replies. 0 requests a single probe.
    */
   readonly qualityCheck: number;
 }
@@ -59,17 +63,20 @@ export interface IndirectResult {
   readonly type: "indirect-result";
   readonly seq: number;
   readonly result: ProbeResult;
-  /** For a quality check, the number of probes that were not answered in time. */
+  /**
+   * If the request was a link quality check (a series of probes), the number of those probes that were not answered in
+   * time.
+   */
   readonly late: number;
 }
 
-/** Asks the other side for its own links. */
+/** Asks the receiving peer for a list of its open links. */
 export interface LinksRequest {
   readonly type: "links-request";
   readonly seq: number;
 }
 
-/** The sender's links. */
+/** The answer to a `links-request` frame: a list of the sender's open links. */
 export interface Links {
   readonly type: "links";
   readonly seq: number;

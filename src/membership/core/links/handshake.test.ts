@@ -6,14 +6,14 @@ import { ALICE, framesOn, loneParts, readyLink } from "../../../../test/support/
 import { olderHello } from "../../../../test/support/older-hello.js";
 import { WARNING_SETTLES_MS } from "../../../base/core/timing/native-timing.js";
 
-test("a peer that dials itself as a seed replies with a hello, so that the dialling end detects the loop", () => {
+test("a peer that dials its own address as a seed answers its own hello before it closes the link, so that it can detect the loop", () => {
   const parts = loneParts();
   const link = parts.links.addInbound(-1, 0);
   parts.dispatcher.onFrame(link, { ...parts.control.hello(link, 0), isMerging: true }, 0);
   expect(framesOn(parts, link)).toMatchObject([{ type: "hello" }, { type: "goodbye" }]);
 });
 
-test("refuses a peer that has no cluster or belongs to another cluster, with a warning that explains how to join it", () => {
+test("the handshake refuses a peer that has no cluster id or belongs to another cluster, with a warning that suggests gossip join", () => {
   for (const clusterIds of [[], [8]]) {
     const parts = loneParts();
     parts.identity.clusterIds.merge([7]);
@@ -31,12 +31,12 @@ test("refuses a peer that has no cluster or belongs to another cluster, with a w
   }
 });
 
-test("a peer without legacy peers lists none in its hello", () => {
+test("a peer that knows no legacy peers sends an empty list of legacy peers in its hello", () => {
   const parts = loneParts();
   expect(parts.control.hello(readyLink(parts, ALICE), 0).originals).toEqual([]);
 });
 
-test("a peer yields its address only to a rival process that it reached by dialling that address", () => {
+test("a peer surrenders its address to another process that claims it only if dialling that address reaches the other process", () => {
   const parts = loneParts();
   const hello = { ...olderHello(parts.address, GENERATION + 1), process: 2 };
   parts.dispatcher.onFrame(parts.links.addOutbound(ALICE, 0), hello, 0);

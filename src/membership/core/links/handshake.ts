@@ -21,7 +21,8 @@ export class Handshake implements Module {
 
   readonly facts: FactHandlers = {
     period: (_, now) => this.#dialUnclassed(now),
-    // A member's hello usually arrives before its record, so apply the hello's capabilities again now.
+    // A member's hello usually arrives before the member is in our table. So when its table entry changes, record the
+    // capabilities from its hello again.
     "member-changed": ({ change: { address } }) => {
       const capabilities = this.#context.links.to(address)?.capabilities;
       if (capabilities !== undefined) this.#context.capabilities.onHello(address, capabilities);
@@ -38,11 +39,12 @@ export class Handshake implements Module {
     if (fault !== undefined) return control.refuse(link, fault);
     const { address, generation } = hello;
     const isOurs = hello.process === identity.process;
-    // Our hello to a seed has `isMerging` set and our reply never does, so this is an echo of our own hello.
+    // The hello that we send to a seed has `isMerging` set, and our reply to a hello never has. So the other end has
+    // only echoed our own hello back to us.
     if (isOurs && link.isOutbound && hello.isMerging) return control.refuse(link, ECHO);
     if (address === this.#context.address) {
-      // The sender is either this process, perhaps dialled through a seed alias, or a rival for our address. Reply, so
-      // that the dialling end detects this too.
+      // The hello names our own address. Its sender is either this process, which perhaps dialled itself through a
+      // seed's alias, or another process that claims our address. Reply, so that the dialling end detects this too.
       this.#reply(link, now);
       control.serve(link, isOurs);
       control.close(link, "linked to itself");
@@ -83,7 +85,8 @@ export class Handshake implements Module {
       control.sendRecord(link, held.record, held.isDoubted);
     }
     if (state.isLeaving) control.sendRecord(link, table.own);
-    // A seed counts as answered only after the exchange with it.
+    // A dial to a seed counts as successful only after we have exchanged member lists with the seed. For other dials
+    // the hello is enough.
     if (link.purpose?.type !== "seed") control.serve(link);
   }
 
@@ -112,9 +115,10 @@ export class Handshake implements Module {
   }
 
   /**
-   * Whether a peer that shares no cluster id with us nevertheless belongs to our cluster. That is the case if we
-   * already list its process, as when both peers joined through members that have no ids. In a named cluster it is also
-   * the case if exactly one side has no ids, as after a restart that lost them.
+   * Whether a peer that shares no cluster id with us nevertheless belongs to our cluster. It does if we already list
+   * its process as a member, which happens when both peers joined through members that have no cluster ids. In a
+   * cluster with a name, it also does if exactly one of the two peers has no cluster ids, for example because it lost
+   * them in a restart.
    */
   #belongsHere({ address, generation, clusterIds }: Hello): boolean {
     const { table, identity } = this.#context;
@@ -139,7 +143,8 @@ export class Handshake implements Module {
   }
 
   /**
-   * Refuses the link. If one of our members had this address, its process must have ended, so it is reported as lost.
+   * Refuses a link from a peer outside our cluster. If one of our members had this address, that member's process must
+   * have ended, so the member is reported as lost.
    */
   #refuseOther(link: LinkState, address: string, reason: string): void {
     const { links, control, outbox } = this.#context;
@@ -149,8 +154,8 @@ export class Handshake implements Module {
   }
 
   /**
-   * Dials the members whose capabilities can be determined only from a hello. A link opened just for this is closed in
-   * the next period.
+   * Dials the members whose metadata does not list their capabilities, to read the capabilities from their hello. A
+   * link opened just for this is closed in the next ping period.
    */
   #dialUnclassed(now: number): void {
     const { capabilities, control, links } = this.#context;

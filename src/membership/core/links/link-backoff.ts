@@ -10,7 +10,7 @@ export class LinkBackoff {
   readonly #limit: number;
   readonly #random: Random;
 
-  /** Remembers at most `limit` members. */
+  /** `limit` is the maximum number of members whose failed dials are remembered. */
   constructor(limit: number, random: Random) {
     this.#limit = limit;
     this.#random = random;

@@ -11,7 +11,7 @@ import {
   readyLink,
 } from "../../../../test/support/lone-parts.js";
 
-test("a second link is opened only after the first missed an answer", () => {
+test("a peer opens a second link to a member only after a probe on the first link went unanswered", () => {
   const parts = loneParts();
   const link = linkedMember(parts, ALICE);
   expect(parts.control.openSecondLink(ALICE, 0)).toBeUndefined();
@@ -19,7 +19,7 @@ test("a second link is opened only after the first missed an answer", () => {
   expect(parts.control.openSecondLink(ALICE, 0)).toBeDefined();
 });
 
-test("holds back probes on a silent link, and sends only the unexpired ones when a frame arrives on it", () => {
+test("a peer holds back probes on a silent link, and when a frame arrives on that link, sends only the probes that have not timed out", () => {
   const parts = loneParts();
   const link = linkedMember(parts, BOB);
   link.missed = 1;
@@ -29,7 +29,7 @@ test("holds back probes on a silent link, and sends only the unexpired ones when
   expect(framesOn(parts, link)).toMatchObject([{ type: "probe", seq: 3 }]);
 });
 
-test("does not report a member as silent if its probe was never sent because dials were throttled", () => {
+test("a watcher that is asked to probe a member does not report it as silent if dial throttling prevented the probe from being sent", () => {
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   parts.table.merge(forged(BOB));
@@ -46,7 +46,7 @@ test("does not report a member as silent if its probe was never sent because dia
   expect(framesOn(parts, asker)).toEqual([]);
 });
 
-test("does not send an indirect probe request to a slow watcher", () => {
+test("a peer that suspects a member does not request an indirect probe from a watcher that answers slowly", () => {
   const parts = loneParts();
   const watcher = linkedMember(parts, ALICE);
   linkedMember(parts, BOB);
@@ -56,7 +56,7 @@ test("does not send an indirect probe request to a slow watcher", () => {
   expect(framesOn(parts, watcher).map(({ type }) => type)).not.toContain("indirect-probe");
 });
 
-test("probes a member's port when its working link breaks, even if an overdue dial to it is still open", () => {
+test("a peer checks a member's port when the working link to it breaks, even if an overdue dial to the member is still open", () => {
   const parts = loneParts();
   parts.control.onOverdue(parts.control.openOther(BOB, 0).id, 2_000);
   parts.control.onEnded(linkedMember(parts, BOB).id, "broken", "reset", 3_000);
@@ -64,7 +64,7 @@ test("probes a member's port when its working link breaks, even if an overdue di
   expect(parts.effects).toContainEqual(expect.objectContaining({ type: "port-probe" }));
 });
 
-test("during congestion, waits longer for a member that has recently refuted a failure", () => {
+test("during congestion, a peer waits longer for the answer of a member that has recently refuted a claim that it had failed", () => {
   const parts = loneParts();
   const { congestion } = parts.control;
   linkedMember(parts, BOB);
@@ -74,7 +74,7 @@ test("during congestion, waits longer for a member that has recently refuted a f
   expect(congestion.extraWaitMsFor(BOB)).toBe(18_000);
 });
 
-test("every stalled link to a failed member is closed, so that its backlog never arrives", () => {
+test("when a member fails, a peer closes the link to it that missed a probe, so that the frames queued on that link never arrive", () => {
   const parts = loneParts();
   linkedMember(parts, BOB);
   const [sound, stalled] = [parts.links.addInbound(-1, 0), parts.links.addInbound(-2, 0)];
@@ -110,7 +110,7 @@ test("a leaving peer dials a member again only when the last link to it is lost"
   expect(hasDialled).toEqual([false, true]);
 });
 
-test("a goodbye causes a single probe retry, regardless of how many probes were pending on the link", () => {
+test("when the other side closes a link that has two pending probes, the peer sends one new probe instead of two", () => {
   const parts = loneParts();
   const link = linkedMember(parts, BOB);
   const ask = {

@@ -17,7 +17,10 @@ import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./modul
 import type { LinkEndType } from "./node-io.js";
 import { RequestRates } from "./request-rates.js";
 
-/** The reason given for refusing or closing links after this peer has yielded its address to another process. */
+/**
+ * The reason that this peer gives for refusing or closing links after it has found another process at its own address
+ * and has gone silent.
+ */
 export const YIELDED_REASON = "another process uses this peer's address, so this peer stays silent";
 
 export type LinkControlContext = ModuleContext<
@@ -80,7 +83,8 @@ export class LinkControl implements Module {
     counters.linksOpened += 1;
     const timeoutMs = purpose.type === "seed" ? timing.seedTimeoutMs : timing.linkTimeoutMs;
     const foundBy = purpose.type === "seed" ? parseAddress(purpose.seed)?.host : undefined;
-    // Links opened for other purposes get no grace period, because a caller is waiting for the outcome.
+    // Only these two kinds of dial keep waiting for a late hello after the timeout. The other kinds get no grace
+    // period, because a caller is waiting for their outcome.
     const graceMs =
       purpose.type === "other" || purpose.type === "dial" ? HELLO_GRACE_MS : undefined;
     this.congestion.onDial(link);
@@ -91,9 +95,10 @@ export class LinkControl implements Module {
   }
 
   /**
-   * Whether a link opened for this purpose may merge two clusters. Links to seeds may, and so may links to addresses
-   * reported by legacy peers, which have no concept of clusters. Links to remembered addresses may not. A peer that has
-   * members but no cluster id has met only releases without ids, so its links may merge too.
+   * Whether a link opened for this purpose may merge two clusters. A link to a seed may. So may a link to an address
+   * reported by a legacy peer, because legacy peers have no concept of clusters. A link to the remembered address of a
+   * former member may not. Exception: if this peer lists other members but has no cluster id, it has met only old
+   * releases without cluster ids, and any of its links may merge.
    */
   #mergesBy(purpose: LinkPurpose, address: string): boolean {
     const { identity, former, table } = this.#context;
@@ -123,7 +128,9 @@ export class LinkControl implements Module {
     };
   }
 
-  /** Resends our hello on every link that already had it, because its content has changed. */
+  /**
+   * Sends our hello again on every link on which we have already sent it. Called when the hello's content has changed.
+   */
   resendHello(now: number): void {
     for (const link of this.#context.links.values()) {
       if (link.isReady || link.isOutbound) this.send(link, this.hello(link, now));
@@ -144,8 +151,9 @@ export class LinkControl implements Module {
   }
 
   /**
-   * Like `linkTo`, for sending messages and for confirming a closed port. The first link to a member bypasses the dial
-   * throttle, which would otherwise delay a failover.
+   * Returns or opens a link like `linkTo`, but if the member has no link yet, the dial bypasses the congestion
+   * throttle, which would otherwise delay a failover. Used for sending messages, and for confirming that a member's
+   * port is closed.
    */
   urgentLinkTo(address: string, now: number): LinkState | undefined {
     const link = this.linkTo(address, now);
@@ -208,14 +216,17 @@ export class LinkControl implements Module {
   }
 
   /**
-   * Sends a single record to one peer. It is either that peer's own record, so that the peer can refute it, or another
-   * member's.
+   * Sends a single member record to the peer at the other end of the link. The record describes either another member,
+   * or that peer itself, so that the peer can refute it.
    */
   sendRecord(link: LinkState, record: MemberRecord, unconfirmed = false): void {
     this.send(link, { type: "rumors", records: [wholeRecord(record)], first: false, unconfirmed });
   }
 
-  /** Reports that the link has served its purpose. It stays open for other uses. */
+  /**
+   * Reports that a dial has achieved what it was made for, such as contacting a seed. The link stays open for other
+   * uses.
+   */
   serve(link: LinkState, isSelf = false): void {
     this.#endDial(link, isSelf ? "self" : "served", "");
   }
@@ -232,7 +243,10 @@ export class LinkControl implements Module {
     this.#remove(link, "rejected", reason);
   }
 
-  /** Closes the links to that member if all of them hang. */
+  /**
+   * Closes the established links to the member at `address` if all of them hang, that is, have missed several probes in
+   * a row.
+   */
   closeHung(address: string): void {
     const ready = this.#context.links.readyBefore(address, Number.POSITIVE_INFINITY);
     if (ready.every(isHung)) for (const link of ready) this.close(link, "nothing comes over it");
@@ -276,8 +290,8 @@ export class LinkControl implements Module {
   }
 
   /**
-   * Keeps an overdue link open but counts it as a failed attempt, so that it does not occupy one of the `maxDials`
-   * slots.
+   * Handles a dial whose hello has not arrived within the timeout. The link stays open, but the dial counts as failed,
+   * so that it does not occupy one of the `maxDials` slots.
    */
   onOverdue(linkId: number, now: number): void {
     const link = this.#context.links.get(linkId);
@@ -299,7 +313,8 @@ export class LinkControl implements Module {
     if (!link.isReady) this.backoff.onFailed(address, now);
     const isReplaced = end === "unserved";
     if (isReplaced) {
-      // From here on, the legacy protocol is responsible for finding this member.
+      // The program at this address does not speak the native protocol. From here on, the legacy protocol is
+      // responsible for finding this member.
       former.delete(address);
       outbox.emit({ type: "dialect", address, dialect: "seed" });
     }
@@ -349,12 +364,12 @@ export class LinkControl implements Module {
   }
 
   /**
-   * When a member is removed from the list, sends it its record, and closes the links to it that we opened or that have
-   * stalled. If the member returns, new frames then do not queue behind the backlog of those links, and the stale
-   * declarations in that backlog never arrive.
+   * When a member is removed from the member list, sends the member its own record. Then closes each link to it that we
+   * opened or that has missed a probe. If the member returns, new frames then do not queue behind the backlog of those
+   * links, and the stale failure declarations in that backlog never arrive.
    *
-   * A member that leaves closes its own links. A dial in progress is kept, because a paused member bears its cost
-   * anyway and can rejoin over it.
+   * A member that leaves closes its own links. A dial in progress is kept, because a paused member has to process that
+   * dial anyway and can rejoin over the resulting link.
    */
   #onMemberChanged({ address, after, wasListed, isListed }: TableChange): void {
     if (after === undefined || !wasListed || isListed || after.status === "left") return;

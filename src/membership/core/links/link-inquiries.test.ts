@@ -1,4 +1,5 @@
-// Tests link inquiries between one core and forged peers: their rate limit, concurrency and timeouts.
+// Tests link inquiries, in which a peer asks another peer for a list of its links: their rate limit, concurrency and
+// timeouts. One real membership core talks to scripted peers.
 
 import { describe, expect, test } from "vitest";
 import { type ForgedPeer, forged, LoneNode } from "../../../../test/support/lone-node.js";
@@ -28,7 +29,7 @@ function ask(lone: LoneNode, id: number, address: string, timeoutMs = TIMEOUT_MS
   lone.act((core, now) => core.askLinks(id, address, timeoutMs, now));
 }
 
-/** The sequence numbers of the inquiries that a peer received. */
+/** The sequence numbers of the `links-request` frames that a peer received. */
 function questionsTo(peer: ForgedPeer | undefined): number[] {
   const frames = peer?.received ?? [];
   return frames.flatMap((frame) => (frame.type === "links-request" ? [frame.seq] : []));
@@ -39,8 +40,8 @@ function answersTo(peer: ForgedPeer | undefined) {
   return frames.flatMap((frame) => (frame.type === "links" ? [frame] : []));
 }
 
-describe("a peer that receives an inquiry", () => {
-  test("reports its links, at most once per period on each link", () => {
+describe("a peer that is asked for a list of its links", () => {
+  test("a peer answers a request for the list of its links at most once per LINKS_ANSWER_INTERVAL_MS on each link", () => {
     const { lone, peers } = linkedTo(2);
     const [one, other] = peers;
     one?.sends({ type: "links-request", seq: 7 });
@@ -60,7 +61,7 @@ describe("a peer that receives an inquiry", () => {
     expect(answersTo(one).map(({ seq }) => seq)).toEqual([7, 11]);
   });
 
-  test("reports its neighbours first if it has too many links", () => {
+  test("a peer with more links than fit in one answer truncates the list of its links, and puts the links to neighbours first", () => {
     const { lone, peers } = linkedTo(MAX_LINKS_REPORTED + 50);
     peers[0]?.sends({ type: "links-request", seq: 7 });
     const told = answersTo(peers[0])[0]?.links ?? [];
@@ -71,8 +72,8 @@ describe("a peer that receives an inquiry", () => {
   });
 });
 
-describe("a peer that sends inquiries", () => {
-  test("shares one inquiry and its answer among concurrent callers", () => {
+describe("a peer that asks other peers for a list of their links", () => {
+  test("concurrent askLinks calls for the same peer share one request and its answer", () => {
     const { lone, peers } = linkedTo(2);
     const [one, other] = peers;
     ask(lone, 1, one?.address ?? "");
@@ -91,7 +92,7 @@ describe("a peer that sends inquiries", () => {
     ]);
   });
 
-  test("delays a repeated inquiry, to stay within the other peer's rate limit", () => {
+  test("a second askLinks request to the same peer is delayed, to stay within that peer's rate limit", () => {
     const { lone, peers } = linkedTo(1);
     const [one] = peers;
     ask(lone, 1, one?.address ?? "");
@@ -103,7 +104,7 @@ describe("a peer that sends inquiries", () => {
     expect(questionsTo(one)).toHaveLength(2);
   });
 
-  test("times out each caller at that caller's own deadline", () => {
+  test("askLinks calls that share one request each time out at their own deadline", () => {
     const { lone, peers } = linkedTo(1);
     const address = peers[0]?.address ?? "";
     ask(lone, 1, address, 1_000);
@@ -116,7 +117,7 @@ describe("a peer that sends inquiries", () => {
     expect(lone.inquiries.map(({ id }) => id)).toEqual([1, 2]);
   });
 
-  test("limits concurrent inquiries, and sends the next as answers arrive", () => {
+  test("askLinks sends at most MAX_LINK_INQUIRIES requests at a time, and sends queued requests as answers arrive", () => {
     const { lone, peers } = linkedTo(MAX_LINK_INQUIRIES + 3);
     for (const [index, { address }] of peers.entries()) ask(lone, index, address);
     const asked = () => peers.filter((peer) => questionsTo(peer).length > 0);
@@ -130,7 +131,7 @@ describe("a peer that sends inquiries", () => {
     expect(lone.inquiries.filter(({ type }) => type === "links-told")).toHaveLength(2);
   });
 
-  test("fails an inquiry at once when its link closes", () => {
+  test("askLinks fails at once when the link that carries its request closes", () => {
     const { lone, peers } = linkedTo(3);
     const [one] = peers;
     ask(lone, 1, one?.address ?? "");

@@ -12,9 +12,9 @@ import { linkDetails } from "./link-details.js";
 import type { LinkState } from "./link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./module.js";
 
-/** Maximum number of concurrent inquiries. Further ones wait. */
+/** Maximum number of peers that are asked for their links at the same time. Further requests wait in a queue. */
 export const MAX_LINK_INQUIRIES = 16;
-/** The rate and burst of links opened for inquiries. */
+/** Rate limit, and burst size, for opening new links just to ask peers for a list of their links. */
 const INQUIRY_LINKS_PER_SECOND = 20;
 /** Maximum number of links in one answer. Links to neighbours come first. */
 export const MAX_LINKS_REPORTED = 256;
@@ -23,7 +23,7 @@ export interface LinkInquiriesContext extends ModuleContext<"table" | "links" | 
   readonly control: LinkControl;
 }
 
-/** A pending inquiry to one peer, shared by all callers that asked about it. */
+/** A pending request to one peer for a list of its links. All callers that want that peer's links share the request. */
 interface Inquiry {
   readonly address: string;
   /** Each caller's deadline, by id. */
@@ -44,7 +44,7 @@ interface SentInquiry {
 export class LinkInquiries implements Module {
   readonly #context: LinkInquiriesContext;
   readonly #rate: RateLimit;
-  /** The pending inquiries, by address. Each member has at most one. */
+  /** The pending requests for link lists, by the address of the member that is asked. Each member has at most one. */
   readonly #inquiries = new Map<string, Inquiry>();
   #nextSendAtMs = Number.POSITIVE_INFINITY;
   #lastSeq = 0;
@@ -75,7 +75,7 @@ export class LinkInquiries implements Module {
     this.#sendQueued(now);
   }
 
-  /** Answers another peer's inquiry. */
+  /** Answers another peer's request for a list of our links. */
   #onRequest(link: LinkState, { seq }: LinksRequest, now: number): void {
     const { table, links, peerStatistics, rejections, control } = this.#context;
     if (now - link.linksReportedAtMs < LINKS_ANSWER_INTERVAL_MS) {
@@ -88,7 +88,7 @@ export class LinkInquiries implements Module {
     control.send(link, { type: "links", seq, links: told.slice(0, MAX_LINKS_REPORTED) });
   }
 
-  /** Handles the answer to our inquiry. */
+  /** Handles the list of links that another peer sent in answer to our request. */
   #onLinks(link: LinkState, { seq, links }: Links, now: number): void {
     const inquiry = this.#inquiryOn(link, seq);
     if (inquiry === undefined) return;
@@ -142,7 +142,7 @@ export class LinkInquiries implements Module {
     }
   }
 
-  /** Whether a member can be asked now. If not, schedules the next try. */
+  /** Whether the rate limits allow asking this member for its links now. If not, schedules the next attempt. */
   #mayAsk(address: string, now: number): boolean {
     const link = this.#context.links.to(address);
     if (link === undefined) {
@@ -178,7 +178,10 @@ export class LinkInquiries implements Module {
     return sent?.seq === seq && sent.link === link ? inquiry : undefined;
   }
 
-  /** Ends an inquiry, and closes its temporary link unless something else has used it. */
+  /**
+   * Removes a pending request for a peer's links. If a link was opened just for the request, closes that link unless
+   * something else has used it.
+   */
   #end({ address, sent }: Inquiry): void {
     this.#inquiries.delete(address);
     if (sent === undefined) return;

@@ -31,7 +31,7 @@ function context(links: LinkTable, neighbours: readonly string[] = []) {
 }
 
 describe("a link", () => {
-  test("that we opened to a non-neighbour is closed after the idle timeout", () => {
+  test("a link that we opened to a non-neighbour is closed after the idle timeout", () => {
     const { links, link } = tableWith(BOB, true);
     expect(lifetimeOf(link, context(links), IDLE_LINK_MS)).toEqual(KEEP);
     expect(lifetimeOf(link, context(links), IDLE_LINK_MS + 1)).toEqual({
@@ -41,12 +41,12 @@ describe("a link", () => {
     expect(lifetimeOf(link, context(links, [BOB]), IDLE_LINK_MS + 1)).toEqual(KEEP);
   });
 
-  test("that the other side opened is left for that side to close", () => {
+  test("an idle link that the other side opened is left for that side to close", () => {
     const { links, link } = tableWith(BOB, false);
     expect(lifetimeOf(link, context(links), IDLE_LINK_MS + 1)).toEqual(KEEP);
   });
 
-  test("that stays silent for too long is closed by either side", () => {
+  test("a link that stays silent for longer than STALE_LINK_MS is closed, whichever side opened it", () => {
     for (const isOutbound of [true, false]) {
       const { links, link } = tableWith(BOB, isOutbound);
       const at = context(links, [BOB]);
@@ -55,14 +55,14 @@ describe("a link", () => {
     }
   });
 
-  test("without a hello is refused after the timeout", () => {
+  test("an inbound link on which no hello arrives is refused after the idle timeout", () => {
     const links = new LinkTable(OWN, 16);
     const link = links.addInbound(-1, 0);
     expect(lifetimeOf(link, context(links), IDLE_LINK_MS)).toEqual(KEEP);
     expect(lifetimeOf(link, context(links), IDLE_LINK_MS + 1).type).toBe("refuse");
   });
 
-  test("that is a duplicate is closed, unless it is still waiting for a seed's answer", () => {
+  test("a duplicate link to a member is closed, unless it is still waiting for a seed's answer", () => {
     const { links, link } = tableWith(ABEL, true);
     links.setReady(links.addInbound(-1, 0), ABEL, 1);
     const at = context(links, [ABEL]);
@@ -73,7 +73,7 @@ describe("a link", () => {
     expect(lifetimeOf(link, at, LINK_PATIENCE_MS + 1)).toEqual(KEEP);
   });
 
-  test("that was replaced by a newer link is closed after the idle timeout, even if the other side opened it", () => {
+  test("a link that was replaced by a newer link is closed after the idle timeout, even if the other side opened it", () => {
     const { links, link } = tableWith(BOB, false);
     links.setReady(links.addInbound(-2, 1), BOB, 1);
     const at = context(links, [BOB]);

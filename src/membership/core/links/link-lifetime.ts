@@ -41,8 +41,8 @@ export function lifetimeOf(
     STALE_LINK_PERIODS * pingPeriodMs,
   );
   const silentMs = now - link.heardAtMs;
-  // The peer that opened a duplicate link soon closes it. If we missed that close, the dead duplicate would hide a
-  // break of the working link.
+  // A duplicate link is normally closed by the peer that opened it. Close a silent duplicate ourselves in case we
+  // missed that close. Otherwise the member would still seem linked when its working link breaks.
   const isReplaced = (isHung(link) || silentMs > IDLE_LINK_MS) && links.isSuperfluous(link);
   if (isReplaced || silentMs > staleMs) {
     return { type: "close", reason: "nothing comes over it" };

@@ -10,7 +10,7 @@ const [OWN, BOB, CAROL] = [addressOf(1), addressOf(2), addressOf(3)];
 const ABEL = addressOf(0);
 
 describe("a link", () => {
-  test("that we open has the dialled address, and is ready after the hello", () => {
+  test("an outbound link is indexed by the dialled address, and becomes ready after the hello", () => {
     const links = new LinkTable(OWN, 16);
     const link = links.addOutbound(BOB, 5);
     expect(link).toMatchObject({ isOutbound: true, address: BOB, isReady: false, openedAtMs: 5 });
@@ -22,7 +22,7 @@ describe("a link", () => {
     expect(links.addOutbound(BOB, 6).id).not.toBe(link.id);
   });
 
-  test("that another peer opens has no address before its hello", () => {
+  test("an inbound link has no remote address until its hello arrives", () => {
     const links = new LinkTable(OWN, 16);
     const link = links.addInbound(-1, 5);
     expect(link).toMatchObject({ id: -1, isOutbound: false, address: undefined });
@@ -32,7 +32,7 @@ describe("a link", () => {
     expect(links.readyTo(BOB)).toBe(link);
   });
 
-  test("is indexed by the address in the hello, not by the alias that was dialled", () => {
+  test("after the hello, a link is indexed by the address in the hello, not by the alias that was dialled", () => {
     const links = new LinkTable(OWN, 16);
     const link = links.addOutbound("seed.example:7946", 5);
     links.setReady(link, BOB, 1);
@@ -42,7 +42,7 @@ describe("a link", () => {
     expect(links.to(BOB)).toBeUndefined();
   });
 
-  test("can be deleted only once", () => {
+  test("deleting a link from the link table a second time returns undefined and leaves the other links in place", () => {
     const links = new LinkTable(OWN, 16);
     const [one, two] = [links.addOutbound(BOB, 5), links.addOutbound(BOB, 6)];
     expect([...links.values()]).toEqual([one, two]);
@@ -66,7 +66,7 @@ describe("among several links to one member", () => {
     expect(links.readyBefore(BOB, 2)).toEqual([former]);
   });
 
-  test("a ready link is preferred, and then the link opened by the peer with the smaller address", () => {
+  test("among several links to one member, a ready link is preferred, and then the link opened by the peer with the smaller address", () => {
     const links = new LinkTable(OWN, 16);
     const opened = links.addOutbound(BOB, 5);
     const accepted = links.addInbound(-1, 6);
@@ -80,13 +80,13 @@ describe("among several links to one member", () => {
     expect([links.isSuperfluous(opened), links.isSuperfluous(accepted)]).toEqual([false, true]);
   });
 
-  test("the newest of the links that the same side opened is used, because older links may be dead", () => {
+  test("among several links that the same side opened to one member, the newest is used, because older links may be dead", () => {
     const links = new LinkTable(OWN, 16);
     for (const openedAtMs of [5, 9, 7]) links.setReady(links.addOutbound(BOB, openedAtMs), BOB, 1);
     expect(links.to(BOB)?.openedAtMs).toBe(9);
   });
 
-  test("a link to a different member does not make a link superfluous", () => {
+  test("links to two different members do not count as duplicates of each other", () => {
     const links = new LinkTable(OWN, 16);
     const [toBob, toCarol] = [links.addOutbound(BOB, 5), links.addOutbound(CAROL, 5)];
     links.setReady(toBob, BOB, 1);
@@ -110,7 +110,7 @@ test("a link that missed two probes in a row counts as hung, and another link is
   expect([links.isSuperfluous(opened), links.isSuperfluous(accepted)]).toEqual([false, false]);
 });
 
-test("a link that missed a probe is used only if the other link missed one too", () => {
+test("of two links to a member, a link that missed a probe is used only if the other link missed a probe too", () => {
   const links = new LinkTable(OWN, 16);
   const [opened, accepted] = [links.addOutbound(BOB, 5), links.addInbound(-1, 6)];
   links.setReady(opened, BOB, 1);
@@ -122,7 +122,7 @@ test("a link that missed a probe is used only if the other link missed one too",
   expect(links.readyTo(BOB)).toBe(opened);
 });
 
-test("a link counts as opening until it is ready", () => {
+test("an outbound link counts as opening until its hello makes it ready", () => {
   const links = new LinkTable(OWN, 16);
   links.addInbound(-1, 6);
   expect(links.isOpening(BOB)).toBe(false);
@@ -132,7 +132,7 @@ test("a link counts as opening until it is ready", () => {
   expect(links.isOpening(BOB)).toBe(false);
 });
 
-test("the table is full at the link limit, and lists each ready member once", () => {
+test("the link table is full at the link limit, and readyAddresses lists a member with two ready links once", () => {
   const links = new LinkTable(OWN, 3);
   const [one, two] = [links.addOutbound(BOB, 5), links.addInbound(-1, 6)];
   links.setReady(one, BOB, 1);
@@ -146,7 +146,7 @@ test("the table is full at the link limit, and lists each ready member once", ()
   expect(links.isFull).toBe(false);
 });
 
-test("both ends use the same link, in whatever order their links become ready", () => {
+test("two peers with several links between them both choose the same link, in whatever order the links become ready", () => {
   // For each link, which side opened it. Links open in sequence and become ready in any order.
   const openers = fc.array(fc.boolean(), { minLength: 1, maxLength: 5 });
   const scenario = openers.chain((list) => {

@@ -7,7 +7,10 @@ import { bareIp, parseAddress } from "../../../base/core/members/address.js";
 export type LinkPurpose =
   | { readonly type: "seed"; readonly seed: string }
   | { readonly type: "dial" }
-  /** To find out which protocol dialect the peer at that address speaks. */
+  /**
+   * The link is opened to find out whether the peer at that address speaks the native protocol or only the legacy
+   * protocol.
+   */
   | { readonly type: "dialect"; readonly isRemembered: boolean }
   /** To check whether our advertised address leads to this process. */
   | { readonly type: "own-address" }
@@ -19,7 +22,10 @@ export interface LinkState {
   readonly isOutbound: boolean;
   /** Why we opened the link. Undefined for an inbound link, and after the purpose has been fulfilled. */
   purpose: LinkPurpose | undefined;
-  /** The remote peer: the address that we dialled, or the one in its hello. */
+  /**
+   * The remote peer's address: the address that we dialled, until its hello announces an address. Undefined for an
+   * inbound link before the hello.
+   */
   address: string | undefined;
   /** The remote host: its IP address if known, or else the host of the dialled or announced address. */
   host: string | undefined;
@@ -32,34 +38,40 @@ export interface LinkState {
   /** The capabilities in the other side's hello. Undefined until the hello arrives. */
   capabilities: number | undefined;
   readonly openedAtMs: number;
-  /** For an outbound link, whether it merges two clusters. */
+  /** For an outbound link, whether it may merge two separate clusters, as a link to a seed may. */
   isMerging: boolean;
   /** True if either end may be joining the cluster through this link. Valid once the link is ready. */
   isForJoining: boolean;
-  /** True if a feature at either end has asked to keep the link open for messages. */
+  /** True if either end has asked to keep the link open for the messages of a feature, such as topics or requests. */
   isForMessages: boolean;
   /** When the link was last used for real work. The idle timeout counts from this time. */
   usedAtMs: number;
   /** When the link last received a frame. */
   heardAtMs: number;
-  /** When the link last received a large chunk of the message stream. */
+  /** When the link last received a large chunk of application messages. */
   bulkAtMs: number;
   /** Consecutive probes that went unanswered, with nothing received since they were sent. */
   missed: number;
-  /** When a new link to the same process became ready while this link was missing answers. */
+  /**
+   * When this link was bypassed: a new link to the same process became ready while probes on this link were going
+   * unanswered.
+   */
   bypassedAtMs: number;
-  /** When we last answered a link inquiry on this link. */
+  /** When we last answered a request for our list of links on this link. */
   linksReportedAtMs: number;
-  /** When we last sent a link inquiry on this link. */
+  /** When we last asked the other end of this link for its list of links. */
   linksAskedAtMs: number;
-  /** The time of day in the other side's hello, minus the core's time; undefined if it sent none. */
+  /**
+   * The wall-clock time in the other side's hello, minus our monotonic time when the hello arrived. Undefined if the
+   * hello carried no time.
+   */
   clockOffsetMs: number | undefined;
 }
 
 /** A link hangs after this many missed probes: TCP is backing off, or the other end is gone. */
 export const HUNG_PROBES = 2;
 
-/** True if opening a fresh link is better than waiting for this one. */
+/** True if the link has missed so many consecutive probes that opening a new link is better than waiting for it. */
 export function isHung({ missed }: LinkState): boolean {
   return missed >= HUNG_PROBES;
 }
@@ -77,7 +89,7 @@ export class LinkTable {
     this.#limit = limit;
   }
 
-  /** True at the link limit. */
+  /** True when the number of links has reached the limit. */
   get isFull(): boolean {
     return this.#links.size >= this.#limit;
   }
@@ -131,7 +143,10 @@ export class LinkTable {
     link.generation = generation;
   }
 
-  /** The remote peer raised its generation to refute a claim about its address. Updates all its links. */
+  /**
+   * Updates the generation on all links to a remote peer that has raised its generation without restarting, which it
+   * does to refute a newer record of its address.
+   */
   noteGeneration({ address = "", generation: former }: LinkState, generation: number): void {
     if (generation <= former) return;
     for (const link of this.#byAddress.get(address) ?? []) {
@@ -140,8 +155,8 @@ export class LinkTable {
   }
 
   /**
-   * Called when a new link becomes ready. Marks as bypassed the member's other links that are missing answers but were
-   * still receiving frames after `sinceMs`.
+   * Called when a new link to a member becomes ready. Sets `bypassedAtMs` on the member's other links that have
+   * unanswered probes but were still receiving frames after `sinceMs`.
    */
   noteBypass({ address = "" }: LinkState, sinceMs: number, now: number): void {
     for (const link of this.#byAddress.get(address) ?? []) {
@@ -201,7 +216,7 @@ export class LinkTable {
     return [...addresses];
   }
 
-  /** True if a link to any other member is ready. */
+  /** True if we have a ready link to any peer other than the peer at `address`. */
   hasReadyBeside(address: string): boolean {
     for (const link of this.#links.values()) {
       if (link.isReady && link.address !== address) return true;

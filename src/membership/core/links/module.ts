@@ -1,6 +1,6 @@
-// Defines the modules that make up the core. A module may call the lower modules that it is given, but never a higher
-// module. To reach a higher module it reports a fact, which is queued and then delivered to every module that handles
-// it.
+// Defines the modules that make up the membership core. The modules are layered: a module may call the lower-level
+// modules that are passed to it, but never a higher-level module. To reach a higher-level module it reports a fact (an
+// internal event or command), which is queued and then delivered to every module that handles that type of fact.
 
 import { LinkedQueue } from "../../../base/core/collections/linked-queue.js";
 import type { Limits } from "../../../base/core/limits.js";
@@ -31,12 +31,14 @@ export type FrameHandlers = {
   readonly [Each in Frame as Each["type"]]?: (link: LinkState, frame: Each, now: number) => void;
 };
 
-/** Handlers by type of fact. */
+/** A module's handlers for facts (the core's internal events and commands), by type. */
 export type FactHandlers = {
   readonly [Each in Fact as Each["type"]]?: (fact: Each, now: number) => void;
 };
 
-/** A part of the core that handles frames, facts and timers. */
+/**
+ * A part of the membership core that handles incoming frames, facts (internal events from other modules) and timers.
+ */
 export interface Module {
   readonly frames?: FrameHandlers;
   readonly facts?: FactHandlers;
@@ -51,7 +53,10 @@ export interface Identity {
   readonly cluster: string;
   readonly process: number;
   readonly clusterIds: ClusterIds;
-  /** True if the snapshot has former members but no cluster ids, because an earlier release saved it. */
+  /**
+   * True if the snapshot loaded at start-up lists former members but no cluster ids, because an older release of this
+   * library saved it.
+   */
   readonly isSnapshotWithoutIds: boolean;
   /** A sample of the members that speak only the legacy protocol. */
   readonly legacyPeers: () => readonly string[];
@@ -92,13 +97,16 @@ interface Common {
   /** This peer's own state. The modules in `self/` set it. */
   readonly state: {
     isLeaving: boolean;
-    /** We stay quiet because another process uses our address. */
+    /** True while this peer stays silent because it has found that another process answers at its address. */
     hasYielded: boolean;
   };
   readonly outbox: Outbox;
 }
 
-/** Collects the output of modules: facts for other modules, and effects for the driver. */
+/**
+ * Collects the output of the core's modules: facts (internal events) for other modules, and effects (I/O commands and
+ * notifications) for the driver to carry out.
+ */
 export class Outbox {
   readonly facts = new LinkedQueue<Fact>();
   effects: NodeEffect[] = [];

@@ -1,4 +1,5 @@
-// The inputs and effects of the native core.
+// The inputs that the I/O driver feeds to the membership core, and the effects (commands and notifications) that the
+// core returns to the driver.
 
 import type { Rejection } from "../../../base/core/rejection.js";
 import type { SeedLookup, SeedResolved } from "../discovery/seed-dials.js";
@@ -11,7 +12,11 @@ import type { LinkDetail } from "./link-details.js";
 /** How a link ended. `unserved` means that the other side does not speak the native protocol. */
 export type LinkEndType = "closed" | "refused" | "unserved" | "broken" | "timed-out";
 
-/** The protocol dialect spoken at an address, or `unreachable` if the address could not be contacted. */
+/**
+ * Which protocol is spoken at an address. `native` is this library's protocol. `seed` means that the address does not
+ * serve the native protocol, and so is left to the legacy protocol. `unreachable` means that the address could not be
+ * contacted.
+ */
 export type Dialect = "native" | "seed" | "unreachable";
 
 /** The native core's inputs. */
@@ -33,7 +38,7 @@ export type NodeInput =
     }
   /** An outbound link has connected, but its hello has not arrived in time. The link stays open and keeps waiting. */
   | { readonly type: "link-overdue"; readonly linkId: number }
-  /** The result of a port probe. */
+  /** The result of a port probe: a bare dial that checks whether a member's port is open. */
   | {
       readonly type: "port-probe-ended";
       readonly address: string;
@@ -42,7 +47,7 @@ export type NodeInput =
   | { readonly type: "input-read" }
   | SeedResolved;
 
-/** A link is ready for the layers above membership. */
+/** Notifies the layers above membership that a link has completed its handshake and can carry their messages. */
 interface LinkReady {
   readonly type: "link-ready";
   readonly linkId: number;
@@ -73,24 +78,29 @@ export type NodeEffect =
       readonly timeoutMs: number;
       /** How much longer the link waits for a hello after it has become overdue. */
       readonly graceMs?: number | undefined;
-      /** The host of the seed that resolved to this address. */
+      /** If the address was resolved from a seed, the host name in that seed. */
       readonly foundBy?: string | undefined;
     }
   | { readonly type: "send"; readonly linkId: number; readonly frame: Frame }
-  /** Close a link once everything is sent. Its end is not reported back. */
+  /**
+   * Close a link after its queued frames have been sent. The driver does not report a `link-ended` input for this link.
+   */
   | { readonly type: "close-link"; readonly linkId: number }
-  /** Refuse an inbound link. Its end is not reported back. */
+  /** Refuse an inbound link. The driver does not report a `link-ended` input for this link. */
   | { readonly type: "refuse-link"; readonly linkId: number; readonly reason: string }
   /** Find out whether a port is open. */
   | { readonly type: "port-probe"; readonly address: string; readonly timeoutMs: number }
-  /** Read the pending input, and then answer with `input-read`. */
+  /**
+   * Asks the driver to deliver all network input that has already arrived, and then to send the core an `input-read`
+   * input.
+   */
   | { readonly type: "await-input" }
   | SeedLookup
   | NodeNotice;
 
 /** The effects that only notify the driver of an event. */
 type NodeNotice =
-  /** The dialect of an address is now known. */
+  /** The core has found out which protocol, native or legacy, is spoken at an address. */
   | { readonly type: "dialect"; readonly address: string; readonly dialect: Dialect }
   /** Another peer reported members that speak only the legacy protocol. */
   | { readonly type: "originals"; readonly addresses: readonly string[] }

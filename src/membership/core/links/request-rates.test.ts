@@ -11,19 +11,19 @@ function taken(rates: RequestRates, linkId: number, records: number, now: number
   return count;
 }
 
-test("each link has its own rate, with a burst of one second's requests", () => {
+test("each link has its own request rate limit, with a burst of one second's worth of requests", () => {
   const rates = new RequestRates(50);
   expect(taken(rates, 1, 0, NOW)).toBe(50);
   expect(taken(rates, 2, 0, NOW)).toBe(50);
   expect(taken(rates, 1, 0, NOW + 100)).toBe(5);
 });
 
-test("a request costs more when it scans more records", () => {
+test("a request that scans more member records uses more of its link's rate limit", () => {
   expect(taken(new RequestRates(50), 1, 100, NOW)).toBe(50);
   expect(taken(new RequestRates(50), 1, 1_000, NOW)).toBe(5);
 });
 
-test("a new link that reuses an id starts with a full budget", () => {
+test("a new link that reuses a deleted link's id starts with an unused request rate limit", () => {
   const rates = new RequestRates(50);
   taken(rates, 1, 0, NOW);
   rates.delete(1);

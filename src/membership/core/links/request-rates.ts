@@ -1,9 +1,9 @@
-// Limits the requests per second on one link. A request costs its sender a few bytes, but costs us a check of a
-// member or a pass over the whole table.
+// Limits the requests per second on one link. A request costs its sender a few bytes, but makes us probe a member or
+// scan the whole membership table.
 
 import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
 
-/** A pass over this many records costs as much as one check of a member. */
+/** For the rate limit, scanning this many records counts as much as one request to probe a member. */
 const RECORDS_EACH = 100;
 
 /** Holds the request rate limit of each link. */

@@ -22,7 +22,7 @@ function silentNeighbour() {
 }
 
 test.each([true, false])(
-  "a held failure rumor is sent once when the neighbour answers again, with its flags unchanged (unconfirmed: %s)",
+  "a failure rumor that was held back for a silent neighbour is sent exactly once when the neighbour answers again, with its flags unchanged (unconfirmed: %s)",
   (unconfirmed) => {
     const { link, hold, take } = silentNeighbour();
     expect(hold({ status: "failed" }, { unconfirmed })).toBe(true);
@@ -33,7 +33,7 @@ test.each([true, false])(
   },
 );
 
-test("a refutation replaces the failure rumor that is held for the same member", () => {
+test("a member's refutation replaces the rumor of its failure that is held back for a silent neighbour", () => {
   const { link, hold, take } = silentNeighbour();
   hold({ status: "failed" });
   hold({ incarnation: 1 });
@@ -42,9 +42,9 @@ test("a refutation replaces the failure rumor that is held for the same member",
 });
 
 test.each([
-  ["a join", {}, {}],
-  ["a leave", { status: "left" }, {}],
-  ["this member's own declaration", { status: "failed" }, { first: true }],
+  ["a rumor of a join", {}, {}],
+  ["a rumor of a leave", { status: "left" }, {}],
+  ["a failure declaration that originates at this peer", { status: "failed" }, { first: true }],
 ])("%s is not held back for a silent neighbour", (_, fields, kind) => {
   expect(silentNeighbour().hold(fields, kind)).toBe(false);
 });

@@ -24,7 +24,10 @@ export class HeldRumors {
     return this.#queues.size === 0;
   }
 
-  /** Holds the batch back if possible. Returns false if it must be sent now. */
+  /**
+   * Holds back a batch of rumors for a silent or slow neighbour, if all of its rumors may wait. Returns false if the
+   * batch must be sent now.
+   */
   hold(link: LinkState, { records, first, unconfirmed }: RumorBatch, now: number): boolean {
     const { address: own, limits, state } = this.#context;
     if (first || state.isLeaving || this.#isPrompt(link) || !records.every(mayWait)) return false;
@@ -36,8 +39,9 @@ export class HeldRumors {
   }
 
   /**
-   * Yields the held batches for the neighbours that answer promptly, or for all that answer at all. Rumors held for
-   * lost neighbours are dropped, and exchanges repair the loss.
+   * Removes and yields the rumors that were held back. With `prompt`, covers only the neighbours that answer in time.
+   * With `answering`, also covers the neighbours that answer slowly. Rumors for a neighbour that is dead or has no link
+   * are dropped, and later exchanges repair the loss.
    */
   *take(to: "prompt" | "answering", now: number): Generator<[LinkState, RumorBatch]> {
     const { table, links } = this.#context;
@@ -61,8 +65,9 @@ function isAnswering({ isReady, missed }: LinkState): boolean {
 }
 
 /**
- * Whether a rumor may be held back. Joins and leaves may not, because they are urgent. Deltas may not, because a newer
- * delta cannot replace an older one.
+ * Whether a rumor may be held back for a slow neighbour. Joins and leaves may not, because they are urgent. Metadata
+ * deltas may not, because only the newest rumor about a member is kept, and a newer delta cannot replace an older
+ * delta.
  */
 function mayWait({ status, incarnation, sinceVersion }: SentRecord): boolean {
   return status === "failed" || (status === "live" && incarnation > 0 && sinceVersion === 0);

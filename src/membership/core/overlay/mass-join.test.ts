@@ -1,4 +1,4 @@
-// Tests when a peer detects a mass join, and how it reacts.
+// Tests when a peer detects a mass join, in which most members start at the same time, and how the peer reacts.
 
 import { expect, test } from "vitest";
 import { forged, GENERATION } from "../../../../test/support/lone-node.js";
@@ -25,19 +25,19 @@ function told(young: number, old = 0, now = 0) {
 }
 
 test.each([
-  ["a full mesh", 8, 0, RUMOR_FLUSH_MS, undefined],
-  ["fewer than half", 49, 50, RUMOR_FLUSH_MS, undefined],
-  ["half of a hundred", 50, 49, 250, 750],
-  ["a thousand", 999, 0, 500, 1_500],
+  ["8 of 9 members have just started (a full mesh)", 8, 0, RUMOR_FLUSH_MS, undefined],
+  ["49 of 100 members have just started", 49, 50, RUMOR_FLUSH_MS, undefined],
+  ["50 of 100 members have just started", 50, 49, 250, 750],
+  ["999 of 1,000 members have just started", 999, 0, 500, 1_500],
 ])(
-  "the rumor batching pause and the delay of neighbour links depend on how many members are starting: %s",
+  "a peer batches rumors for longer and postpones its neighbour links only if at least half of a cluster larger than a full mesh is starting: %s",
   (_, young, old, pauseMs, untilMs) => {
     const { massJoin } = told(young, old);
     expect([massJoin.pauseMs(0), massJoin.postponedUntilMs(0)]).toEqual([pauseMs, untilMs]);
   },
 );
 
-test("stops postponing neighbour links when the link to the seed is lost or the peer is no longer new", () => {
+test("when many members start at once, a peer stops postponing its neighbour links if it loses the link to its seed or has run for MASS_JOIN_MS", () => {
   const { massJoin, links, link } = told(99);
   links.delete(link.id);
   expect(massJoin.postponedUntilMs(0)).toBeUndefined();
@@ -45,7 +45,7 @@ test("stops postponing neighbour links when the link to the seed is lost or the 
   expect(told(99, 0, now).massJoin.postponedUntilMs(now)).toBe(MASS_JOIN_MS);
 });
 
-test("during a mass join, a peer waits for about half of the other members to dial it, for a limited time", () => {
+test("when many members start at once, a peer leaves it to about half of the other members to dial it, for a limited time", () => {
   const { massJoin, table } = told(999);
   const awaited = (now: number) =>
     table.records().filter(({ address }) => massJoin.awaitsDial(address, now)).length;
@@ -53,7 +53,7 @@ test("during a mass join, a peer waits for about half of the other members to di
   expect(awaited(4 * NEWCOMER_MS + 1)).toBe(0);
 });
 
-test("during a mass join, rumors also go to linked non-neighbours, within a byte budget", () => {
+test("when many members start at once, a peer also sends rumors to linked non-neighbours, within a byte budget", () => {
   const { massJoin } = told(99);
   const record = forged(ALICE, { name: "x".repeat(1_000) });
   const half = Array(Math.ceil(MASS_JOIN_BURST_BYTES / maxBytesOf(record) / 2)).fill(record);
@@ -61,7 +61,7 @@ test("during a mass join, rumors also go to linked non-neighbours, within a byte
   expect(receivers).toEqual([[ALICE], [ALICE], [], [ALICE]]);
 });
 
-test("a stall extends the delay of neighbour links, but a new member reported by a peer other than the seed does not", () => {
+test("when many members start at once, a stall makes a peer postpone its neighbour links for longer, but a new member reported by a peer other than the seed does not", () => {
   const { massJoin } = told(99);
   massJoin.onNewMember(forged(BOB), BOB, 100);
   expect(massJoin.postponedUntilMs(100)).toBe(750);
@@ -69,7 +69,7 @@ test("a stall extends the delay of neighbour links, but a new member reported by
   expect(massJoin.postponedUntilMs(9_100)).toBe(9_750);
 });
 
-test("a seed with hundreds of members keeps forwarding rumors to non-neighbours when members start slowly, with long gaps", () => {
+test("a seed with hundreds of newly started members keeps forwarding rumors to non-neighbours, even if further members join seconds apart", () => {
   const { massJoin } = told(499);
   for (let now = 0; now <= 3 * MASS_JOIN_MS; now += 2 * NEWCOMER_MS) {
     massJoin.onNewMember(forged(BOB, { generation: GENERATION }), BOB, now);
@@ -77,13 +77,13 @@ test("a seed with hundreds of members keeps forwarding rumors to non-neighbours 
   }
 });
 
-test("a peer that stalls during a mass join keeps its link to the seed, and postpones its neighbour links for longer", () => {
+test("a peer that stalls while many members start at once keeps its link to the seed, and postpones its neighbour links for longer", () => {
   const { massJoin, link } = told(499);
   massJoin.delayBy(11_000, 11_000);
   expect([link.usedAtMs, massJoin.postponedUntilMs(11_000)]).toEqual([11_000, 17_000]);
 });
 
-test("one join per second never counts as a mass join in a cluster of a hundred", () => {
+test("a steady rate of one join per second in a cluster of a hundred does not make a peer batch rumors as if all members were starting at once", () => {
   const { massJoin } = told(0, 99);
   for (let now = 0; now < 200_000; now += 1_000) {
     massJoin.onNewMember(forged(BOB, { generation: GENERATION + now }), ALICE, now);
@@ -96,7 +96,7 @@ test.each([
   [20, true, [ALICE]],
   [99, false, [ALICE]],
 ])(
-  "in a mass join of %i members, rumors use a link kept for messages only if a newcomer may need it (join link: %s)",
+  "when %i members start at once, a link kept for application messages also carries rumors only if the cluster is large or a peer joins through the link (used for joining: %s)",
   (count, isForJoining, receivers) => {
     const { massJoin, link } = told(count);
     Object.assign(link, { isForMessages: true, isForJoining });

@@ -19,27 +19,34 @@ import type { MemberRecord } from "../table/member-record.js";
 import { FULL_MESH_MEMBERS } from "../table/rings.js";
 
 /**
- * The byte budget for rumors to non-neighbours. Once it is spent, those peers see the list stop growing, and link to
- * their neighbours.
+ * The bandwidth limit for the rumors that we send to non-neighbours while many members start at once. When the limit is
+ * reached, those peers receive no more new members from us, conclude that the list has stopped growing, and link to
+ * their own neighbours.
  */
 const MASS_JOIN_BYTES_PER_SECOND = 16_777_216;
 /**
- * The burst size of that budget. A busy seed sends rarely but in large batches, and a peer that misses a batch has to
- * fetch the whole list.
+ * The burst size of the rate limit `MASS_JOIN_BYTES_PER_SECOND`. A busy seed sends rumors rarely but in large batches,
+ * and a peer that misses a batch has to fetch the whole member list.
  */
 export const MASS_JOIN_BURST_BYTES = 4 * MASS_JOIN_BYTES_PER_SECOND;
 /**
- * A join takes longer with more members, so above this cluster size its time limits scale up, by at most
- * {@link MAX_STRETCH} times.
+ * A join takes longer with more members. Above this cluster size, the time limits of a mass join grow in proportion to
+ * the size, up to a factor of {@link MAX_STRETCH}.
  */
 const STRETCH_MEMBERS = 125;
 const MAX_STRETCH = 4;
-/** The fixed cost that each frame is charged, in addition to the size of its records. */
+/**
+ * The fixed number of bytes that each frame counts against the rumor bandwidth limit, in addition to the size of its
+ * records.
+ */
 const FRAME_COST_BYTES = 2_048;
 
 export type MassJoinContext = ModuleContext<"table" | "links" | "wallClock">;
 
-/** Tracks whether this peer is seeing a mass join. */
+/**
+ * Detects a mass join, in which most members are starting at the same time, and decides how long to batch rumors and
+ * postpone neighbour links.
+ */
 export class MassJoin implements Module {
   readonly #context: MassJoinContext;
   #startedAtMs: number;
@@ -51,7 +58,10 @@ export class MassJoin implements Module {
   #count = 0;
   #seriesAtMs = 0;
   #grownAtMs = Number.NEGATIVE_INFINITY;
-  /** The peer that reported the first member of the series, and is therefore expected to report the rest. */
+  /**
+   * The peer, usually our seed, that reported the first member of the current run of joins, and is therefore expected
+   * to report the remaining members.
+   */
   #source = "";
   /** When `#source` last reported a new member. Reports from other peers cannot postpone our links to neighbours. */
   #sourceReportedAtMs = 0;
@@ -104,7 +114,10 @@ export class MassJoin implements Module {
     this.#keepSourceLink(now);
   }
 
-  /** True during a mass join, and while the overlay forms after it. */
+  /**
+   * True during a mass join (at least half of the members have just started), and shortly afterwards while the links
+   * between neighbours form.
+   */
   #isOn(now: number): boolean {
     return (
       now - this.#grownAtMs <= this.#stretched(NEWCOMER_MS) &&
@@ -137,8 +150,8 @@ export class MassJoin implements Module {
   }
 
   /**
-   * Whether we wait for this neighbour to dial us. All peers start at once, and would otherwise open two links per
-   * pair, so each peer dials only about half of its neighbours.
+   * Whether we wait for this neighbour to dial us instead of dialling it. When all peers start at once, both peers of
+   * each pair would otherwise dial each other. So each peer dials only about half of its neighbours.
    */
   awaitsDial(address: string, now: number): boolean {
     const { table, links } = this.#context;
@@ -164,9 +177,9 @@ export class MassJoin implements Module {
   }
 
   /**
-   * Whether this link serves only application messages, and so needs no rumors. In a small cluster, features link every
-   * pair of members. In a large cluster every link counts, because newcomers that a busy seed redirects may join
-   * through any link.
+   * Whether the link to `address` serves only application messages, and so need not carry rumors during a mass join.
+   * Such links are common in a small cluster, where features link every pair of members. In a large cluster the result
+   * is always false, because a new member that a busy seed has redirected may be joining through any link.
    */
   #isOnlyForMessages(address: string): boolean {
     const { table, links } = this.#context;
@@ -182,8 +195,8 @@ export class MassJoin implements Module {
   }
 
   /**
-   * Whether a mass join is under way in a cluster that is larger than a full mesh. A full mesh needs no special
-   * handling, because none of its links is wasted.
+   * Whether most members are starting at once in a cluster that is larger than a full mesh. A full mesh needs no
+   * special handling: all members are neighbours, so no link is opened only to be closed again.
    */
   #isLarge(now: number): boolean {
     return this.#context.table.liveCount > FULL_MESH_MEMBERS && this.#isOn(now);

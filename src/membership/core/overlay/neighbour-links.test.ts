@@ -14,7 +14,7 @@ import { WallClock } from "../table/wall-clock.js";
 import { NeighbourLinks } from "./neighbour-links.js";
 
 const MEMBERS = 4;
-/** Late enough that the peer is no longer a newcomer. */
+/** A time late enough that the peer under test does not count as newly started. */
 const START_MS = NEWCOMER_MS + LINK_PATIENCE_MS;
 
 let table: MembershipTable;
@@ -61,7 +61,7 @@ function theOpened(): string {
 }
 
 describe("the limit of one new neighbour link per second", () => {
-  test("applies even if several links are missing", () => {
+  test("a peer opens only one neighbour link per second, even if several links are missing", () => {
     theOpened();
     maintain(START_MS + 999);
     expect(opened).toEqual([]);
@@ -69,7 +69,7 @@ describe("the limit of one new neighbour link per second", () => {
     theOpened();
   });
 
-  test("does not count a dial to a member that is then suspected or fails", () => {
+  test("a dial to a member that is then suspected or fails does not count against the limit of one new neighbour link per second", () => {
     table.setSuspected(theOpened(), true);
     maintain(START_MS + 1);
     table.merge(nativeRecord(theOpened(), { status: "failed", expiresAt: 10_000 }));
@@ -77,7 +77,7 @@ describe("the limit of one new neighbour link per second", () => {
     theOpened();
   });
 
-  test("counts a link that was established, even if its member is suspected afterwards", () => {
+  test("an established link counts against the limit of one new neighbour link per second, even if its member is suspected afterwards", () => {
     const address = theOpened();
     overlay.facts.linked({ hello: { address } }, START_MS);
     table.setSuspected(address, true);
@@ -96,7 +96,7 @@ test("the timer for redialling a neighbour is due exactly when its back-off ends
   expect(parts.control.linkTo(ALICE, dueAtMs)).toBeDefined();
 });
 
-test("a peer waits for a neighbour to dial only while that neighbour is a newcomer", () => {
+test("a peer waits for a neighbour to dial first only if that neighbour started less than NEWCOMER_MS ago", () => {
   const dialled = [NEWCOMER_MS - 1, NEWCOMER_MS].map((ageMs) => {
     const parts = loneParts();
     parts.table.merge(forged(ALICE, { generation: GENERATION + START_MS - ageMs }));

@@ -24,7 +24,7 @@ export class NeighbourLinks implements Module {
   readonly #context: NeighbourLinksContext;
   readonly #startedAtMs: number;
   readonly #rate: RateLimit;
-  /** Since when each neighbour has had no link. */
+  /** For each neighbour without a working link, the time since which it has had none. */
   readonly #unlinkedSince = new Map<string, number>();
   /** Neighbours with a link attempt whose outcome is not known yet. */
   readonly #opened = new Set<string>();
@@ -77,8 +77,8 @@ export class NeighbourLinks implements Module {
   }
 
   /**
-   * Refunds the rate limit for dials to members that turned out not to answer, because such dials cost almost nothing.
-   * After most of a cluster is lost, many members must be tried before one answers.
+   * Returns a token to the dial rate limit for each dial to a member that turned out not to answer, because such dials
+   * cost almost nothing. After most of a cluster is lost, many members must be tried before one answers.
    */
   #refundFailedDials(): void {
     const { table } = this.#context;
@@ -112,8 +112,8 @@ export class NeighbourLinks implements Module {
   }
 
   /**
-   * How long to wait for a neighbour to dial us before we dial it. A newcomer dials first. If two peers discover each
-   * other at the same time, the peer with the smaller address dials first.
+   * How long to wait for a neighbour to dial us before we dial it. A peer that has just started dials first. Between
+   * two longer-running peers, the peer with the smaller address dials first.
    */
   #patienceMs(address: string, now: number): number {
     if (this.#context.massJoin.awaitsDial(address, now)) return NEWCOMER_MS;

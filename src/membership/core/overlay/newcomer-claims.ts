@@ -1,4 +1,5 @@
-// Counts recent claims by reporter, so that no reporter can introduce more members than its share.
+// Records which peer (the reporter) introduced each new member, and counts the recent introductions of each reporter.
+// The counts are used to limit how many unverified members one peer can add to our list.
 
 interface Claim {
   readonly reporter: string;
@@ -7,10 +8,13 @@ interface Claim {
 
 const NONE: readonly string[] = [];
 
-/** Holds at most one claim per address. All claims have the same lifetime. */
+/**
+ * Maps the address of each recently introduced member to the peer that reported it. Each such entry, called a claim
+ * here, expires after the same fixed time.
+ */
 export class NewcomerClaims {
   readonly #lastingMs: number;
-  /** In order of expiry. */
+  /** The peer that introduced each new member, by the member's address, in order of expiry. */
   readonly #claims = new Map<string, Claim>();
   readonly #counts = new Map<string, number>();
 
@@ -26,19 +30,24 @@ export class NewcomerClaims {
     return this.#claims.has(address);
   }
 
-  /** The number of active claims of a reporter. */
+  /** The number of unexpired entries for members that the peer `reporter` has introduced. */
   of(reporter: string): number {
     return this.#counts.get(reporter) ?? 0;
   }
 
-  /** Records a reporter's claim about an address, replacing any earlier one. */
+  /**
+   * Records that the peer `reporter` introduced the member at `address`, replacing any earlier entry for that address.
+   */
   add(address: string, reporter: string, now: number): void {
     this.delete(address);
     this.#claims.set(address, { reporter, untilMs: now + this.#lastingMs });
     this.#counts.set(reporter, this.of(reporter) + 1);
   }
 
-  /** Removes the claim about an address. */
+  /**
+   * Removes the entry that records which peer introduced the member at `address`. Returns whether there was such an
+   * entry.
+   */
   delete(address: string): boolean {
     const claim = this.#claims.get(address);
     if (claim === undefined) return false;
@@ -49,7 +58,7 @@ export class NewcomerClaims {
     return true;
   }
 
-  /** Removes the expired claims, and returns their addresses. */
+  /** Removes the expired entries, and returns the addresses of their members. */
   takeDue(now: number): readonly string[] {
     if (this.#claims.size === 0) return NONE;
     const due: string[] = [];

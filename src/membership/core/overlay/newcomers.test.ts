@@ -10,7 +10,7 @@ import type { Frame } from "../links/frames.js";
 import { admissionOf, FEW_NEWCOMERS, type Introduction } from "./newcomers.js";
 
 const CLUSTER = 100;
-/** After this time an invented member is neither listed nor dialled. */
+/** Long enough for a peer to stop listing and dialling a reported member that does not exist. */
 const MINUTE_MS = 60_000;
 
 function introduction(what: Partial<Introduction>): Introduction {
@@ -36,68 +36,76 @@ const ANY_INTRODUCTION = fc.record({
   silent: fc.nat(20_000),
 });
 
-describe("whether a new member is listed immediately or must first answer as a candidate", () => {
+describe("whether a new member that another peer reports is listed immediately or must first answer a dial", () => {
   test.each([
-    ["lists the first member that a reporter introduces", {}, "listed"],
-    ["lists a member that is within its reporter's share", { told: CLUSTER / 2 - 1 }, "listed"],
     [
-      "makes a member a candidate if it exceeds its reporter's share",
+      "a new member is listed immediately if it is the first that the reporting peer has introduced",
+      {},
+      "listed",
+    ],
+    [
+      "a new member is listed immediately if the reporting peer has introduced less than half of the list",
+      { told: CLUSTER / 2 - 1 },
+      "listed",
+    ],
+    [
+      "a new member must answer a dial before it is listed, if the reporting peer has already introduced half of the list",
       { told: CLUSTER / 2 },
       "candidate",
     ],
     [
-      "lists a member that introduces itself, regardless of shares",
+      "a new member that introduces itself is listed immediately, regardless of the quota on members that one peer may introduce",
       { told: CLUSTER, isFirstHand: true },
       "listed",
     ],
     ["while we join", { told: CLUSTER, isJoining: true }, "listed"],
     [
-      "makes a recently dead member a candidate, even while we are joining",
+      "a recently dead member that another peer reports as live must answer a dial before it is listed, even while we are joining",
       { isGivenUp: true, isJoining: true },
       "candidate",
     ],
     [
-      "lists a recently dead member if it introduces itself",
+      "a recently dead member is listed again immediately if it introduces itself",
       { isGivenUp: true, isFirstHand: true },
       "listed",
     ],
     [
-      "lists a member that is within the minimum share, in a small cluster",
+      "in a small cluster, a new member is listed immediately if the reporting peer has introduced fewer than FEW_NEWCOMERS members",
       { listed: 3, told: FEW_NEWCOMERS - 1 },
       "listed",
     ],
     [
-      "makes a member a candidate if it exceeds the minimum share, in a small cluster",
+      "in a small cluster, a new member must answer a dial before it is listed, if the reporting peer has already introduced FEW_NEWCOMERS members",
       { listed: 3, told: FEW_NEWCOMERS },
       "candidate",
     ],
     [
-      "lists a member while there are fewer than four newcomers per established member",
+      "a reported member is listed immediately while there are fewer than four recently introduced members per established member",
       { newcomers: 79, told: 10 },
       "listed",
     ],
     [
-      "makes a member a candidate once there are four newcomers per established member",
+      "a reported member must answer a dial before it is listed, if there are already four recently introduced members per established member",
       { newcomers: 80, told: 10 },
       "candidate",
     ],
     [
-      "lists a member despite four newcomers per established member, if its reporter has introduced only a few",
+      "a new member is listed immediately despite four recently introduced members per established member, if the reporting peer has introduced only a few",
       { newcomers: 80, told: 1 },
       "listed",
     ],
     [
-      "makes a member a candidate after many newcomers have turned out to be silent",
+      "a reported member must answer a dial before it is listed, if many recently introduced members never answered",
       { silent: CLUSTER / 4, told: FEW_NEWCOMERS },
       "candidate",
     ],
     [
-      "lists a member despite many silent newcomers, if its reporter has introduced only a few",
+      "a new member is listed immediately although many recently introduced members never answered, if the reporting peer has introduced only a few",
       { silent: CLUSTER / 4, told: 1 },
       "listed",
     ],
     [
-      "lists a member if only a few newcomers have turned out to be silent",
+      "a reported member is listed immediately if only a few recently introduced members never answered",
       { silent: CLUSTER / 8, told: FEW_NEWCOMERS },
       "listed",
     ],
@@ -105,7 +113,7 @@ describe("whether a new member is listed immediately or must first answer as a c
     expect(admissionOf(introduction(what))).toBe(place);
   });
 
-  test("a member that is listed would also be listed with fewer earlier reports or fewer silent newcomers", () => {
+  test("a new member that is listed immediately would also be listed if the reporting peer had introduced fewer members, or if fewer introduced members had stayed silent", () => {
     fc.assert(
       fc.property(ANY_INTRODUCTION, fc.nat(100), fc.nat(100), (known, told, silent) => {
         const more = { ...known, told: known.told + told, silent: known.silent + silent };
@@ -114,7 +122,7 @@ describe("whether a new member is listed immediately or must first answer as a c
     );
   });
 
-  test("one reporter can fill at most half of the list, or its minimum share if that is larger", () => {
+  test("the unverified members that one peer introduces fill at most half of the member list, or FEW_NEWCOMERS entries if that is more", () => {
     fc.assert(
       fc.property(fc.nat(2_000), fc.nat(2_000), (honest, tries) => {
         let told = 0;
@@ -145,26 +153,26 @@ function attacked(invented: number) {
   return { lone, honest, liar, inventions };
 }
 
-describe("a reporter that invents members", () => {
-  test("gets only a few of them listed, and only a share of the candidate slots", () => {
+describe("a peer that reports members that do not exist", () => {
+  test("of 1,000 nonexistent members that one peer reports, only FEW_NEWCOMERS are listed, and the rest fill at most an eighth of the dial queue", () => {
     const { lone, honest } = attacked(1_000);
     expect(lone.core.liveCount).toBe(2 + honest.length + FEW_NEWCOMERS);
     expect(lone.core.sizes.candidates).toBeLessThanOrEqual(DEFAULT_LIMITS.maxCandidates / 8);
     expect(lone.rejected("candidates-full")).toBeGreaterThan(800);
   });
 
-  test("displaces none of our neighbours", () => {
+  test("nonexistent members that another peer reports displace none of our real neighbours", () => {
     const { lone, honest } = attacked(1_000);
     expect([...lone.core.neighbours.keys()]).toEqual(expect.arrayContaining(honest));
   });
 
-  test("has none of its invented members listed after a minute", () => {
+  test("none of the nonexistent members that another peer reported is still listed after a minute", () => {
     const { lone, honest } = attacked(1_000);
     lone.advance(MINUTE_MS);
     expect(lone.core.liveCount).toBeLessThanOrEqual(2 + honest.length);
   });
 
-  test("cannot get an invented member listed again through a peer that missed its removal", () => {
+  test("a nonexistent member that was removed is not listed again when a peer that missed the removal reports it", () => {
     const lone = new LoneNode({ limits: { maxDeadMembers: 0 } });
     const liar = lone.meets("10.0.2.1:7946");
     const other = lone.meets("10.0.2.2:7946");
@@ -179,7 +187,7 @@ describe("a reporter that invents members", () => {
   });
 });
 
-test("while a peer is joining, a reporter other than the member it joins through can fill at most half of the list", () => {
+test("while a peer is joining, a member other than its seed can fill only about half of maxMembers with the members that it reports", () => {
   const lone = new LoneNode({ limits: { maxMembers: 100 } });
   const first = lone.joins("10.0.2.1:7946");
   first.tells(forged(first.address));
@@ -187,7 +195,8 @@ test("while a peer is joining, a reporter other than the member it joins through
   liar.tells(forged(liar.address));
   for (let index = 0; index < 200; index += 1) liar.tells(forged(`10.1.0.${index}:7946`));
   expect(lone.core.liveCount).toBeLessThanOrEqual(2 + 100 / 2 + 1);
-  // After the peer has joined, the members added during the join do not raise a reporter's share.
+  // After the peer has joined, the members added during the join do not raise the quota of new members that one peer
+  // may introduce.
   lone.advance(6_000);
   for (let index = 0; index < 200; index += 1) liar.tells(forged(`10.3.0.${index}:7946`));
   expect(lone.core.liveCount).toBeLessThanOrEqual(2 + 100 / 2 + 1);
@@ -195,7 +204,7 @@ test("while a peer is joining, a reporter other than the member it joins through
   expect(lone.core.lists("10.2.0.1:7946")).toBe(true);
 });
 
-test("a joining peer that other members reach first retries its busy seed, and then lists all the seed's members", () => {
+test("a joining peer that another member contacts first still asks its busy seed for the member list again, and then lists all the seed's members", () => {
   const lone = new LoneNode({ limits: { maxMembers: 100 } });
   const others = Array.from({ length: 98 }, (_, index) => forged(`10.1.0.${index}:7946`));
   const early = lone.meets("10.1.0.0:7946");
@@ -228,7 +237,7 @@ describe("a member that left and whose tombstone has been evicted", () => {
     return { lone, reporter, dead };
   }
 
-  test("is not listed again by a rumor that is still in flight", () => {
+  test("a member that left and whose tombstone was evicted is not listed again by a stale rumor, until some time has passed", () => {
     const { lone, reporter, dead } = withoutTombstone();
     reporter.tells(dead);
     expect(lone.core.lists(dead.address)).toBe(false);
@@ -237,13 +246,13 @@ describe("a member that left and whose tombstone has been evicted", () => {
     expect(lone.core.lists(dead.address)).toBe(true);
   });
 
-  test("is reported as left to a member that still claims it is live", () => {
+  test("when another member reports a departed member as live, a peer replies that the member has left, even if its tombstone was evicted", () => {
     const { reporter, dead } = withoutTombstone();
     reporter.tells(forged(dead.address));
     expect(reporter.heardOf(dead.address)?.status).toBe("left");
   });
 
-  test("is listed again at once after a restart", () => {
+  test("a member that left and whose tombstone was evicted is listed again at once after it restarts", () => {
     const { lone, reporter, dead } = withoutTombstone();
     reporter.tells({ ...dead, generation: dead.generation + 1 });
     expect(reporter.heardOf(dead.address)?.status).not.toBe("left");
@@ -251,7 +260,7 @@ describe("a member that left and whose tombstone has been evicted", () => {
   });
 });
 
-test("a peer is joining through the first member it reached until its list matches another peer's or a timeout passes", () => {
+test("joiningThrough returns the first member that a peer reached, until the peer's member list matches another peer's or a timeout passes", () => {
   const parts = loneParts();
   const { newcomers } = parts;
   newcomers.onLinked(readyLink(parts, ALICE), ALICE, 0);
@@ -265,7 +274,7 @@ test.each([
   [30, true],
   [50, false],
 ])(
-  "after a reporter introduced %i members during the join (limit 100), its next member is admitted: %s",
+  "with maxMembers 100, after another peer has introduced %i members while we joined, the next member that it introduces is listed without a dial: %s",
   (count, isBelieved) => {
     const parts = loneParts({ maxMembers: 100 });
     const { newcomers, table } = parts;

@@ -14,50 +14,59 @@ import { type InstanceCounters, isLaterIncarnation } from "../table/merge.js";
 import { RecentlyDead } from "../table/recently-dead.js";
 import { NewcomerClaims } from "./newcomer-claims.js";
 
-/** The number of unproven members that any reporter may introduce. */
+/** The minimum quota: any peer may introduce this many new members that we list before they have answered us. */
 export const FEW_NEWCOMERS = 8;
 /**
- * A reporter's share grows to this fraction of the list if that is more than `FEW_NEWCOMERS`. Mass joins need the
- * larger share.
+ * The quota of unverified members that one peer may introduce grows to this fraction of the member list, if that is
+ * more than `FEW_NEWCOMERS`. The larger quota is needed when many members start at once.
  */
 const MOST_OF_LIST = 1 / 2;
 /**
- * The larger share is withdrawn once there are this many newcomers per established member. Otherwise reporters could
- * inflate each other's shares.
+ * Each peer's quota of new members falls back to `FEW_NEWCOMERS` when there are this many recently introduced members
+ * per established member. Otherwise lying peers could inflate each other's quotas, which grow with the list.
  */
 const MOST_OF_OTHERS = 4;
 /**
- * The larger share is also withdrawn if more than this fraction of the list turned out to be newcomers that never
- * answered.
+ * Each peer's quota of new members falls back to `FEW_NEWCOMERS` if the recently introduced members that never answered
+ * exceed this fraction of the member list.
  */
 const SILENT_OF_LIST = 1 / 8;
 /**
- * The pseudo-reporter to which members reported during our own join are charged. After the join they count against no
- * reporter's share.
+ * Stands in for the reporting peer's address for members that were reported while we were joining. After our join,
+ * these members count against no real peer's quota of new members.
  */
 const JOINED_WITH_US = "joined with us";
-/** The fraction of all candidate slots that one reporter may fill. */
+/**
+ * The fraction of `limits.maxCandidates` that one reporting peer may fill. Candidates are reported members that must
+ * answer a dial before we list them.
+ */
 const CANDIDATES_OF_ALL = 1 / 8;
 
-/** What we know when a reporter introduces a member that is new to us. */
+/** The facts that decide whether to list a member that is new to us, when a peer (the reporter) introduces it. */
 export interface Introduction {
   /** The member introduces itself, over a link. */
   readonly isFirstHand: boolean;
   /** The member died recently, though its tombstone may have been evicted. Others may not know that yet. */
   readonly isGivenUp: boolean;
-  /** We are joining the cluster through this reporter. */
+  /** True if the peer that reported the member is the peer through which we are joining the cluster. */
   readonly isJoining: boolean;
-  /** The number of members that we list, or recently listed, only because this reporter introduced them. */
+  /** The number of members that we list, or recently listed, only because the same reporting peer introduced them. */
   readonly told: number;
   /** The number of members that we list. */
   readonly listed: number;
-  /** The number of listed members that any reporter has introduced since we joined, and that are still newcomers. */
+  /**
+   * The number of listed members that any peer has introduced since we joined, and that are still too recent to count
+   * as established.
+   */
   readonly newcomers: number;
-  /** The number of recent newcomers that were removed without ever having answered us. */
+  /** The number of recently introduced members that were removed without ever having answered us. */
   readonly silent: number;
 }
 
-/** Whether a member that is new to us is listed, or has to answer us first. */
+/**
+ * Decides whether a member that is new to us is listed immediately (`listed`), or must first answer a dial
+ * (`candidate`).
+ */
 export function admissionOf(introduction: Introduction): "listed" | "candidate" {
   const { isFirstHand, isGivenUp, isJoining, told, listed, newcomers, silent } = introduction;
   if (isFirstHand) return "listed";
@@ -77,15 +86,21 @@ interface Dialled extends InstanceCounters {
   readonly atMs: number;
 }
 
-/** Tracks the members that have not answered us yet, and which reporter introduced each of them. */
+/** Tracks the new members that have not answered us yet, and which peer introduced each of them. */
 export class Newcomers implements Module {
   readonly #context: NewcomersContext;
-  /** The recently introduced members with their reporters, including members that have been removed since. */
+  /**
+   * The recently introduced members, each with the peer that reported it. Includes members that have been removed
+   * since.
+   */
   readonly #introduced: NewcomerClaims;
   /** The introduced members that are still listed. */
   readonly #listed = new Set<string>();
   readonly #candidates: NewcomerClaims;
-  /** For each candidate, the process instance for which we last dialled it without backoff, and when. */
+  /**
+   * For each reported member that must answer a dial before we list it: when we last dialled it without backoff, and
+   * its generation and incarnation at that time.
+   */
   readonly #dialled = new Map<string, Dialled>();
   /** The introduced members that were removed without ever having answered. */
   readonly #silent: NewcomerClaims;
@@ -99,7 +114,10 @@ export class Newcomers implements Module {
   #joinedBy = "";
   /** Whether our list has matched another peer's since we began to join. */
   #hasAgreed = false;
-  /** The address of the member that we join through, if it was too busy to send its list in this period. */
+  /**
+   * The address of the member that we join through, if it was too busy to send its member list in this ping period.
+   * Otherwise empty.
+   */
   #busy = "";
 
   readonly facts: FactHandlers = {
@@ -124,8 +142,9 @@ export class Newcomers implements Module {
   }
 
   /**
-   * Called when our list matches another peer's, after which further changes arrive individually. The join still lasts
-   * a minimum time, because a few peers that start together soon agree while they know nobody else.
+   * Called when our member list matches another peer's, after which further changes arrive one by one. We still count
+   * as joining for a minimum time, because a few peers that start together soon have matching lists although they know
+   * nobody else.
    */
   onAgreed(now: number): void {
     this.#hasAgreed = true;
@@ -143,7 +162,10 @@ export class Newcomers implements Module {
     return isLearning ? this.#joinedBy : undefined;
   }
 
-  /** Whether a member that `from` reports may be listed. If not, the member becomes a candidate and is dialled. */
+  /**
+   * Whether a new member that the peer `from` reports may be listed immediately. If not, the member is dialled, and is
+   * listed only when it answers.
+   */
   admits(record: MemberRecord, from: string, now: number): boolean {
     const { table, links } = this.#context;
     const { address } = record;
@@ -155,7 +177,8 @@ export class Newcomers implements Module {
     const isSilent = this.#silent.has(address) && links.readyTo(address) === undefined;
     const isDead = isSilent || this.#dead.isBeforeEnd(record);
     const isGivenUp = isDead && table.live(address) === undefined;
-    // The member was reported dead after its introduction, and already counts against a reporter's share.
+    // This member was introduced earlier and then reported dead. It already counts against the quota of the peer that
+    // introduced it, so do not count it again.
     if (this.#introduced.has(address) && !isGivenUp) return true;
     const joinedWithUs = this.#introduced.of(JOINED_WITH_US);
     const isJoining = this.#isJoiningBy(this.#joinedBy, now);
@@ -174,8 +197,8 @@ export class Newcomers implements Module {
   }
 
   /**
-   * Sends the `left` record to a reporter that still considers the member live. After the tombstone is evicted, no
-   * exchange would inform a peer that missed the leave.
+   * If a peer reports a member as live that has recently left, sends that peer the member's `left` record. After the
+   * tombstone is evicted, no exchange would inform a peer that missed the leave.
    */
   #sendLeaveRecord(record: MemberRecord, reporter: string): void {
     const left = this.leftLately(record.address);
@@ -202,8 +225,8 @@ export class Newcomers implements Module {
   }
 
   /**
-   * Called when a linked peer claims this address. The claim is fully trusted only if we dialled the address, because
-   * otherwise one peer could pose as many.
+   * Called when a linked peer announces `address` in its hello. We fully trust the address only if we dialled it,
+   * because otherwise one peer could pose as many.
    */
   onLinked({ isReached, purpose }: LinkState, address: string, now: number): void {
     this.#context.table.setUnproven(address, false);
@@ -229,8 +252,8 @@ export class Newcomers implements Module {
   }
 
   /**
-   * Called when a member is removed from the list. It still counts against its reporter's share, because otherwise a
-   * malicious reporter could immediately invent more members.
+   * Called when a member is removed from the list. The member still counts against the quota of the peer that
+   * introduced it, because otherwise a malicious peer could immediately invent more members.
    */
   #onDead(record: MemberRecord, now: number): void {
     const { address, status } = record;
@@ -255,8 +278,8 @@ export class Newcomers implements Module {
   }
 
   /**
-   * Retries the exchange with the member that we join through, if it was busy. Other members may fill only half of the
-   * table, so a large list must come from that member.
+   * Asks the member that we join through for its member list again, if it was too busy before. Reports from other
+   * members may fill only half of our table, so a large list must come from that member.
    */
   #askForListAgain(now: number): void {
     const address = this.#busy;
@@ -287,16 +310,16 @@ export class Newcomers implements Module {
       return rejections.add("candidates-full", address);
     } else this.#candidates.add(address, reporter, now);
     this.#dialled.set(address, { generation, incarnation, atMs: now });
-    // A link to the previous process says nothing about this one.
+    // Close the links to earlier processes at this address. They do not prove that the newly reported process exists.
     control.closeBefore(address, generation);
     dials.cancelBackoff(address, now);
     dials.suggest(address, now);
   }
 
   /**
-   * Whether members from any reporter are admitted because we are still joining. In a mass join, newcomers receive each
-   * other's records before older members report them, and cannot all dial each other. The limit in `#hasFewUnproven` still
-   * keeps a peer that invents members from filling the list.
+   * Whether we list new members from any peer without a dial, because we are still joining. When many members start at
+   * once, they receive each other's records before established members report them, and they cannot all dial each
+   * other. The limit in `#hasFewUnproven` still keeps a peer that invents members from filling the list.
    */
   #isWelcome(now: number): boolean {
     return this.#isJoiningBy(this.#joinedBy, now) && this.#hasFewUnproven;
@@ -315,8 +338,8 @@ export class Newcomers implements Module {
   }
 
   /**
-   * The reporter whose share is charged. All newcomers and unlisted peers have one share in common, because one peer
-   * may pose as many.
+   * The key under which the members introduced by `from` count against a quota. All recently introduced and unlisted
+   * peers share one quota, under the empty key, because one peer may pose as many.
    */
   #reporter(from: string): string {
     const isKnown = this.#context.table.live(from) !== undefined && !this.#introduced.has(from);

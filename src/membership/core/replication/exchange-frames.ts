@@ -1,4 +1,4 @@
-// The frames of an exchange.
+// The frames of an exchange: one round of anti-entropy, in which two peers compare and reconcile their member lists.
 
 import type { Fingerprint } from "../../../base/core/members/fingerprint.js";
 import type { MemberRecord } from "../table/member-record.js";
@@ -14,7 +14,10 @@ export interface RecordHash {
 export interface Probe {
   readonly type: "probe";
   readonly seq: number;
-  /** Absent in a probe that only checks liveness. */
+  /**
+   * A digest of the sender's member list, for the receiver to compare with its own. Undefined in a probe that only
+   * checks liveness.
+   */
   readonly fingerprint: Fingerprint | undefined;
 }
 
@@ -22,7 +25,7 @@ export interface Probe {
 export type Comparison =
   | { readonly type: "same" }
   | { readonly type: "different"; readonly symbols: readonly CodedSymbol[] }
-  /** The whole list follows. */
+  /** The responder sends its whole member list in the following frames. */
   | { readonly type: "whole-list" }
   /** The responder is too busy to send its list, and suggests other members. */
   | { readonly type: "busy"; readonly addresses: readonly string[] };
@@ -39,7 +42,10 @@ export interface ProbeAnswer {
   readonly turnInMs?: number | undefined;
 }
 
-/** Asks for more coded symbols. */
+/**
+ * Asks for more coded symbols of the other side's sketch, the invertible Bloom lookup table from which the difference
+ * between two member lists is decoded.
+ */
 export interface SymbolsRequest {
   readonly type: "symbols-request";
   readonly seq: number;
@@ -68,7 +74,7 @@ export interface Records {
   readonly type: "records";
   readonly seq: number;
   readonly records: readonly MemberRecord[];
-  /** True in the last frame with this `seq`. */
+  /** True in the last of the frames that answer the request with this `seq`. */
   readonly last: boolean;
 }
 

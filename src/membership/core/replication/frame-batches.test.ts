@@ -11,11 +11,11 @@ function recordOf(index: number, bytes: number): MemberRecord {
   return { ...nativeRecord(`10.0.0.${index}:7946`), metadata };
 }
 
-test("an empty list yields one empty frame", () => {
+test("splitting an empty list of member records into frames yields one empty frame", () => {
   expect([...frameBatches([], 8)]).toEqual([{ begin: 0, end: 0 }]);
 });
 
-test("batches cover the whole list in order, and only a batch of one record may exceed the frame size", () => {
+test("frameBatches covers the whole list of records in order, and only a batch with a single record may exceed the frame size", () => {
   const sizes = fc.array(fc.integer({ min: 0, max: 40_000 }), { maxLength: 40 });
   fc.assert(
     fc.property(sizes, fc.integer({ min: 1, max: 9 }), (bytes, most) => {

@@ -37,7 +37,10 @@ export function* frameBatches(
   yield { begin, end: records.length };
 }
 
-/** Upper bounds on the overhead of a record, of its failure note, and of each metadata key. */
+/**
+ * Upper bounds on the encoding overhead in bytes: of a member record, of its note on who declared it failed, and of
+ * each metadata key.
+ */
 const RECORD_BYTES = 64;
 const NOTE_BYTES = 8;
 const KEY_BYTES = 16;
@@ -62,8 +65,8 @@ export function maxBytesOf(
 }
 
 /**
- * The size limit of a frame on a link. It has a floor however low `maxMessageBytes` is, because senders do not know our
- * setting.
+ * The maximum size of a frame that we accept on a link. It never falls below a fixed minimum, however low
+ * `maxMessageBytes` is, because senders do not know our setting.
  */
 export function linkMessageBytes(
   limits: Pick<Limits, "maxMessageBytes" | "maxMetadataBytes" | "maxMetadataKeys" | "maxNameBytes">,

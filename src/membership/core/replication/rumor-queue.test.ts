@@ -29,7 +29,7 @@ function take(queue: RumorQueue, neighbours: string[], now = NOW): Record<string
   return taken;
 }
 
-test("a lone rumor is first sent to two neighbours, and later only to the neighbours that still lack it", () => {
+test("a single forwarded rumor is first sent to two neighbours, and later only to the neighbours that still lack it", () => {
   const queue = new RumorQueue(10);
   const neighbours = [ALICE, BOB, CAROL, "dave", "erin"];
   queue.add(rumor(1), ALICE, false, NOW);
@@ -40,7 +40,7 @@ test("a lone rumor is first sent to two neighbours, and later only to the neighb
   expect(Object.keys(take(queue, neighbours))).toEqual(["erin"]);
 });
 
-test("a rumor does not count as lone if it originates here, is queued with other rumors, or closely follows a flush", () => {
+test("a rumor is not sent early to two neighbours if it originates at this peer, is queued with other rumors, or closely follows a flush", () => {
   const queue = new RumorQueue(10);
   queue.add(rumor(1), undefined, false, NOW);
   expect(queue.isLone(NOW)).toBe(false);
@@ -81,7 +81,7 @@ test("a newer rumor replaces the queued rumor about the same member, and also go
   expect(take(queue, [ALICE, BOB])).toEqual({ [ALICE]: [`${addressOf(1)} 2`] });
 });
 
-test("a full queue drops its oldest rumor", () => {
+test("a full rumor queue drops its oldest rumor", () => {
   const queue = new RumorQueue(3);
   for (const index of [1, 2, 3]) queue.add(rumor(index), undefined, false, NOW);
   // An update makes a rumor the newest.
@@ -92,7 +92,7 @@ test("a full queue drops its oldest rumor", () => {
   expect(take(queue, [ALICE])).toEqual({ [ALICE]: left });
 });
 
-test("failure reports are sent in a separate batch", () => {
+test("rumors of unconfirmed failures are sent in a separate batch from other rumors", () => {
   const queue = new RumorQueue(10);
   queue.add(rumor(1), ALICE, true, NOW);
   queue.add(rumor(2), ALICE, false, NOW);
@@ -106,14 +106,14 @@ test("failure reports are sent in a separate batch", () => {
 });
 
 describe("a flush of the rumor queue", () => {
-  test("is due at once if nothing was sent recently", () => {
+  test("a flush of the rumor queue is due at once if nothing was sent recently", () => {
     const queue = new RumorQueue(10);
     expect(queue.flushAtMs).toBeUndefined();
     queue.add(rumor(1), undefined, false, NOW);
     expect(queue.flushAtMs).toBe(NOW);
   });
 
-  test("is due 2 ms after the previous flush, and new rumors do not postpone it", () => {
+  test("a flush of the rumor queue is due 2 ms after the previous flush, and new rumors do not postpone it", () => {
     const queue = new RumorQueue(10);
     queue.add(rumor(1), undefined, false, NOW);
     take(queue, [ALICE], NOW);
@@ -126,7 +126,7 @@ describe("a flush of the rumor queue", () => {
     expect(queue.flushAtMs).toBe(NOW + 3 * FLUSH_MS);
   });
 
-  test("empties the queue even if there are no neighbours", () => {
+  test("a flush empties the rumor queue even if there are no neighbours", () => {
     const queue = new RumorQueue(10);
     queue.add(rumor(1), undefined, false, NOW);
     expect(take(queue, [])).toEqual({});

@@ -7,12 +7,12 @@ import { RUMOR_FLUSH_MS, RUMOR_QUIET_MS } from "../../../base/core/timing/native
 import type { SentRecord } from "../table/member-record.js";
 
 /**
- * How many neighbours receive a lone rumor before the rest do. With only one, the rumor would travel around a ring hop
- * by hop.
+ * When only one forwarded rumor is queued, this many neighbours receive it before the others do. With a value of 1, the
+ * rumor would travel around a ring hop by hop.
  */
 const AHEAD_COUNT = 2;
 
-/** Only rumors of the same kind share a frame. */
+/** The flags that apply to all rumors in a frame. Only rumors with the same flags can share a frame. */
 export interface RumorKind {
   /** The rumors originate here. */
   readonly first: boolean;
@@ -104,7 +104,7 @@ export class RumorQueue {
 
   /**
    * True if the queue holds a single forwarded rumor that is due now, after a quiet period. Only such a rumor is sent
-   * ahead: under load, batching rumors into frames saves more.
+   * early to a few neighbours (see `takeAhead`). Under load, batching rumors into frames saves more.
    */
   isLone(now: number): boolean {
     if (this.flushAtMs !== now || this.#rumors.size > 1) return false;
@@ -113,8 +113,8 @@ export class RumorQueue {
   }
 
   /**
-   * Yields the lone rumor for the first `AHEAD_COUNT` neighbours that lack it. The rumor stays queued for the remaining
-   * neighbours, with no flush scheduled.
+   * Yields the only queued rumor for the first `AHEAD_COUNT` neighbours that lack it. The rumor stays queued for the
+   * remaining neighbours, with no flush scheduled.
    */
   *takeAhead(neighbours: Iterable<string>, now: number): Generator<[string, RumorBatch]> {
     const rumors = [...this.#rumors.values()];
@@ -149,7 +149,10 @@ export class RumorQueue {
   }
 }
 
-/** The rumors of one kind that a neighbour does not know; undefined if it knows them all. */
+/**
+ * Builds the batch of those `rumors` that the neighbour does not have yet. All `rumors` must have the same flags.
+ * Returns undefined if the neighbour has them all.
+ */
 function batchFor(
   neighbour: string,
   rumors: readonly Rumor[],

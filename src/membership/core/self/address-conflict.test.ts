@@ -46,14 +46,14 @@ function runUntil(endMs: number): number[] {
   return atMs;
 }
 
-test("a peer whose record is superseded refutes it immediately, and dials its own address", () => {
+test("a peer that receives a newer record of its own address refutes the record immediately, and dials its own address", () => {
   own.onSuperseded(claim(5), 0);
   expect(happened).toEqual(["dial", "rise 5"]);
   own.onAnswer(SELF, true, 1);
   expect(own.hasYielded).toBe(false);
 });
 
-test("a peer yields its address if another process answers there, and reports both start times", () => {
+test("a peer goes silent if another process answers at its address, and reports the start times of both processes", () => {
   own.onSuperseded(claim(5), 0);
   own.onAnswer(OTHER, true, 1);
   expect(own.hasYielded).toBe(true);
@@ -64,21 +64,21 @@ test("a peer yields its address if another process answers there, and reports bo
   expect(happened.filter((what) => what.startsWith("rise"))).toEqual(["rise 5"]);
 });
 
-test("a peer dialled by another process with its address reports the conflict and keeps the address", () => {
+test("a peer that is dialled by another process claiming the same address reports the conflict and keeps the address", () => {
   own.onAnswer(OTHER, false, 0);
   expect(happened).toHaveLength(1);
   expect(happened[0]).toContain("conflict");
   expect(own.hasYielded).toBe(false);
 });
 
-describe("a peer that has yielded its address", () => {
+describe("a peer that has gone silent because another process answers at its address", () => {
   beforeEach(() => {
     own.onSuperseded(claim(5), 0);
     own.onAnswer(OTHER, true, 0);
     happened = [];
   });
 
-  test("checks the address again after 30 s, and backs off to 5 min", () => {
+  test("a peer that has lost its address to another process checks the address again after 30 s, and backs off to 5 min", () => {
     const looks: number[] = [];
     for (let now = 0; looks.length < 7; ) {
       const [at = 0] = runUntil(own.nextAtMs());
@@ -91,18 +91,21 @@ describe("a peer that has yielded its address", () => {
   });
 
   test.each([
-    ["nobody answers", () => own.onNoAnswer(30_001)],
-    ["it answers itself", () => own.onAnswer(SELF, true, 30_001)],
-  ])("resumes when it dials the address again and %s", (_, end) => {
-    runUntil(30_000);
-    end();
-    expect(happened).toEqual(["dial", "resume"]);
-    expect(own.hasYielded).toBe(false);
-    expect(own.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
-  });
+    ["gets no answer", () => own.onNoAnswer(30_001)],
+    ["reaches itself", () => own.onAnswer(SELF, true, 30_001)],
+  ])(
+    "a peer that has lost its address to another process resumes when it dials the address again and %s",
+    (_, end) => {
+      runUntil(30_000);
+      end();
+      expect(happened).toEqual(["dial", "resume"]);
+      expect(own.hasYielded).toBe(false);
+      expect(own.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
+    },
+  );
 });
 
-test("two processes that both reach themselves refute at most twice a second, and report the conflict", () => {
+test("if two processes share an address and each reaches itself there, a process overrides the other's record at most twice a second, and reports the conflict", () => {
   const risesMs: number[] = [];
   let now = 0;
   for (let generation = 2; risesMs.length < 8; generation += 2) {
@@ -118,7 +121,7 @@ test("two processes that both reach themselves refute at most twice a second, an
   expect(happened.some((what) => what.startsWith("conflict"))).toBe(true);
 });
 
-test("the conflict report clamps a claimed start time that is beyond the range of Date", () => {
+test("the report of an address conflict clamps the other process's start time if it is beyond the range of Date", () => {
   own.onAnswer({ isOurs: false, generation: Number.MAX_SAFE_INTEGER }, false, 0);
   expect(happened[0]).toContain("it was started at +275760-09-13T00:00:00.000Z by its clock");
 });

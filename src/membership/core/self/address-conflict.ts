@@ -15,7 +15,10 @@ import {
 } from "../../../base/core/timing/native-timing.js";
 import type { MemberRecord } from "../table/member-record.js";
 
-/** Being superseded this many times in a row cannot be explained by a clock that was set back. */
+/**
+ * If newer records of our address override ours this many times in a row, a clock that was set back cannot be the
+ * cause, so we report an address conflict.
+ */
 const OFTEN = 4;
 
 /** The callbacks through which `AddressConflict` acts. */
@@ -25,7 +28,7 @@ export interface ConflictActions {
    * {@link AddressConflict.onNoAnswer}.
    */
   dialOwnAddress(now: number): void;
-  /** Refutes the claim by writing a record of ours that supersedes it. */
+  /** Publishes a record of this peer that supersedes `claim`, a record of our address that we did not write. */
   riseAbove(claim: MemberRecord, now: number): void;
   /** Another process answers at our address, so this peer must go quiet. */
   onYield(now: number): void;
@@ -51,9 +54,15 @@ export class AddressConflict {
   #isDialling = false;
   #roseAtMs = Number.NEGATIVE_INFINITY;
   #timesInARow = 0;
-  /** A claim that we have not refuted yet, and when we will. */
+  /**
+   * A foreign record of our address that we have not refuted yet because of the rate limit, and the time at which we
+   * will refute it.
+   */
   #held: { readonly claim: MemberRecord; readonly dueAtMs: number } | undefined;
-  /** Set while we have yielded: when to check the address next, and the current interval between checks. */
+  /**
+   * Set while we stay silent because another process answers at our address: when to dial the address again, and the
+   * current interval between these dials.
+   */
   #yielded: { readonly checkAtMs: number; readonly waitMs: number } | undefined;
 
   /** `startedAt` is this process's start time, in milliseconds since 2024. */
@@ -152,7 +161,10 @@ export class AddressConflict {
   }
 }
 
-/** The latest time that a `Date` can hold. Other peers may claim a later start. */
+/**
+ * The latest time that a `Date` can hold. Another peer may claim a start time beyond it, which must be clamped before
+ * it is formatted.
+ */
 const LAST_DATE_MS = 8_640_000_000_000_000;
 
 function timeOf(generation: number): string {

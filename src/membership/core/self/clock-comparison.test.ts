@@ -1,4 +1,4 @@
-// Tests which peers get a vote when clocks are compared.
+// Tests which peers get a vote when a peer compares its wall clock with the clocks of its linked peers.
 
 import { beforeEach, expect, test } from "vitest";
 import { addressOf } from "../../../../test/support/native-records.js";
@@ -60,21 +60,21 @@ function tellsFrom(address: string, leadMs: number, isOutbound = true, now = 0, 
   care.onClockReported(link, START + leadMs + now, now);
 }
 
-test("inbound links get no vote on the time, however many addresses they claim", () => {
+test("a peer does not adopt the wall-clock time that inbound links report, however many addresses they claim", () => {
   for (let index = 2; index < 40; index += 1) tells(index, 3 * DAY_MS, false, 0);
   isAlone = true;
   tells(50, 3 * DAY_MS, false, 0);
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("the time from an inbound link is adopted if the system clock agrees with it", () => {
+test("a peer whose own time is wrong adopts the time that an inbound link reports, if the system clock agrees with that time", () => {
   wallClock = new WallClock(START + 3 * DAY_MS, START, DAY_MS, 0);
   care = newComparison();
   tells(2, 0, false, 0);
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("if inbound links report a different time, the peer dials more members to compare clocks, and warns", () => {
+test("if most inbound links report a time that is days off, a peer dials more members to compare clocks, and reports the offset", () => {
   tells(2, 0, false, 0);
   care.onPeriod(0);
   expect([dialled, doubtsMs]).toEqual([0, [undefined]]);
@@ -87,7 +87,7 @@ test("if inbound links report a different time, the peer dials more members to c
   expect(dialled).toBe(3 + 2);
 });
 
-test("one host has one vote on the time, however many members it claims", () => {
+test("when a peer compares clocks, each remote host has one vote, however many members it claims to run", () => {
   for (let port = 1; port <= 30; port += 1) tellsFrom(`10.0.0.66:${port}`, 3 * DAY_MS);
   expect(wallClock.wallMs(0)).toBe(START);
   tells(2, 0, true, 0);
@@ -96,7 +96,7 @@ test("one host has one vote on the time, however many members it claims", () => 
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("host names that resolve to the same IP address share one vote on the time", () => {
+test("when a peer compares clocks, host names that resolve to the same IP address share one vote", () => {
   for (let index = 1; index <= 30; index += 1) {
     const link = links.addOutbound(`m${index}.example:7946`, 0);
     links.setRemoteIp(link.id, "::ffff:10.0.0.66");
@@ -106,7 +106,7 @@ test("host names that resolve to the same IP address share one vote on the time"
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("other hosts outvote the members on our own host, which share our clock", () => {
+test("when a peer compares clocks, other hosts outvote the members on its own host, which share its clock", () => {
   for (let port = 1; port <= 9; port += 1) tellsFrom(`10.0.0.1:${port}`, 0);
   for (const index of [2, 3]) {
     for (const port of [1, 2]) tellsFrom(`10.0.0.${index}:${port}`, 3 * DAY_MS);
@@ -114,12 +114,12 @@ test("other hosts outvote the members on our own host, which share our clock", (
   expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
 });
 
-test("if all members are on one host, each address has its own vote on the time", () => {
+test("when a peer compares clocks and all members are on one host, each address has its own vote", () => {
   for (const port of [1, 2, 3]) tellsFrom(`127.0.0.1:${port}`, 3 * DAY_MS);
   expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
 });
 
-test("a member that reports no time is ignored", () => {
+test("a peer does not change its wall-clock time for a member whose hello carries no time", () => {
   isAlone = true;
   const link = links.addOutbound("10.0.0.2:7946", 0);
   links.setReady(link, "10.0.0.2:7946", 1);
@@ -127,7 +127,7 @@ test("a member that reports no time is ignored", () => {
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("after a possible sleep, the time that a link reported earlier counts only once the link carries traffic again", () => {
+test("after a clock jump that may have been a sleep, a peer trusts the time that a link reported earlier only after the link receives a frame again", () => {
   for (const index of [2, 3, 4]) tells(index, 0, true, 0);
   care.onStep(2 * DAY_MS, 10_000);
   care.onPeriod(12_000);
@@ -138,7 +138,7 @@ test("after a possible sleep, the time that a link reported earlier counts only 
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("links that reported no time have no vote", () => {
+test("when a peer compares clocks, links that reported no time have no vote", () => {
   for (const index of [5, 6, 7, 8]) links.addOutbound(addressOf(index), 0);
   for (const index of [2, 3, 4]) tells(index, 3 * DAY_MS, true, 0);
   expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);

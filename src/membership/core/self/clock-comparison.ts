@@ -1,7 +1,7 @@
-// Corrects this peer's time using the clocks of linked peers, and using the machine's clock after that clock was set or
-// the machine slept. We trust the peers that we dialled, because we chose them. An inbound caller can pose as many
-// peers, so its time counts only if the machine's clock agrees with it. If it disagrees, we dial more peers to compare
-// clocks.
+// Corrects this peer's wall-clock time from the clocks of linked peers. It also follows the system clock after that
+// clock was set or the machine slept. We trust the clocks of peers that we dialled, because we chose those peers. An
+// inbound caller can pose as many peers, so its time counts only if the system clock agrees with it. If the two
+// disagree, we dial more peers to compare clocks.
 
 import { isOwnHost } from "../../../base/core/members/address.js";
 import { CLOCK_COMPARISON_MS, COMPARED_PERIODS } from "../../../base/core/timing/native-timing.js";
@@ -25,7 +25,7 @@ export interface ClockComparisonContext {
 
 /** The callbacks through which `ClockComparison` acts. */
 export interface ClockActions {
-  /** The peer's time has changed. */
+  /** Called when this peer's wall-clock time has been corrected. */
   onClockChanged(now: number): void;
   /** Opens links to `count` members that we have not dialled, to learn their time. */
   dialForClocks(count: number, now: number): void;
@@ -48,7 +48,7 @@ export class ClockComparison {
   /** When this machine's clock last jumped. */
   #steppedAtMs = Number.NEGATIVE_INFINITY;
   #comparedAtMs = Number.NEGATIVE_INFINITY;
-  /** Whether a clock was reported since the last comparison. */
+  /** True if a linked peer has reported its time since we last compared clocks. */
   #isUnseen = false;
   /** The hash of the set of links at the last comparison, if all of them agreed with our time. Otherwise undefined. */
   #agreeing: number | undefined;
@@ -118,8 +118,8 @@ export class ClockComparison {
   }
 
   /**
-   * Corrects our time if the reported clocks call for it. `all` holds the clocks of all linked peers, inbound and
-   * outbound.
+   * Corrects our wall-clock time if most of the clocks that linked peers reported are far from it. `all` holds the
+   * clocks of all linked peers, inbound and outbound.
    */
   #compare(all: readonly number[], now: number): void {
     const { wallClock, isAlone, actions } = this.#context;
@@ -156,8 +156,9 @@ export class ClockComparison {
   }
 
   /**
-   * Whether the time that a link reported is still valid. After a sleep, an earlier report is off by the length of the
-   * sleep, so only links that are new or have stayed active count.
+   * Whether the wall-clock time that a link reported is still valid. After this machine has slept, an earlier report is
+   * off by the length of the sleep. So a link counts only if it was opened after the last clock jump, or has received a
+   * frame at least a ping period after that jump.
    */
   #isFresh({ openedAtMs, heardAtMs }: LinkState): boolean {
     const countsFromMs = this.#steppedAtMs + this.#context.timing.pingPeriodMs;

@@ -44,9 +44,9 @@ export class ClockCorrection implements Module, ClockActions {
   }
 
   /**
-   * Handles a change of our wall clock. If our generation is now far in the future, no peer would accept it, so we
-   * start a new generation at the present time. The peers that had accepted it do the same, since their clocks were
-   * equally wrong.
+   * Handles a correction of our wall clock. If our generation (our start time) lies far in the future by the corrected
+   * clock, no peer would accept it, so we start a new generation at the present time. Any peer that had accepted the
+   * old generation had an equally wrong clock, and corrects itself in the same way.
    */
   onClockChanged(now: number): void {
     this.#warnOfClock(now);
@@ -84,11 +84,13 @@ export class ClockCorrection implements Module, ClockActions {
   }
 
   /**
-   * Called once per period with the offset between most linked peers' time and ours, or undefined if they agree.
-   * Inbound peers can claim any time, so we do not adopt it. We raise a warning, which an operator can verify.
+   * Called once per ping period with the offset between most linked peers' time and ours, or undefined if the times
+   * agree. Inbound peers can claim any time, so we do not adopt their time here. We raise a warning, which an operator
+   * can verify.
    */
   onClocksCompared(leadMs: number | undefined, now: number): void {
-    // If clocks are hours apart, the agreed time may put our own start far in the future.
+    // If clocks are hours apart, our start time may lie far in the future by the median of the peers' clocks. In that
+    // case, start a new generation.
     this.#beginInPresent(now);
     if (leadMs === undefined) return this.#context.warnings.clear("clock-wrong", "doubted");
     const hours = Math.abs(leadMs / 3_600_000).toFixed(1);

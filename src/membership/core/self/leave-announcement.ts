@@ -90,7 +90,10 @@ export class LeaveAnnouncement implements Module {
     }
   }
 
-  /** Whether a process is at the other end of our link to that member, as far as we know. */
+  /**
+   * Whether the member's process is still running, as far as we know. A member that was declared failed counts as
+   * running if we still have a ready link to it.
+   */
   #isPresent(address: string): boolean {
     const { table, newcomers, links } = this.#context;
     const status = (table.get(address)?.record ?? newcomers.leftLately(address))?.status ?? "live";

@@ -29,7 +29,7 @@ function newLeave(listed: readonly string[] = []) {
 }
 
 describe("a leave", () => {
-  test("completes once every member has answered a probe that was sent after the announcement", () => {
+  test("a leave completes when every notified member has answered a probe that was sent after the announcement", () => {
     const { leaving, ends } = newLeave();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onAnswered(ONE, 8);
@@ -41,7 +41,7 @@ describe("a leave", () => {
     expect(ends).toEqual([{ told: 2, untold: 0 }]);
   });
 
-  test("does not take the answer to an earlier probe as an acknowledgement", () => {
+  test("a leaving peer does not count the answer to a probe sent before the announcement as an acknowledgement of its leave", () => {
     const { leaving, ends } = newLeave();
     leaving.begin([ONE], 7, 5_000);
     leaving.onAnswered(ONE, 7);
@@ -51,7 +51,7 @@ describe("a leave", () => {
     expect(ends).toEqual([{ told: 0, untold: 1 }]);
   });
 
-  test("does not wait for a member that is also leaving, and does not count it as notified", () => {
+  test("a leaving peer does not wait for an acknowledgement from a member that is also leaving, and does not count that member as notified", () => {
     const { leaving, ends } = newLeave();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onDead(ONE);
@@ -63,7 +63,7 @@ describe("a leave", () => {
     expect(ends).toHaveLength(1);
   });
 
-  test("notifies a member again if its link is lost, and stops waiting for it if the second link is lost too", () => {
+  test("a leaving peer notifies a member again if the link to it is lost, and stops waiting for it if the second link is lost too", () => {
     const { leaving, ends, toldLate } = newLeave();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onLost(ONE);
@@ -76,7 +76,7 @@ describe("a leave", () => {
     expect(ends).toEqual([{ told: 1, untold: 1 }]);
   });
 
-  test("completes immediately if there is no member to notify, and reports completion only once", () => {
+  test("a leave completes immediately if there is no member to notify, and reports its completion only once", () => {
     const { leaving, ends } = newLeave();
     leaving.endIfAcknowledged(NOW_MS);
     expect(ends).toEqual([]);
@@ -87,8 +87,8 @@ describe("a leave", () => {
   });
 });
 
-describe("if all notified members leave too", () => {
-  test("further listed members are notified, until a member that stays acknowledges the leave", () => {
+describe("a leave whose notified members all leave too", () => {
+  test("if all members that a leaving peer notified leave too, it notifies further members, until a member that stays acknowledges the leave", () => {
     const { leaving, ends, toldLate } = newLeave([ONE, TWO, THREE]);
     leaving.begin([ONE], 7, 5_000);
     leaving.onAnswered(ONE, 8);
@@ -101,7 +101,7 @@ describe("if all notified members leave too", () => {
     expect(ends).toEqual([{ told: 2, untold: 1 }]);
   });
 
-  test("at most MAX_EXTRA_NOTIFIED further members are notified, and the leave completes when none of them answers", () => {
+  test("a leaving peer without linked members notifies at most MAX_EXTRA_NOTIFIED listed members, and completes its leave when all these links are lost", () => {
     const many = Array.from(
       { length: MAX_EXTRA_NOTIFIED + 5 },
       (_, index) => `10.0.1.${index}:7946`,
@@ -117,7 +117,7 @@ describe("if all notified members leave too", () => {
   });
 });
 
-test("a leave also announces the members that left most recently", () => {
+test("a leaving peer selects the members that left most recently, up to a limit, to announce their leaves along with its own", () => {
   const live = nativeRecord(addressOf(900));
   const failed = deadRecord(nativeRecord(addressOf(901)), "failed", 100);
   const left = Array.from({ length: MOST_LEFT_LATELY + 2 }, (_, index) =>
@@ -131,7 +131,7 @@ test("a leave also announces the members that left most recently", () => {
   expect(leftLately(records, changedAtMs, 60_000)).toEqual([]);
 });
 
-test("a leaving peer also notifies and waits for a linked member that was declared failed", () => {
+test("a leaving peer also sends its leave and a probe to a linked member that was declared failed", () => {
   const lone = new LoneNode();
   const peer = lone.meets("10.0.0.2:7946");
   peer.tells(forged(peer.address));

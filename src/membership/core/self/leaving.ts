@@ -22,7 +22,10 @@ export const MAX_EXTRA_NOTIFIED = 32;
 /** The maximum number of other members' recent leaves that are announced along with ours over a new link. */
 export const MOST_LEFT_LATELY = 64;
 
-/** A peer's leave, which begins at most once. */
+/**
+ * Tracks the progress of this peer's own leave: which peers have acknowledged it, and when it is complete. The leave
+ * begins at most once.
+ */
 export class Leaving {
   readonly #context: LeavingContext;
   readonly #unacknowledged = new Set<string>();
@@ -31,8 +34,8 @@ export class Leaving {
   /** All peers that we notified or tried to notify. */
   readonly #tried = new Set<string>();
   /**
-   * The peers that were notified over a new link, for example because their link ended before they answered. Each peer
-   * gets only one such retry.
+   * The peers that were notified of our leave over a new link, for example because their first link ended before they
+   * answered. Each peer gets only one such retry.
    */
   readonly #retried = new Set<string>();
   #toRetry: string[] = [];
@@ -73,7 +76,10 @@ export class Leaving {
     this.#heard.add(address);
   }
 
-  /** Stops waiting for a member that has left or failed. It also cannot forward our leave to other members. */
+  /**
+   * Stops waiting for a member that has left or failed to acknowledge our leave. Discards any earlier acknowledgement
+   * from it, because it cannot forward our leave to other members.
+   */
   onDead(address: string): void {
     this.#unacknowledged.delete(address);
     this.#heard.delete(address);
@@ -94,9 +100,11 @@ export class Leaving {
   }
 
   /**
-   * Completes the leave if all notified peers have acknowledged it. Call this after an input has been handled, not
-   * during it, so that the rumors in that input, such as other leaves, are forwarded first. If all notified peers are
-   * leaving too, the rest of the cluster would consider us failed, so further members are notified.
+   * Completes the leave if all notified peers have acknowledged it. If all notified peers are leaving too, notifies
+   * further members instead, because the rest of the cluster would otherwise consider us failed.
+   *
+   * Call this after an input has been handled, not during it, so that the rumors in that input, such as other members'
+   * leaves, are forwarded first.
    */
   endIfAcknowledged(now: number): void {
     if (!this.isBegun || this.hasEnded) return;
@@ -141,8 +149,8 @@ export class Leaving {
 }
 
 /**
- * The records of members that left recently. The remaining members may lack these records, because every peer that
- * received them may be gone too.
+ * Returns the records of members that left recently, to announce them along with our own leave. The remaining members
+ * may lack these records, because every peer that received them may have left too.
  */
 export function leftLately(
   records: readonly MemberRecord[],

@@ -80,7 +80,7 @@ class Subject {
   }
 }
 
-test("an unconfirmed failure report is refuted at once", () => {
+test("a peer that receives an unconfirmed report of its own failure refutes it at once", () => {
   const subject = new Subject();
   subject.hears("reported", FIRST, SECOND);
   expect(subject.isOut).toBe(false);
@@ -88,7 +88,7 @@ test("an unconfirmed failure report is refuted at once", () => {
 });
 
 test.each(["passed", "exchanged"] as const)(
-  "failures that two watchers confirm (%s) after missed acks delay the second rejoin by 10 s and the third by 20 s",
+  "a peer that misses acks and is declared failed by two watchers (first claim: %s) rejoins at once the first time, after 10 s the second time, and after 20 s the third time",
   (claimKind) => {
     const subject = new Subject();
     subject.misses(1, ...WATCHERS);
@@ -104,26 +104,32 @@ test.each(["passed", "exchanged"] as const)(
 );
 
 test.each([
-  ["the peer missed no ack, as after a stall", []],
-  ["the silent members failed too, as in a split", WATCHERS.slice(1)],
-] as const)("repeated failure declarations cause no rejoin back-off if %s", (_, silent) => {
-  const subject = new Subject();
-  for (let count = 0; count < 5; count += 1) {
-    subject.isAnswered(2, FIRST);
-    subject.misses(4, ...silent);
-    for (const address of silent) {
-      subject.table.merge({ ...nativeRecord(address), incarnation: count + 1 });
+  ["its own probes were all answered, as after a stall", []],
+  [
+    "the members that missed its probes have a new incarnation since, as after a split",
+    WATCHERS.slice(1),
+  ],
+] as const)(
+  "a peer that is repeatedly declared failed rejoins without a back-off if %s",
+  (_, silent) => {
+    const subject = new Subject();
+    for (let count = 0; count < 5; count += 1) {
+      subject.isAnswered(2, FIRST);
+      subject.misses(4, ...silent);
+      for (const address of silent) {
+        subject.table.merge({ ...nativeRecord(address), incarnation: count + 1 });
+      }
+      subject.hears("passed", FIRST, SECOND);
+      expect(subject.periodsOut()).toBeLessThanOrEqual(1);
     }
-    subject.hears("passed", FIRST, SECOND);
-    expect(subject.periodsOut()).toBeLessThanOrEqual(1);
-  }
-});
+  },
+);
 
 test.each([
-  ["one watcher", [FIRST, FIRST]],
-  ["one watcher and a stranger", [FIRST, STRANGER]],
+  ["a single watcher", [FIRST, FIRST]],
+  ["one watcher and an unlisted peer", [FIRST, STRANGER]],
 ] as const)(
-  "failure declarations by %s cause no rejoin back-off, however often they are repeated",
+  "a peer that is declared failed by only %s rejoins without a back-off, even when that is repeated",
   (_, from) => {
     const subject = new Subject();
     for (let count = 0; count < 5; count += 1) {
@@ -136,7 +142,7 @@ test.each([
   },
 );
 
-test("if most members missed a peer's probes, its failure counts towards the back-off without a second watcher's confirmation", () => {
+test("if most members missed a peer's probes, a report of its failure lengthens its next rejoin back-off, even without a second watcher's confirmation", () => {
   const subject = new Subject();
   subject.misses(2, ...WATCHERS);
   subject.hears("reported", FIRST);
@@ -147,11 +153,11 @@ test("if most members missed a peer's probes, its failure counts towards the bac
 });
 
 test.each([
-  ["three of four are silent", 3, 3, 11],
-  ["two of four are silent", 2, 3, 1],
-  ["one of four is silent, however often it is asked", 1, 32, 1],
+  ["three of four members miss its probes, so it counts", 3, 3, 11],
+  ["two of four members miss its probes, so it does not count", 2, 3, 1],
+  ["one of four members misses 32 probes, so it does not count", 1, 32, 1],
 ] as const)(
-  "a peer counts an unconfirmed failure towards its back-off only if most members are silent: %s",
+  "an unconfirmed report of a peer's failure counts towards the peer's rejoin back-off only if most members miss its probes: %s",
   (_, silent, times, periods) => {
     const subject = new Subject();
     subject.misses(times, ...WATCHERS.slice(0, silent));
@@ -161,7 +167,7 @@ test.each([
   },
 );
 
-test("a member counts as silent if it misses most of its probes", () => {
+test("when a peer checks whether its own network caused its failure, a member counts as silent if it missed most of the peer's probes", () => {
   for (const [missed, periods] of [
     [4, 11],
     [3, 1],
@@ -175,7 +181,7 @@ test("a member counts as silent if it misses most of its probes", () => {
   }
 });
 
-test("only the latest 32 probes decide whether a peer counts an unconfirmed failure towards its back-off", () => {
+test("only a peer's latest 32 probes decide whether an unconfirmed report of its failure counts towards its rejoin back-off", () => {
   for (const [answered, periods] of [
     [5, 1],
     [3, 11],
@@ -191,11 +197,15 @@ test("only the latest 32 probes decide whether a peer counts an unconfirmed fail
 
 test.each([
   [
-    "a peer whose probes were answered only intermittently rejoins after three healthy seconds",
+    "a peer that is declared failed after its probes were answered only intermittently rejoins after three seconds of timely acks",
     3,
     4,
   ],
-  ["a peer that recovers from a single outage rejoins at once", 1, 1],
+  [
+    "a peer that is declared failed after a single network outage rejoins within one ping period",
+    1,
+    1,
+  ],
 ])("%s", (_, turns, periods) => {
   const subject = new Subject();
   for (let turn = 0; turn < turns; turn += 1) {
@@ -217,7 +227,7 @@ test("a failed peer rejoins only after most of the watchers that it probed have 
   expect(subject.isOut).toBe(false);
 });
 
-test("members that never answered do not delay a rejoin, however many are listed", () => {
+test("a peer that was declared failed rejoins without waiting for acks from listed members that have never answered it", () => {
   const subject = new Subject();
   for (let index = 0; index < 60; index += 1) subject.table.merge(nativeRecord(addressOf(index)));
   subject.hears("passed", FIRST, SECOND);
@@ -226,10 +236,10 @@ test("members that never answered do not delay a rejoin, however many are listed
 });
 
 test.each([
-  ["a few probes", 2, [FIRST]],
-  ["many probes of unlisted members", 10, [STRANGER, "10.0.9.8:7946", "10.0.9.7:7946"]],
+  ["only one member misses two of its probes", 2, [FIRST]],
+  ["only unlisted members miss its probes", 10, [STRANGER, "10.0.9.8:7946", "10.0.9.7:7946"]],
 ] as const)(
-  "a peer does not count an unconfirmed failure towards its back-off when %s go unanswered",
+  "an unconfirmed report of a peer's failure does not count towards the peer's rejoin back-off if %s",
   (_, count, of) => {
     const subject = new Subject();
     subject.misses(count, ...of);
@@ -239,7 +249,7 @@ test.each([
   },
 );
 
-test("watchers that consider us live do not count as confirming a report of our failure", () => {
+test("watchers that list a peer as live do not count as confirming a report of that peer's failure", () => {
   const subject = new Subject();
   const { own } = subject.table;
   subject.hears("reported", FIRST);

@@ -12,24 +12,29 @@ import { compareLiveness } from "../table/merge.js";
 import { MAX_COUNTER, superseding } from "../table/own-member.js";
 import { RejoinBackoff } from "./rejoin-backoff.js";
 
-/** A declaration that this many of our watchers hold cannot have been invented by a single malicious peer. */
+/** If this many of our watchers list us as failed, a single malicious peer cannot have invented the failure. */
 const MANY_HOLD = 2;
 const MAX_OUTCOMES = 32;
 /**
- * How many members must be silent before we blame our own network, capped at the number of our neighbours. One member
- * is not enough, because it may stay silent on purpose.
+ * How many members must miss our probes before we blame our own network, capped at the number of our neighbours. One
+ * member is not enough, because it may stay silent on purpose.
  */
 const FEW_SILENT = 3;
-/** If acks resume this many times after a miss, the cause is an unreliable network and not a single outage. */
+/**
+ * If timely acks resume this many times after missed probes, we assume an unreliable network and not a single outage.
+ */
 const FEW_RETURNS = 3;
-/** The number of members to probe if most of our neighbours have never answered us. */
+/**
+ * How many other members a peer that was declared failed probes before it rejoins, if most of its neighbours have never
+ * answered it.
+ */
 const FEW_JUDGES = 8;
 
 /**
- * How a claim about a member arrived:
- * - `passed`: as a declaration that most watchers agreed on;
- * - `reported`: as a declaration that has not taken effect yet, even at its sender;
- * - `exchanged`: as the other side's record in an exchange, which does not show whether most watchers agreed.
+ * How a claim about a member, such as a declaration of its failure, reached us:
+ * - `passed`: as a rumor of a declaration that most of the member's watchers confirmed;
+ * - `reported`: as a failure report, which has not taken effect yet, even at its sender;
+ * - `exchanged`: as the other side's record in an exchange, which does not show whether most watchers confirmed it.
  */
 export type ClaimKind = "passed" | "reported" | "exchanged";
 
@@ -49,10 +54,15 @@ interface Outcome {
   readonly atMs: number;
 }
 
-/** One round of probes before a rejoin: the watchers that we probed, and the watchers that acked in time. */
+/**
+ * One round of the probes that a peer sends after it was declared failed, to check its network before it rejoins. Holds
+ * the watchers that were probed, and the watchers that acked in time.
+ */
 interface Round {
   readonly asked: ReadonlySet<string>;
-  /** Whether acks from members that were probed for another reason also count. */
+  /**
+   * If true, a timely ack from any member counts for this round of probes, not only an ack from a member in `asked`.
+   */
   readonly isOpen: boolean;
   readonly timely: Set<string>;
 }
@@ -62,9 +72,12 @@ export class Refutation implements Module {
   readonly #context: RefutationContext;
   readonly #rejoinBackoff = new RejoinBackoff();
   #round: Round = { asked: new Set(), isOpen: false, timely: new Set() };
-  /** The members of the current round whose probe may still be retried once. */
+  /** The members whose probe in the current round of pre-rejoin probes may still be retried once, if its link ends. */
   #repeatable = new Set<string>();
-  /** The latest declaration, the watchers that hold it, and whether it may still count as a failure. */
+  /**
+   * The latest declaration that this peer has failed. `heldBy` holds the watchers that list us as failed. `mayCount` is
+   * true while the declaration may still be counted towards our rejoin back-off.
+   */
   #declaration = { generation: -1, incarnation: -1, heldBy: new Set<string>(), mayCount: false };
   /** The outcomes of our latest probes. */
   readonly #outcomes: Outcome[] = [];
@@ -76,16 +89,16 @@ export class Refutation implements Module {
     "probe-answered": ({ address, isTimely, sentAtMs }, now) => {
       if (isTimely) this.onTimely(address, now, sentAtMs);
     },
-    // Retry a lost probe once. After a stall, the round may start on links that the other side has closed, but whose
-    // goodbye we have not read yet.
+    // While we wait to rejoin, retry a probe once if its link ends. After a stall, we may have sent the probe on a link
+    // that the other side has closed, but whose goodbye we have not read yet.
     "probe-lost": ({ address }, now) => {
       if (this.#rejoinBackoff.isOn && this.#repeatable.delete(address))
         this.#context.prober.probe(address, now);
     },
     stalled: ({ durationMs }, now) => {
       this.#stalledAtMs = now;
-      // A stall this long explains any declaration that follows. Forget the misses of earlier outages, so that they are
-      // not blamed for it.
+      // A stall this long explains why other peers may declare us failed next. Forget the probes missed in earlier
+      // outages, so that we do not blame our network for that declaration.
       if (durationMs >= this.#context.timing.probeTimeoutMs) this.#outcomes.length = 0;
     },
   };
@@ -95,8 +108,8 @@ export class Refutation implements Module {
   }
 
   /**
-   * Handles a claim about us that arrived from `from`. A peer without recent failures refutes an unconfirmed claim
-   * immediately.
+   * Handles a record of this peer that `from` sent, such as a claim that we have failed. If we have not failed
+   * recently, we refute an unconfirmed claim immediately.
    */
   onClaim(claim: MemberRecord, claimKind: ClaimKind, from: string, now: number): void {
     const { table, rumorSender } = this.#context;
@@ -122,13 +135,15 @@ export class Refutation implements Module {
   }
 
   /**
-   * Whether we refute this claim immediately. That applies to unconfirmed failure claims, unless we failed recently,
-   * and to claims that we have left or are forgotten, which no watcher can have observed.
+   * Whether we refute this claim about us immediately, without first probing our watchers. We do so for an unconfirmed
+   * failure claim, unless we failed recently. We also do so for a claim that we have left or are forgotten, which no
+   * watcher can have observed.
    */
   #canRefuteAtOnce({ status }: MemberRecord, claimKind: ClaimKind, now: number): boolean {
     if (this.#rejoinBackoff.isOn) return false;
     if (status !== "failed") return true;
-    // If we keep stalling, overload explains the declaration, and a round of probes would be delayed by the same load.
+    // If this process keeps stalling, overload explains why it was declared failed. The same load would delay the
+    // probes that normally precede a rejoin.
     const isOverloaded =
       this.#context.health.score > 1 && now - this.#stalledAtMs < TROUBLE_MEMORY_MS;
     return (claimKind !== "passed" || isOverloaded) && !this.#rejoinBackoff.hasFailedLately(now);
@@ -141,8 +156,8 @@ export class Refutation implements Module {
   }
 
   /**
-   * Starts tracking a new declaration. If our own probes show network trouble, it counts as a failure even if no
-   * watcher confirms it.
+   * Starts tracking a new declaration that we have failed. If our own probes show network trouble, the declaration
+   * counts towards our rejoin back-off even if no watcher confirms it.
    */
   #noteDeclaration({ generation, incarnation }: MemberRecord, now: number): void {
     const mayCount = this.#isOwnNetworkAtFault(now);
@@ -175,8 +190,8 @@ export class Refutation implements Module {
     const [firstMs, lastMs] = [misses[0]?.atMs ?? 0, misses.at(-1)?.atMs ?? 0];
     const acks = recent.filter(({ isTimely, atMs }) => isTimely && atMs > firstMs && atMs < lastMs);
     const steady = acks.map(({ address }) => address).filter((address) => !missing.has(address));
-    // After an earlier split, the acks from the healthy time between the two splits outnumber the acks from our own
-    // side. So a single member that acks steadily is also evidence.
+    // If there was also an earlier split, the acks from the healthy time between the two splits outnumber the acks from
+    // our own side of the current split. So a single member that acks steadily is also evidence of a split.
     const isOften = (one: string) => steady.filter((other) => other === one).length >= FEW_RETURNS;
     return 2 * steady.length > acks.length || steady.some(isOften);
   }
@@ -207,9 +222,9 @@ export class Refutation implements Module {
   }
 
   /**
-   * True if acks from most members are intermittent, which indicates a bad connection of our own. By contrast, a peer
-   * that was cut off or stalled first misses all acks and then none. In a split, acks from our side also alternate with
-   * misses from the other side, so `#isOwnNetworkAtFault` rules that out.
+   * True if acks from most members are intermittent, which indicates that our own network connection is bad. By
+   * contrast, a peer that was cut off or stalled first misses all acks and then none. A split also makes acks (from our
+   * side) alternate with misses (from the other side), so `#isOwnNetworkAtFault` is used to exclude a split.
    */
   #hasFlakyConnection(now: number): boolean {
     const recent = this.#recentOutcomes(now);
@@ -231,8 +246,8 @@ export class Refutation implements Module {
   }
 
   /**
-   * Records that `from` holds the declaration. It counts as a failure once several of our watchers hold it, even if
-   * they report that after we have rejoined.
+   * Records that `from` lists us as failed. When several of our watchers do, the failure counts towards our rejoin
+   * back-off, even if they report it after we have rejoined.
    */
   #noteHeld({ generation, incarnation, status }: MemberRecord, from: string, now: number): void {
     const held = this.#declaration;
@@ -246,8 +261,8 @@ export class Refutation implements Module {
   }
 
   /**
-   * Called once per ping period. During a back-off, evaluates the current round of probes, and either rejoins or starts
-   * the next round.
+   * Called once per ping period. While we are declared failed and wait to rejoin, checks whether most watchers acked
+   * the current round of probes. Then either rejoins or starts the next round.
    */
   onPeriod(now: number): void {
     if (!this.#rejoinBackoff.isOn) return;
@@ -263,8 +278,8 @@ export class Refutation implements Module {
   }
 
   /**
-   * Handles a probe of ours that was answered in time. A slow ack counts for the current round, but is also recorded as
-   * evidence of a bad connection.
+   * Handles a probe of ours that was answered in time. An ack that took longer than the base probe timeout still counts
+   * towards a rejoin, but is also recorded as evidence that our connection is bad.
    */
   onTimely(address: string, now: number, sentAtMs: number = now): void {
     // Compare with the base timeout, because poor local health lengthens our timeouts and would hide a bad connection.
@@ -278,8 +293,9 @@ export class Refutation implements Module {
   }
 
   /**
-   * Whether we may rejoin now. The connection is assessed again here, because an idle peer sends few probes, so a bad
-   * connection often shows only during these rounds.
+   * Whether we may rejoin now, after having been declared failed. `isSound` is true if most watchers acked the latest
+   * round of probes. Our connection is assessed again here, because an idle peer sends few probes, so a bad connection
+   * often shows only in the probes before a rejoin.
    */
   #mayRejoin(isSound: boolean, now: number): boolean {
     if (this.#hasFlakyConnection(now)) {
@@ -292,8 +308,8 @@ export class Refutation implements Module {
   #beginRound(now: number): void {
     const neighbours = this.#context.table.neighbours();
     const answered = [...neighbours].filter((address) => this.#hasAnswered(address)).length;
-    // Our neighbours may be dead or invented. A peer that was declared failed does not declare others failed, so it
-    // would wait for them indefinitely. If most neighbours have never answered, an ack from any member counts.
+    // Our neighbours may be dead or may not exist. While we are declared failed we declare nobody else failed, so we
+    // would wait for their acks indefinitely. So if most neighbours have never answered, an ack from any member counts.
     const isOpen = 2 * answered < neighbours.size;
     const others = isOpen ? this.#someThatAnswered() : [];
     const asked = others.length > 0 ? new Set(others) : neighbours;

@@ -7,7 +7,10 @@ import { RejoinBackoff } from "./rejoin-backoff.js";
 const START_MS = 123_456;
 const MEMORY_MS = 10 * 60_000;
 
-/** Simulates one confirmed failure followed by healthy rounds. Returns the time until the peer rejoins. */
+/**
+ * Simulates one confirmed failure, followed by one successful round of probes per second. Returns the time until the
+ * peer rejoins.
+ */
 function failAndReturn(rejoinBackoff: RejoinBackoff, now: number): number {
   rejoinBackoff.begin(now);
   rejoinBackoff.confirm(now);
@@ -16,13 +19,13 @@ function failAndReturn(rejoinBackoff: RejoinBackoff, now: number): number {
   }
 }
 
-test("the back-off is inactive before a failure", () => {
+test("the rejoin back-off is inactive before the peer has been declared failed", () => {
   const rejoinBackoff = new RejoinBackoff();
   expect(rejoinBackoff.isOn).toBe(false);
   expect(rejoinBackoff.onRound(true, START_MS)).toBe(false);
 });
 
-test("a peer that detected its own bad connection rejoins only after three healthy seconds, even at its first failure", () => {
+test("a peer that found its own connection to be bad rejoins only after three seconds of successful probes, even after its first failure", () => {
   const rejoinBackoff = new RejoinBackoff();
   rejoinBackoff.begin(START_MS);
   rejoinBackoff.onBadLine();
@@ -32,7 +35,7 @@ test("a peer that detected its own bad connection rejoins only after three healt
   expect(rejoinBackoff.onRound(true, START_MS + 3_000)).toBe(true);
 });
 
-test("after the first failure, a peer rejoins with the first healthy round, and not before", () => {
+test("after its first failure, a peer rejoins at the first round of probes that most watchers ack, and not before", () => {
   const rejoinBackoff = new RejoinBackoff();
   rejoinBackoff.begin(START_MS);
   expect(rejoinBackoff.isOn).toBe(true);
@@ -43,7 +46,7 @@ test("after the first failure, a peer rejoins with the first healthy round, and 
   expect(rejoinBackoff.onRound(true, START_MS + 2)).toBe(false);
 });
 
-test("each further failure doubles the back-off, up to five minutes", () => {
+test("the rejoin back-off is 10 s after a peer's second failure, and doubles with each further failure up to five minutes", () => {
   const rejoinBackoff = new RejoinBackoff();
   const times = Array.from({ length: 9 }, (_, index) =>
     failAndReturn(rejoinBackoff, START_MS + index),
@@ -54,8 +57,16 @@ test("each further failure doubles the back-off, up to five minutes", () => {
 
 describe("an earlier failure", () => {
   test.each([
-    ["does not lengthen the back-off once it is ten minutes old", MEMORY_MS, 0],
-    ["lengthens the back-off until just before it is ten minutes old", MEMORY_MS - 1, 10_000],
+    [
+      "a peer's earlier failure does not lengthen its rejoin back-off when that failure is ten minutes old",
+      MEMORY_MS,
+      0,
+    ],
+    [
+      "a peer's earlier failure lengthens its rejoin back-off until just before that failure is ten minutes old",
+      MEMORY_MS - 1,
+      10_000,
+    ],
   ])("%s", (_, laterMs, expectedMs) => {
     const rejoinBackoff = new RejoinBackoff();
     failAndReturn(rejoinBackoff, START_MS);
@@ -63,8 +74,11 @@ describe("an earlier failure", () => {
   });
 });
 
-describe("an unhealthy round of probes", () => {
-  /** The seconds until a peer rejoins after a second failure, with one round a second, cycling through `isSound`. */
+describe("a round of probes that most watchers do not ack in time", () => {
+  /**
+   * The seconds until a peer rejoins after its second failure. It sends one round of probes per second, and `isSound`
+   * gives the repeating pattern of which rounds succeed.
+   */
   function secondsOut(isSound: readonly boolean[]): number {
     const rejoinBackoff = new RejoinBackoff();
     failAndReturn(rejoinBackoff, START_MS);
@@ -81,19 +95,19 @@ describe("an unhealthy round of probes", () => {
     return Number.POSITIVE_INFINITY;
   }
 
-  test("cancels two healthy rounds, but does not restart the back-off", () => {
+  test("during the rejoin back-off, a failed round of probes cancels the progress of two successful rounds, but does not restart the back-off", () => {
     expect(secondsOut([true])).toBe(10);
     expect(secondsOut([true, true, true, true, true, false])).toBe(16);
   });
 
-  test("prevents a rejoin if half of all rounds are unhealthy", () => {
+  test("a peer in its rejoin back-off does not rejoin if half of its rounds of probes fail", () => {
     expect(secondsOut([true, false])).toBe(Number.POSITIVE_INFINITY);
     const deaf = Array.from({ length: 18 }, (_, second) => second < 9);
     expect(secondsOut(deaf)).toBe(Number.POSITIVE_INFINITY);
   });
 });
 
-test("a declaration that arrives during the rejoin back-off does not count as another failure", () => {
+test("a failure declaration that arrives during the rejoin back-off does not count as another failure", () => {
   const rejoinBackoff = new RejoinBackoff();
   failAndReturn(rejoinBackoff, START_MS);
   rejoinBackoff.begin(START_MS + 1_000);
@@ -104,7 +118,7 @@ test("a declaration that arrives during the rejoin back-off does not count as an
   expect(failAndReturn(rejoinBackoff, START_MS + 20_000)).toBe(20_000);
 });
 
-test("after an unconfirmed failure, a peer always rejoins with the first healthy round, and the back-off does not grow", () => {
+test("after an unconfirmed failure, a peer rejoins at the first successful round of probes, and its rejoin back-off does not grow", () => {
   const rejoinBackoff = new RejoinBackoff();
   failAndReturn(rejoinBackoff, START_MS);
   for (let index = 1; index < 10; index += 1) {
@@ -115,7 +129,7 @@ test("after an unconfirmed failure, a peer always rejoins with the first healthy
   expect(failAndReturn(rejoinBackoff, START_MS + 20_000)).toBe(10_000);
 });
 
-test("a failure that is confirmed only after the rejoin counts towards the next back-off", () => {
+test("a peer's failure that is confirmed only after it has rejoined counts towards its next rejoin back-off", () => {
   const rejoinBackoff = new RejoinBackoff();
   rejoinBackoff.begin(START_MS);
   expect(rejoinBackoff.onRound(true, START_MS)).toBe(true);

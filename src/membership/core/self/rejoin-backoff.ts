@@ -1,9 +1,9 @@
 // Decides when a peer that was declared failed may rejoin. After its first failure it rejoins immediately, unless it
-// found its own network to be bad. After later failures, most of its watchers must ack in time for a period that
-// doubles with each failure, so that a peer on a bad network does not flap indefinitely.
+// found its own network to be bad. After later failures, most of its watchers must ack its probes in time for a period
+// that doubles with each failure, so that a peer on a bad network does not flap indefinitely.
 //
 // A claim by a single watcher does not count as a failure, because one malicious watcher could otherwise keep the peer
-// out. Neither does a stall or a split, in which the peer's own network was healthy.
+// out of the cluster. A stall or a split does not count either, because the peer's own network was healthy.
 
 import { backoffMs } from "../../../base/core/random.js";
 import {
@@ -13,21 +13,24 @@ import {
   REJOIN_BACKOFF_MEMORY_MS,
 } from "../../../base/core/timing/native-timing.js";
 
-/** One unhealthy round cancels the progress of this many healthy rounds. */
+/**
+ * A round of probes that most watchers fail to ack cancels as much progress towards a rejoin as this many successful
+ * rounds make.
+ */
 const UNSOUND_COST = 2;
 
-/** One peer's rejoin backoff. */
+/** Decides how long this peer must get timely acks before it may rejoin, after it has been declared failed. */
 export class RejoinBackoff {
   /** The times of our confirmed failures. */
   #failures: number[] = [];
   isOn = false;
   /**
-   * Our progress towards rejoining, expressed as the time at which an equivalent unbroken healthy stretch would have
-   * begun.
+   * Our progress towards rejoining, expressed as the start time of an unbroken run of successful probe rounds. A failed
+   * round moves this time forward. Undefined if there is no progress.
    */
   #soundSinceMs: number | undefined;
   #latestRoundMs = 0;
-  /** The length of this backoff, if the failure is confirmed. */
+  /** How long our probes must succeed before we rejoin. Applies only if the current failure is confirmed. */
   #durationMs = 0;
   #isConfirmed = false;
 
@@ -50,14 +53,17 @@ export class RejoinBackoff {
     this.#soundSinceMs = undefined;
   }
 
-  /** Sets a minimum backoff. Our probes are answered only intermittently, so a single healthy round proves nothing. */
+  /**
+   * Sets a minimum backoff. Called when our probes are answered only intermittently, in which case a single successful
+   * round of probes proves nothing.
+   */
   onBadLine(): void {
     this.#durationMs = Math.max(this.#durationMs, BAD_NETWORK_REJOIN_MS);
   }
 
   /**
-   * Counts the latest declaration as a confirmed failure, for example because several of our watchers hold it. It
-   * counts even if we have already rejoined.
+   * Counts the latest declaration of our failure as confirmed, for example because several of our watchers list us as
+   * failed. A confirmed failure lengthens later backoffs, even if we have already rejoined.
    */
   confirm(now: number): void {
     if (this.isOn && this.#isConfirmed) return;
@@ -66,11 +72,12 @@ export class RejoinBackoff {
   }
 
   /**
-   * Called once per round, with whether most of the probed watchers acked in time. Returns true when the peer may
-   * rejoin.
+   * Called after each round of probes to our watchers. `isSound` is true if most of them acked in time. Returns true
+   * when the peer may rejoin.
    *
-   * An unhealthy round sets the progress back but does not reset it. On any lossy network, a peer with one or two
-   * watchers occasionally misses an ack, and restarting the back-off each time would keep it out indefinitely.
+   * A failed round reduces the progress towards a rejoin but does not reset it. On any lossy network, a peer with one
+   * or two watchers occasionally misses an ack, and restarting the back-off each time would keep it out of the cluster
+   * indefinitely.
    */
   onRound(isSound: boolean, now: number): boolean {
     if (!this.isOn) return false;

@@ -11,8 +11,8 @@ import { AddressConflict, type ConflictActions } from "./address-conflict.js";
 import type { ClaimKind, Refutation } from "./refutation.js";
 
 /**
- * The maximum number of times that a peer raises its version above that of an earlier process instance. Without a
- * limit, two peers at one address would do so indefinitely.
+ * The maximum number of times that a peer raises its record's version above the version of an earlier process at the
+ * same address. Without a limit, two running peers with one address would outbid each other indefinitely.
  */
 const MAX_FORMER_BOOTS = 16;
 
@@ -23,7 +23,7 @@ export interface SelfCorrectionContext
   readonly refutation: Refutation;
 }
 
-/** Corrects this peer's own record. */
+/** Corrects this peer's own member record when another peer holds a conflicting record of our address. */
 export class SelfCorrection implements Module, ConflictActions {
   readonly #context: SelfCorrectionContext;
   readonly #conflict: AddressConflict;
@@ -66,13 +66,15 @@ export class SelfCorrection implements Module, ConflictActions {
   /** Handles another peer's record of our address. */
   onClaim(record: MemberRecord, claimKind: ClaimKind, from: string, now: number): void {
     const { table, wallClock, refutation, links, control, rejections, state } = this.#context;
-    // The next two steps apply even if the record is rejected below.
+    // Warn of a start time in the future, and raise our version above an earlier process's version, even if the record
+    // is rejected below.
     this.#warnOfFuture(record, from, now);
     if (!state.isLeaving) this.#riseAboveFormer(record, now);
     const fault = wallClock.ownFaultOf(record, now);
     if (fault !== undefined) return rejections.add(fault, record.address);
     if (state.isLeaving) return;
-    // A live record that we did not write, or a later boot, means another process at our address, or a wrong clock.
+    // If the record is live and we did not write it, or it has a later generation than ours, then another process uses
+    // our address or a clock is wrong.
     const isLater = record.generation > table.own.generation;
     const isOther = (record.status === "live" || isLater) && !table.isDeclaredFailed;
     const isOutdone = isOther && superseding(table.own, record) !== undefined;
@@ -117,8 +119,8 @@ export class SelfCorrection implements Module, ConflictActions {
   }
 
   /**
-   * Raises the conflict warning. The process that yields rechecks the address periodically, which renews the warning in
-   * both processes for as long as both run.
+   * Raises the warning that another process uses our address. The process that has gone silent dials the address
+   * periodically, which renews the warning in both processes for as long as both run.
    */
   onConflict(message: string, now: number): void {
     this.#context.warnings.raise("address-taken", "", message, now);

@@ -22,19 +22,22 @@ test.each<[Availability, Record<string, string>]>([
     { phase: "ready", health: "not-serving", reason: "full" },
     { "gossip.health": "not-serving full" },
   ],
-])("%j is encoded as %j", (availability, entries) => {
-  const { reason = "" } = availability;
-  expect(availabilityEntries(availability, { phase: reason, health: reason })).toEqual(entries);
-  expect(read(entries)).toStrictEqual(availability);
-});
+])(
+  "a member's phase and health %j are encoded as the metadata entries %j, and decoded again",
+  (availability, entries) => {
+    const { reason = "" } = availability;
+    expect(availabilityEntries(availability, { phase: reason, health: reason })).toEqual(entries);
+    expect(read(entries)).toStrictEqual(availability);
+  },
+);
 
-test("call reports survive encoding and decoding", () => {
+test("a caller's reports of which members' calls succeed or fail survive encoding as metadata and decoding", () => {
   const reports = { "a:1": "failed", "[::1]:2": "ok" } as const;
   expect(read(reportEntries(Object.entries(reports))).reports).toEqual(reports);
   expect(reportEntries([])).toEqual({});
 });
 
-test("call reports are limited in number and bytes when they are written, and in number when they are read", () => {
+test("a caller's reports of failing members are limited in number and bytes when encoded as metadata, and in number when decoded", () => {
   const many = (host: string) =>
     Array.from({ length: 99 }, (_, port) => [`${host}:${port}`, "failed"] as const);
   const textOf = (host: string) =>

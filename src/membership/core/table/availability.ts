@@ -32,7 +32,8 @@ export interface Availability {
   /** Why the member is cordoned, not serving, or degraded. */
   readonly reason?: string;
   /**
-   * The member's call reports on up to 16 members that it or other callers find failing. Undefined if there are none.
+   * The outcomes that this member reports for its own calls to other members. It covers up to 16 members that this
+   * member or other callers find failing. Undefined if there are none.
    */
   readonly reports?: CallReports;
   /** The member's {@link PeerOptions.ownerId}, if it has one. */
@@ -51,7 +52,10 @@ export const CAPABILITIES_KEY = "gossip.caps";
 /** The maximum number of members that one caller reports on at a time. */
 const MAX_REPORTS = 16;
 
-/** The reserved keys: applications can neither write nor see them, and they count against no limit. */
+/**
+ * The metadata keys that the library reserves for itself. Applications can neither write nor see them, and they count
+ * against no limit.
+ */
 export const OWN_KEYS: ReadonlySet<string> = new Set([
   PHASE_KEY,
   HEALTH_KEY,
@@ -62,7 +66,7 @@ export const OWN_KEYS: ReadonlySet<string> = new Set([
 /** The size limit of a reserved key's value: enough for a word and a 200-character reason. */
 export const MAX_OWN_VALUE_BYTES = 1_024;
 
-/** The availability of a member that announces none. */
+/** The default phase and health, for a member whose metadata announces neither. */
 export const AVAILABLE: Availability = { phase: "ready", health: "serving" };
 
 /** Reads a member's availability from its metadata; `get` returns the value of a key. */
@@ -94,7 +98,7 @@ export function availabilityEntries(
   };
 }
 
-/** Whether a peer takes keys; see {@link PeerOptions.ownsKeys}. */
+/** Whether a peer can be chosen as the owner of keys; see {@link PeerOptions.ownsKeys}. */
 export type OwnsKeys = "always" | "auto" | "never";
 
 /** Encodes the owner settings as metadata entries. The defaults need no entries. */
@@ -107,7 +111,10 @@ export function ownerEntries(
     : { [OWNER_KEY]: withReason(ownsKeys, ownerId) };
 }
 
-/** Encodes as many call reports as fit into a metadata entry: `-address` for failed, `+address` for ok. */
+/**
+ * Encodes the outcomes of our calls to other members as one metadata entry: `-address` for failed, `+address` for ok.
+ * Outcomes beyond the entry's count and size limits are dropped.
+ */
 export function reportEntries(
   reports: readonly (readonly [string, CallOutcome])[],
 ): Readonly<Record<string, string>> {

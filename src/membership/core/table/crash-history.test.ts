@@ -34,24 +34,28 @@ const same = () => "a:1";
 const fresh = (index) => `a:${index + 1}`;
 
 test.each([
-  ["at one address", lives(same, ["failed"]), "a:1 3"],
-  ["with a new address and name each time", lives(fresh, ["failed"]), "a:3 3"],
-  ["with long pauses", lives(same, ["failed"], 14), "a:1 3"],
-  ["that restarts before anybody notices", [...lives(same, []), [6, "a:1", "start"]], "a:1 3"],
-])("detects the crash loop of a member %s", (_, steps, loop) => {
+  ["that restarts at the same address", lives(same, ["failed"]), "a:1 3"],
+  ["that restarts with a new address and name each time", lives(fresh, ["failed"]), "a:3 3"],
+  ["that crashes every 14 minutes", lives(same, ["failed"], 14), "a:1 3"],
+  [
+    "that restarts before its failure is detected",
+    [...lives(same, []), [6, "a:1", "start"]],
+    "a:1 3",
+  ],
+])("a peer detects the crash loop of a member %s", (_, steps, loop) => {
   expect(loopsAfter(steps)).toEqual([loop]);
 });
 
 test.each([
   ["deploys", lives(same, ["left"])],
-  ["leaves that arrive late", lives(fresh, ["failed", "left"])],
-  ["members that were only blocked", lives(fresh, ["failed", "live"])],
-  ["crashes that are far apart", lives(same, ["failed"], 16)],
+  ["members that are declared failed before their leave arrives", lives(fresh, ["failed", "left"])],
+  ["members that are declared failed but turn out to be live", lives(fresh, ["failed", "live"])],
+  ["crashes that are 16 minutes apart", lives(same, ["failed"], 16)],
   [
     "replicas that are killed one by one",
     [...lives(fresh, []), ...[0, 1, 2].map((index) => [9 + index, fresh(index), "failed"])],
   ],
-])("does not report a crash loop for %s", (_, steps) => {
+])("a peer does not report a crash loop for %s", (_, steps) => {
   expect(loopsAfter(steps)).toEqual([]);
 });
 

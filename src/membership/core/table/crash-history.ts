@@ -6,9 +6,15 @@ import type { TableChange } from "./membership-table.js";
 
 /** A chain of this many crashes is a loop. */
 const LOOP_CRASHES = 3;
-/** A chain ends after this long without a crash. Kubernetes waits up to 5 minutes between restarts. */
+/**
+ * A crash that comes this long after the previous crash does not count towards the same crash loop. Kubernetes waits up
+ * to 5 minutes between restarts.
+ */
 const CHAIN_GAP_MS = 15 * 60_000;
-/** A replacement may start before we have noticed the crash. */
+/**
+ * The allowance for the time to detect a crash: a replacement process may start up to this long before we notice the
+ * crash of its predecessor.
+ */
 const DETECTION_MS = 5_000;
 const MAX_CRASHES = 128;
 
@@ -30,15 +36,15 @@ interface Crash extends CrashLoop {
   /** The crash of the process that replaced this one. */
   next?: Crash | undefined;
   /**
-   * Whether a new process has started at the same address. If so, a process at another address is not this one's
-   * replacement.
+   * True if a new process has started at the crashed process's address. If so, a process at another address cannot be
+   * the replacement of the crashed process.
    */
   isRestarted?: boolean;
 }
 
 /** The recent crashes of other members. A process has crashed if it failed or was replaced, without having left. */
 export class CrashHistory {
-  /** Ordered oldest first. */
+  /** The recent crashes, oldest first. */
   #crashes: Crash[] = [];
 
   /**
@@ -59,7 +65,7 @@ export class CrashHistory {
     return crash !== undefined && crash.crashes >= LOOP_CRASHES ? loopOf(crash) : undefined;
   }
 
-  /** The loops that have not ended. */
+  /** Returns the crash loops whose latest crash is recent enough for them to count as ongoing. */
   loops(now: number): CrashLoop[] {
     return this.#chainEnds(now)
       .filter(({ crashes }) => crashes >= LOOP_CRASHES)
@@ -79,8 +85,9 @@ export class CrashHistory {
   }
 
   /**
-   * Finds the crashed process that this process replaced. A process at another address can replace only a process that
-   * crashed before it started, so replicas that are killed together form no chain.
+   * Finds the earlier crash whose process was replaced by the process in `record`. A process at another address can
+   * replace only a process that crashed before it started, so replicas that are killed together do not count as a crash
+   * loop.
    */
   #predecessorOf(record: MemberRecord, startedAtMs: number, now: number): Crash | undefined {
     const older = this.#chainEnds(now).filter(({ generation }) => generation < record.generation);
@@ -116,7 +123,7 @@ function loopOf({ address, name, crashes, spanMs }: Crash): CrashLoop {
   return { address, name, crashes, spanMs };
 }
 
-/** Describes a crash loop, for both the log and the doctor. */
+/** Describes a crash loop in words, for both the log and the `gossip doctor` command. */
 export function crashLoopText({ crashes, spanMs }: Pick<CrashLoop, "crashes" | "spanMs">): string {
   const seconds = Math.ceil(spanMs / 1_000);
   const span = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} minutes`;

@@ -1,4 +1,5 @@
-// A bounded history of the steps between this peer and each member, for `peer.explain`.
+// A bounded history of the events that this peer observed for each member, such as missed probes and record changes.
+// `peer.explain` returns it.
 
 import { setLatest } from "../../../base/core/collections/latest-entries.js";
 
@@ -7,13 +8,13 @@ export type ProbeResult = "reachable" | "silent" | "refused";
 
 /** The member did not answer our probe in time. */
 export interface ProbeMissed {
-  /** Identifies this step as a missed probe. */
+  /** Identifies this history entry as a missed probe. */
   readonly type: "probe-missed";
 }
 
 /** Our link to the member broke. */
 export interface LinkBroken {
-  /** Identifies this step as a broken link. */
+  /** Identifies this history entry as a broken link. */
   readonly type: "link-broken";
   /** Why the link broke, as human-readable text. */
   readonly reason: string;
@@ -21,7 +22,7 @@ export interface LinkBroken {
 
 /** We began to suspect the member. */
 export interface Suspected {
-  /** Identifies this step as the start of a suspicion. */
+  /** Identifies this history entry as the start of a suspicion. */
   readonly type: "suspected";
   /** Why we suspect the member, as human-readable text. */
   readonly reason: string;
@@ -29,7 +30,7 @@ export interface Suspected {
 
 /** We asked another watcher to probe the member for us (an indirect probe). */
 export interface WatcherAsked {
-  /** Identifies this step as a request for an indirect probe. */
+  /** Identifies this history entry as a request for an indirect probe. */
   readonly type: "asked";
   /** The address of the watcher. */
   readonly watcher: string;
@@ -37,7 +38,7 @@ export interface WatcherAsked {
 
 /** A watcher sent us the result of an indirect probe. */
 export interface IndirectProbeAnswered {
-  /** Identifies this step as the result of an indirect probe. */
+  /** Identifies this history entry as the result of an indirect probe. */
   readonly type: "indirect-result";
   /** The address of the watcher. */
   readonly watcher: string;
@@ -47,7 +48,7 @@ export interface IndirectProbeAnswered {
 
 /** We stopped suspecting the member. */
 export interface SuspicionCleared {
-  /** Identifies this step as the end of a suspicion. */
+  /** Identifies this history entry as the end of a suspicion. */
   readonly type: "cleared";
   /** Why the suspicion was cleared, as human-readable text. */
   readonly reason: string;
@@ -55,7 +56,7 @@ export interface SuspicionCleared {
 
 /** This peer declared the member failed, and announced the failure to the cluster. */
 export interface DeclaredFailed {
-  /** Identifies this step as a failure declaration by this peer. */
+  /** Identifies this history entry as a failure declaration by this peer. */
   readonly type: "declared-failed";
   /** Why the member was declared failed, as human-readable text. */
   readonly reason: string;
@@ -66,13 +67,13 @@ export interface DeclaredFailed {
  * be on our side.
  */
 export interface OutOfReach {
-  /** Identifies this step as the removal of an unreachable member. */
+  /** Identifies this history entry as the removal of an unreachable member. */
   readonly type: "out-of-reach";
 }
 
 /** Our record of the member changed. */
 export interface RecordChanged {
-  /** Identifies this step as a change of the member's record. */
+  /** Identifies this history entry as a change of the member's record. */
   readonly type: "changed";
   /** The member's status in the new record: live, failed, left, or forgotten. */
   readonly status: string;
@@ -86,7 +87,7 @@ export interface RecordChanged {
 
 /** We rejected an update about the member. The history keeps only the first of repeated rejections. */
 export interface UpdateRejected {
-  /** Identifies this step as a rejected update. */
+  /** Identifies this history entry as a rejected update. */
   readonly type: "rejected";
   /** Why the update was rejected, as human-readable text. */
   readonly reason: string;
@@ -94,9 +95,9 @@ export interface UpdateRejected {
   readonly by: string;
 }
 
-/** The member refuted a declaration by raising its incarnation. */
+/** The member refuted a declaration that it was dead, by raising its incarnation. */
 export interface Refuted {
-  /** Identifies this step as a refutation. */
+  /** Identifies this history entry as a refutation. */
   readonly type: "refuted";
   /** The member's new incarnation. */
   readonly incarnation: number;
@@ -119,22 +120,27 @@ export type HistoryStep =
   | UpdateRejected
   | Refuted;
 
-/** A history step, together with the time at which it happened. */
+/** An event in this peer's history of a member, together with the time at which it happened. */
 export type TimedStep = HistoryStep & {
-  /** When the step happened, in milliseconds on the peer's own clock, which has an arbitrary origin. */
+  /** When the event happened, in milliseconds on the peer's own clock, which has an arbitrary origin. */
   readonly atMs: number;
 };
 
-/** The maximum number of steps kept per member. `MAX_SUBJECTS` is the maximum number of members with a history. */
+/**
+ * The maximum number of history events kept per member. `MAX_SUBJECTS` is the maximum number of members with a history.
+ */
 const MAX_STEPS = 32;
 const MAX_SUBJECTS = 256;
 
-/** Keeps the latest steps for each member. At the member limit, the least recently changed member is evicted. */
+/**
+ * Keeps the latest events for each member, such as missed probes. Beyond `MAX_SUBJECTS` members, the history of the
+ * least recently changed member is evicted.
+ */
 export class History {
   readonly #steps = new Map<string, TimedStep[]>();
   readonly #onStep: (address: string, step: HistoryStep) => void;
 
-  /** `onStep` is called with each step as it is added. */
+  /** `onStep` is called with each event as it is added to a member's history. */
   constructor(onStep: (address: string, step: HistoryStep) => void = () => {}) {
     this.#onStep = onStep;
   }

@@ -20,7 +20,7 @@ function among(count: number) {
   return { table, capabilities };
 }
 
-test("reads a member's capabilities from its metadata key, or else from its hello, and dials the member until they are known", () => {
+test("a peer reads a member's capabilities from its metadata, or else from its hello, and lists the member for a dial until they are known", () => {
   const { table, capabilities } = among(1);
   const metadata = new Map([[CAPABILITIES_KEY, { value: "7", version: 1 }]]);
   table.merge({ ...nativeRecord(addressOf(2)), metadata });
@@ -32,7 +32,7 @@ test("reads a member's capabilities from its metadata key, or else from its hell
   expect(capabilities.takeUnknown()).toEqual([]);
 });
 
-test("a member without the requests capability owns keys only while a member of release 070bc21, which counts it as an owner, is live", () => {
+test("a member without the requests capability may own keys only while the cluster has a live member of an older release that counts it as an owner", () => {
   const { table, capabilities } = among(2);
   capabilities.onHello(addressOf(1), 0);
   capabilities.onHello(addressOf(2), 3);
@@ -41,7 +41,7 @@ test("a member without the requests capability owns keys only while a member of 
   expect(capabilities.mayOwn(addressOf(1))).toBe(false);
 });
 
-test("the overlay for questions excludes members without the requests capability", () => {
+test("the overlay that relays questions to many members excludes members without the requests capability", () => {
   const { table, capabilities } = among(40);
   const others = [...capabilities.live().keys()];
   const far = others.find((address) => !table.neighbours().has(address));
@@ -50,7 +50,7 @@ test("the overlay for questions excludes members without the requests capability
 });
 
 test.each([{ maxMetadataKeys: 1 }, { maxMetadataBytes: 10 }])(
-  "omits the capabilities key if it would exceed the metadata limits and make older releases drop the record: %o",
+  "a peer omits the capabilities key from its metadata if the key would exceed the limits %o, because older releases would then drop the record",
   (limits) => {
     const info = { name: "", metadata: { a: "b" } };
     expect(withCapabilities(info, { ...DEFAULT_LIMITS, ...limits })).toEqual(info);

@@ -9,16 +9,17 @@ import type { MemberRecord } from "./member-record.js";
 import type { MembershipTable, TableChange } from "./membership-table.js";
 
 /**
- * The capabilities assumed for a member without the capabilities key until its hello arrives. They are those of the
- * last release without that key. Assuming fewer would withhold keys and messages from members that can serve them.
+ * The capabilities that we assume for a member whose metadata does not list any, until its hello arrives. They are the
+ * capabilities of the last release that did not write that metadata key. Assuming fewer would withhold keys and
+ * messages from members that can serve them.
  */
 const ASSUMED = CAPABILITIES.requests | CAPABILITIES.topics;
 
 const DIALS_PER_PERIOD = 16;
 
 /**
- * In clusters of up to this many members, the registry links every pair directly, provided that all members announce
- * `registryBundles`.
+ * In clusters of up to this many members, every pair of members is linked directly to replicate the registry, provided
+ * that all members announce the `registryBundles` capability.
  */
 export const MAX_DIRECT_MEMBERS = 32;
 
@@ -30,18 +31,23 @@ export interface LiveMember {
   readonly capabilities: number;
 }
 
-/** Whether the registry's direct links would leave enough connections for newcomers. */
+/**
+ * Whether `maxInboundConnections` is high enough that a direct registry link from every member still leaves connections
+ * free for joining peers.
+ */
 export function hasRoomForDirectLinks(limits: Limits): boolean {
   return limits.maxInboundConnections >= 2 * MAX_DIRECT_MEMBERS;
 }
 
 /**
- * Adds this release's capabilities key to an info. If the key would exceed the metadata limits, the info is returned
- * unchanged, because older releases count the key against those limits and would drop the record.
+ * Returns `info` with a metadata key added that lists this release's capabilities. If the key would exceed the metadata
+ * limits, `info` is returned unchanged, because older releases count the key against those limits and would drop the
+ * record.
  */
 export function withCapabilities(info: PeerInfo, limits: Limits): PeerInfo {
-  // Other peers cannot see our connection limit, so we avoid their direct links by not announcing `registryBundles`. We
-  // still receive bundles, because that depends on the capabilities in our hello.
+  // Other peers cannot see our inbound connection limit. If it is too low for a direct registry link from every member,
+  // we prevent these links by omitting `registryBundles` from our metadata. Peers still send us bundled registry
+  // updates, because that depends on the capabilities in our hello.
   const withheld = hasRoomForDirectLinks(limits) ? 0 : CAPABILITIES.registryBundles;
   const metadata = { ...info.metadata, [CAPABILITIES_KEY]: `${OWN_CAPABILITIES - withheld}` };
   const entries = Object.entries<MetadataValue>(metadata);
@@ -66,8 +72,8 @@ function bytesOf(value: MetadataValue): number {
 export class MemberCapabilities {
   readonly #table: MembershipTable;
   /**
-   * The live members without the capabilities key. Each maps to the capabilities in its hello, or to undefined until
-   * the hello arrives.
+   * The live members whose metadata does not list their capabilities. Each address maps to the capabilities in the
+   * member's hello, or to undefined until the hello arrives.
    */
   readonly #unannounced = new Map<string, number | undefined>();
   #live: ReadonlyMap<string, LiveMember> | undefined;
@@ -100,9 +106,9 @@ export class MemberCapabilities {
   }
 
   /**
-   * Whether a live member may own keys. Members without the `requests` capability normally own none. The exception is
-   * while a member of the older release that counts them as owners is live, because all peers must compute the same
-   * owners.
+   * Whether a live member may own keys. A member without the `requests` capability normally owns none. However, one
+   * older release counts such members as owners. While a member that runs that release is live, we count them too,
+   * because all peers must compute the same owners.
    */
   mayOwn(address: string): boolean {
     if (this.#table.live(address) === undefined) return false;
@@ -123,8 +129,8 @@ export class MemberCapabilities {
   }
 
   /**
-   * Our neighbours. A new set is also returned after a hello changes a member's capabilities, so that a worker thread
-   * forwards that change.
+   * Our neighbours. The returned set is a new object whenever the neighbours change, and also after a hello changes a
+   * member's capabilities. When membership runs in a worker thread, the new object makes it forward that change.
    */
   neighbours(): ReadonlySet<string> {
     const all = this.#table.neighbours();

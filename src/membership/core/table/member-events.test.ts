@@ -35,13 +35,13 @@ test.each([
   ["failed", "live", ["member-joined"]],
   ["left", "live", ["member-joined"]],
 ] as const)(
-  "emits the expected events when a member's status changes from %s to %s",
+  "when a member's status changes from %s to %s, the application receives the matching member event, if any",
   (before, after, told) => {
     expect(toldOf(before, after)).toEqual(told);
   },
 );
 
-/** The events that a sequence of changes and steps produces. */
+/** Runs `act`, which applies record changes and suspicions, and returns the types of the events that were emitted. */
 function storyOf(act: (announcer: MemberEvents, change: (was: Told, is: Told) => void) => void) {
   const events: MemberEvent[] = [];
   const announcer = new MemberEvents((event) => void events.push(event));
@@ -64,7 +64,7 @@ type Told = { readonly status: RecordStatus; readonly incarnation?: number };
 const LIVE: Told = { status: "live" };
 const FAILED: Told = { status: "failed" };
 
-test("a member that was reported as failed but had left is then reported as left", () => {
+test("member-left is emitted after member-failed if a member that was reported as failed turns out to have left", () => {
   const told = storyOf((_announcer, change) => {
     change(LIVE, FAILED);
     change(FAILED, { status: "left" });
@@ -79,7 +79,7 @@ describe("a suspicion", () => {
   const clear = (announcer: MemberEvents) =>
     announcer.onCleared(nativeRecord(ADDRESS, LIVE), "it answered");
 
-  test("is reported only once, and again only after it has been cleared", () => {
+  test("member-suspected is emitted once per suspicion, and again only after the suspicion has been cleared", () => {
     const told = storyOf((announcer) => {
       suspect(announcer);
       suspect(announcer);
@@ -90,7 +90,7 @@ describe("a suspicion", () => {
     expect(told).toEqual(["member-suspected", "suspicion-cleared", "member-suspected"]);
   });
 
-  test("is cleared when the member raises its incarnation, but not by other record updates", () => {
+  test("the suspicion of a member is cleared when the member raises its incarnation, but not by other updates of its record", () => {
     const told = storyOf((announcer, change) => {
       suspect(announcer);
       change(LIVE, LIVE);
@@ -100,7 +100,7 @@ describe("a suspicion", () => {
     expect(told).toEqual(["member-suspected", "suspicion-cleared"]);
   });
 
-  test("ends when the member fails, so that a later suspicion is reported again", () => {
+  test("the suspicion of a member ends when the member fails, so that member-suspected is emitted again after it rejoins", () => {
     const told = storyOf((announcer, change) => {
       suspect(announcer);
       change(LIVE, FAILED);
@@ -116,7 +116,7 @@ describe("a suspicion", () => {
   });
 });
 
-test("no leave is reported for a failed member whose tombstone has expired", () => {
+test("member-left is not emitted for a failed member whose leave arrives after its tombstone has expired", () => {
   const { table, effects } = loneParts();
   const failed = forged(ALICE, { status: "failed" });
   table.merge(forged(ALICE));

@@ -9,8 +9,9 @@ import type { TableChange } from "./membership-table.js";
 export class MemberEvents {
   readonly #emit: (event: MemberEvent) => void;
   /**
-   * The members that were reported as suspected, and whose outcome has not been reported yet. A member that was
-   * declared failed without a majority stays suspected until the declaration takes effect or is refuted.
+   * The members for which `member-suspected` was emitted, and whose suspicion has not yet ended in an event. A member
+   * that was declared failed without a majority of its watchers stays suspected until the declaration takes effect or
+   * is refuted.
    */
   readonly #suspected = new Set<string>();
   /**
@@ -61,7 +62,10 @@ export class MemberEvents {
     this.#emit({ type: "member-suspected", member: memberOf(record, "live"), reason });
   }
 
-  /** Emits `self-refuted` when this peer refutes a declaration. `own` is its record before the refutation. */
+  /**
+   * Emits `self-refuted` when this peer refutes a declaration that it is dead. `own` is its record before the
+   * refutation.
+   */
   onRefuted(own: MemberRecord, incarnation: number): void {
     this.#emit({ type: "self-refuted", member: memberOf(own, "live"), incarnation });
   }

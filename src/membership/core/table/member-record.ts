@@ -28,7 +28,7 @@ export interface FailureNote {
   readonly by: string;
 }
 
-/** A record of the native protocol. */
+/** The replicated state of one member, as peers exchange it in the native (not the legacy) protocol. */
 export interface MemberRecord {
   /** The member's advertised address, which is its identity. */
   readonly address: string;
@@ -37,7 +37,7 @@ export interface MemberRecord {
    * one.
    */
   readonly generation: number;
-  /** A counter that only the member itself raises, to refute a declaration about it. */
+  /** A counter that only the member itself raises, to refute a claim that it has failed or left. */
   readonly incarnation: number;
   /** A counter that only the member itself raises, with each change of its name or metadata. */
   readonly version: number;
@@ -47,7 +47,7 @@ export interface MemberRecord {
   readonly name: string;
   /** The member's metadata, by key. After the member is declared dead, only the member itself keeps it. */
   readonly metadata: ReadonlyMap<string, MetadataEntry>;
-  /** When a dead member is forgotten, in minutes since 2024; 0 while it is live. */
+  /** When the tombstone of a dead member expires, in minutes since 2024; 0 while the member is live. */
   readonly expiresAt: number;
   /**
    * Explains the status `failed` to operators. Releases up to 0.6.0 drop this field, so it is not part of the record's
@@ -72,7 +72,9 @@ export function deadRecord(
   return { ...record, status, expiresAt, metadata: NO_METADATA, failureNote };
 }
 
-/** The metadata that peers must agree on, which is none for a dead member. */
+/**
+ * The part of a record's metadata that peers must agree on: all of it for a live member, and none for a dead member.
+ */
 export function agreedMetadata(record: MemberRecord): ReadonlyMap<string, MetadataEntry> {
   return record.status === "live" ? record.metadata : NO_METADATA;
 }

@@ -122,7 +122,10 @@ export function memberOf(record: MemberRecord, status: Member["status"]): Member
   return { address, info: infoOf(record), status, ...availabilityOf(record), version };
 }
 
-/** Caches the availability read from packed metadata, which would otherwise be decoded on each access. */
+/**
+ * Caches the phase and health read from metadata that has many keys. Such metadata is stored as bytes, and would
+ * otherwise be decoded on each access.
+ */
 const KNOWN = new WeakMap<MemberRecord["metadata"], Availability>();
 
 function availabilityOf({ metadata }: MemberRecord): Availability {

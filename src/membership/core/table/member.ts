@@ -30,7 +30,10 @@ export interface Member extends Availability {
 export interface MemberDetail extends Member {
   /** Whether the member is this peer. */
   readonly isSelf: boolean;
-  /** The protocol that this peer speaks with the member. */
+  /**
+   * The protocol that this peer speaks with the member: `native` for this library's protocol, or `seed` for the legacy
+   * protocol.
+   */
   readonly dialect: "native" | "seed";
   /** Whether the member is still listed as live, but is suspected of having failed. */
   readonly isSuspected: boolean;
@@ -67,7 +70,10 @@ export interface MemberJoined {
   readonly member: Member;
 }
 
-/** Emitted when a member's info, phase, health or call reports change. That includes this peer's own. */
+/**
+ * Emitted when a member's info, phase or health changes, or the call outcomes that it reports for other members. It is
+ * also emitted for this peer itself.
+ */
 export interface MemberUpdated {
   /** Identifies this event as the update of a member. */
   readonly type: "member-updated";
