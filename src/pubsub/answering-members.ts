@@ -8,14 +8,20 @@ import type { PubSubContext } from "./pubsub-context.js";
 const STEP_MS = 50;
 const MIN_WAIT_MS = 200;
 const MAX_WAIT_MS = 5_000;
-/** A member that sent anything within this time is considered slow, not silent. */
+/**
+ * A member from which any traffic arrived within this time counts as slow instead of silent, so the wait for its
+ * acknowledgement continues.
+ */
 const SILENT_MS = 150;
-/** How many round trips to wait for a distant member, because entries and their acknowledgement travel several hops. */
+/**
+ * How many round-trip times to wait for a high-latency member, because registry entries and their acknowledgement may
+ * travel several hops.
+ */
 const ROUND_TRIPS = 6;
 
 /**
- * Waits for the join, and then for the acknowledgements. Resolves with the members that were skipped because they did
- * not acknowledge in time. It also resolves if the peer stops.
+ * Waits until this peer has joined, and then until the other members have acknowledged its registry entries. Resolves
+ * with the members that were skipped because they did not acknowledge in time. It also resolves if the peer stops.
  */
 export async function confirmedByAnswering(context: PubSubContext): Promise<readonly string[]> {
   const { environment, join, registry } = context;
@@ -46,7 +52,8 @@ function expectsAnswer(context: PubSubContext, waitedMs: number): boolean {
     ({ roundTripMs = 0, isLatestProbeTimely }) =>
       isLatestProbeTimely === true && waitedMs < ROUND_TRIPS * roundTripMs,
   );
-  // Without a full mesh, the route to a nearby member may pass through a distant one.
+  // Without a full mesh, the route to a low-latency member may pass through a high-latency member, so any slow link
+  // extends the wait.
   const isRelayed = mesh.context.membership.liveMembers().size >= FULL_MESH_MEMBERS;
   return registry.core.awaited.some((address) => {
     if (mesh.context.blocked.has(address)) return false;

@@ -1,6 +1,6 @@
-// Tracks the channels and patterns that each member subscribes to. They are registry entries whose value is the number
-// of clients. A failed member's entries are remembered for a while, so that its inbox topic queues or counts the
-// messages that it misses.
+// Tracks the channels and patterns that each member subscribes to. Each subscription is a registry entry whose value is
+// the number of subscribed clients. A failed member's subscriptions are remembered for a while, so that publishers keep
+// queueing, or at least counting, the messages that it misses.
 
 import { textOfBytes } from "../base/core/byte-text.js";
 import { setLatest } from "../base/core/collections/latest-entries.js";
@@ -31,7 +31,10 @@ export class ChannelDirectory {
   readonly #index = new ChannelIndex<string>();
   readonly #absences = new Map<string, Absence>();
   readonly #missedAtMs = new Map<string, number>();
-  /** The pending confirmation, shared by all calls to `confirmed` in the same tick. */
+  /**
+   * The pending wait for other members to acknowledge our subscriptions. All calls to `confirmed` in the same tick
+   * share it.
+   */
   #confirming: Promise<readonly string[]> | undefined;
 
   constructor(context: PubSubContext) {
@@ -50,7 +53,10 @@ export class ChannelDirectory {
     }
   }
 
-  /** Returns the inboxes of the other members that subscribe to a channel, directly or by pattern. */
+  /**
+   * Returns the other members that subscribe to a channel, directly or by pattern. Each member is identified by its
+   * inbox: the topic on which it receives pub/sub messages.
+   */
   match(channel: string): readonly Audience<string>[] {
     this.#endAbsences();
     return this.#index.match(channel);
@@ -66,22 +72,26 @@ export class ChannelDirectory {
   }
 
   /**
-   * Returns the time of the latest message from this peer that a member missed because its subscription arrived here
-   * too late.
+   * Returns when this peer last published a message that the member at `address` missed, because that member's
+   * subscription reached this peer too late. Returns -Infinity if it missed none.
    */
   missedAtMs(address: string): number {
     return this.#missedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** @throws GossipError REGISTRY_FULL */
+  /**
+   * Announces in the registry how many of this peer's clients subscribe to a channel or pattern.
+   *
+   * @throws GossipError REGISTRY_FULL
+   */
   announce(kind: Kind, key: string, count: number): void {
     if (count === 0) this.#registry.delete(SUBSCRIPTION_TABLES[kind], key);
     else this.#registry.set(SUBSCRIPTION_TABLES[kind], key, Buffer.from(String(count)));
   }
 
   /**
-   * Resolves when all responsive members have acknowledged our entries, or the peer has stopped. The result lists the
-   * members that were skipped.
+   * Resolves when all responsive members have acknowledged this peer's subscriptions, or the peer has stopped. The
+   * result lists the members that did not acknowledge in time.
    */
   confirmed(): Promise<readonly string[]> {
     this.#confirming ??= Promise.resolve().then(() => {

@@ -2,7 +2,10 @@
 
 import type { GapReason } from "../topics/core/subscribing/subscriber-queue.js";
 
-/** Reports that this member has missed messages, on any of its channels. */
+/**
+ * Reports that this member has missed, or may have missed, pub/sub messages. It does not identify the affected
+ * channels.
+ */
 export interface PubSubGap {
   /**
    * The address of the publisher of the missed messages. If `reason` is `declared-failed`, it is this member's own

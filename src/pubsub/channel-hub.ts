@@ -12,7 +12,7 @@ import { ChannelSender } from "./channel-sender.js";
 import type { PubSubContext } from "./pubsub-context.js";
 import { SkippedMembers } from "./skipped-members.js";
 
-/** The hub's view of a pub/sub client. The callbacks must not throw. */
+/** A pub/sub client, as `ChannelHub` sees it: its subscriptions and its callbacks. The callbacks must not throw. */
 export interface Subscriber {
   /** The channels and patterns that the client subscribes to. The hub maintains these sets. */
   readonly keys: Readonly<Record<Kind, Set<string>>>;
@@ -46,7 +46,10 @@ export class ChannelHub {
     this.#subscribers.add(subscriber);
   }
 
-  /** Removes a client, and ends its subscriptions with {@link unsubscribe}. It does not wait for a pending join. */
+  /**
+   * Removes a client, and ends its subscriptions with {@link unsubscribe}. If the peer is still joining its cluster,
+   * the call does not wait for that.
+   */
   async remove(subscriber: Subscriber): Promise<void> {
     this.#subscribers.delete(subscriber);
     this.#skipped.onClosed(subscriber);
@@ -79,7 +82,10 @@ export class ChannelHub {
     return this.#index.countOf("channels", key) + this.#directory.countOf(key);
   }
 
-  /** Resolves with the number of the client's subscriptions. */
+  /**
+   * Subscribes a client to channels or patterns. Resolves with the client's total number of subscriptions, after the
+   * responsive members have acknowledged the change.
+   */
   async subscribe(subscriber: Subscriber, kind: Kind, keys: readonly string[]): Promise<number> {
     for (const key of keys) {
       if (subscriber.keys[kind].has(key)) continue;
@@ -121,8 +127,8 @@ export class ChannelHub {
     for await (const event of inbox) {
       if (event.type === "gap") {
         const { from, missed, reason } = event;
-        // Keep the incomplete messages of a publisher that was declared failed: it may be alive and still send the
-        // remaining pieces.
+        // After a gap, drop the publisher's partly received messages, unless it was only declared failed. In that case
+        // it may be alive and still send the remaining fragments.
         if (reason !== "publisher-failed") assembly.dropFrom(from);
         this.#report({ from, isCertain: missed > 0, reason });
       }
@@ -160,7 +166,8 @@ export class ChannelHub {
     const { from, isCertain, reason } = gap;
     const concerned = [...subscribers].filter((subscriber) => countOf(subscriber) > 0);
     for (const subscriber of concerned) subscriber.onGap(gap);
-    // Do not log a possible loss after a publisher's restart, because that happens in every deploy.
+    // Do not log a loss that is only possible, not certain, if its cause is a publisher's restart. That happens in
+    // every deploy.
     if (concerned.length === 0 || (!isCertain && reason === "publisher-restarted")) return;
     const loss = isCertain ? "have missed messages" : "may have missed messages";
     const { logger } = this.#context;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { ChannelIndex } from "./channel-index.js";
 
-test("updates a channel's cached matches when a pattern is added or removed", () => {
+test("ChannelIndex updates the cached list of patterns that match a channel when a pattern is added or removed", () => {
   const index = new ChannelIndex();
   const patterns = () => index.match("news").map(({ pattern }) => pattern);
   for (const pattern of ["n*", "x*"]) index.set("globs", pattern, "a", 1);
@@ -14,7 +14,7 @@ test("updates a channel's cached matches when a pattern is added or removed", ()
   expect(patterns()).toEqual([undefined, "n*"]);
 });
 
-test("keeps a channel's other subscribers when one subscriber is pruned", () => {
+test("ChannelIndex keeps a channel's other subscribers when one subscriber is removed", () => {
   const index = new ChannelIndex();
   for (const at of "ab") index.set("channels", "news", at, 2);
   index.set("channels", "news", "a", 0);
@@ -23,7 +23,7 @@ test("keeps a channel's other subscribers when one subscriber is pruned", () => 
   expect([...index.match("news")[0].counts]).toEqual([["b", 2]]);
 });
 
-test("caches the matches of up to 4,096 channels, and keeps the cache when channel subscriptions change", () => {
+test("ChannelIndex caches the matching patterns of up to 4,096 channels, and a change to a direct channel subscription does not clear that cache", () => {
   const index = new ChannelIndex();
   index.set("globs", "*", "a", 1);
   const [first] = Array.from({ length: 4_096 }, (_, channel) => index.match(String(channel)));

@@ -12,8 +12,8 @@ export type Kind = (typeof KINDS)[number];
 export interface Audience<Subscriber> {
   readonly pattern: string | undefined;
   /**
-   * The number of subscriptions for each subscriber. A subscriber with 0 still receives messages until it is pruned,
-   * but is not counted.
+   * The number of subscriptions that each subscriber has. A subscriber whose count is 0 still receives messages until
+   * `prune` removes it, but adds nothing to the reported number of receivers.
    */
   readonly counts: Map<Subscriber, number>;
 }
@@ -57,7 +57,10 @@ export class ChannelIndex<Subscriber> {
     if (kind === "globs") this.#matches.clear();
   }
 
-  /** Returns the audiences of a channel. Direct subscribers come before pattern subscribers, as in Redis. */
+  /**
+   * Returns the subscribers of a channel in groups: first its direct subscribers, then one group for each matching
+   * pattern. Redis uses the same order.
+   */
   match(channel: string): readonly Audience<Subscriber>[] {
     const { channels, globs } = this.#entries;
     const key = keyOf(channel);

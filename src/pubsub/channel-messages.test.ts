@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
 import { decodeMessages, encodeMessage, keyOf, patternOf, textsOf } from "./channel-messages.js";
 
-test("decodes a parcel's messages as text, and stops at the first truncated message", () => {
+test("decodeMessages decodes a batch of pub/sub messages, and stops at the first truncated message", () => {
   const given = [
     ["é", "ü"],
     [Buffer.from("b"), Uint8Array.of(65)],
@@ -21,13 +21,13 @@ test("decodes a parcel's messages as text, and stops at the first truncated mess
   expect([0, 1, 9].map(textsWithout)).toEqual([texts, texts.slice(0, 3), texts.slice(0, 2)]);
 });
 
-test("uses a hash as the key of a channel name longer than 100 bytes", () => {
+test("keyOf returns a channel name of up to 100 bytes unchanged, and hashes a longer name", () => {
   const hash = createHash("sha256").update(Buffer.alloc(101, 255)).digest("base64");
   expect(keyOf("ÿ".repeat(100))).toBe("ÿ".repeat(100));
   expect(keyOf("ÿ".repeat(101))).toBe(`…${hash}`);
 });
 
-test("rejects patterns above 4,096 bytes and messages above 32 MiB", () => {
+test("pub/sub rejects a pattern above 4,096 bytes and a message above 32 MiB", () => {
   expect(patternOf("é".repeat(2_048))).toHaveLength(4_096);
   expect(() => patternOf("x".repeat(4_097))).toThrow(
     expect.objectContaining({

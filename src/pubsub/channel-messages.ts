@@ -5,12 +5,15 @@ import { createHash } from "node:crypto";
 import { isUint8Array } from "node:util/types";
 import { GossipError } from "../base/core/errors.js";
 
-/** Limits the time needed to match a pattern. */
+/** The maximum length of a glob pattern. It bounds the time needed to match the pattern against a channel name. */
 export const MAX_PATTERN_BYTES = 4_096;
 const MAX_MESSAGE_BYTES = 32 * 1_048_576;
-/** Short enough that a key plus the inbox prefix is still a valid topic name. */
+/**
+ * Longer names are replaced by a hash when used as keys. The limit is low enough that a key plus the prefix of the
+ * inbox topics is still a valid topic name.
+ */
 const MAX_KEY_LENGTH = 100;
-/** The header holds the byte lengths of the channel name and of the value. */
+/** The size of an encoded message's header, which holds the byte lengths of the channel name and of the value. */
 const HEAD_BYTES = 8;
 const NOT_ASCII = /[\u0080-\uffff]/;
 
@@ -26,7 +29,11 @@ export function nameOf(given: unknown): string {
   return isAscii ? name : Buffer.from(name).toString("latin1");
 }
 
-/** @throws GossipError INVALID_VALUE */
+/**
+ * Converts a glob pattern to a latin1 string with one byte per character.
+ *
+ * @throws GossipError INVALID_VALUE if the pattern is too long.
+ */
 export function patternOf(given: unknown): string {
   const pattern = nameOf(given);
   checkLength("pattern", pattern.length, MAX_PATTERN_BYTES);
@@ -34,15 +41,19 @@ export function patternOf(given: unknown): string {
 }
 
 /**
- * Returns a key of bounded length for a name. A long name is hashed, and its key starts with a character outside
- * latin1, so it cannot collide with a short name.
+ * Returns a key of bounded length for a channel name or an address. A long name is hashed, and its key starts with a
+ * character outside latin1, so it cannot collide with a short name.
  */
 export function keyOf(name: string): string {
   if (name.length <= MAX_KEY_LENGTH) return name;
   return `…${createHash("sha256").update(name, "latin1").digest("base64")}`;
 }
 
-/** @throws GossipError INVALID_VALUE */
+/**
+ * Encodes a channel name and a value into one buffer, after a header with their lengths.
+ *
+ * @throws GossipError INVALID_VALUE if either is too long.
+ */
 export function encodeMessage(givenChannel: unknown, givenValue: unknown): ChannelMessage {
   const channel = nameOf(givenChannel);
   const value = argumentOf(givenValue);
@@ -59,7 +70,7 @@ export function encodeMessage(givenChannel: unknown, givenValue: unknown): Chann
   return { channel, bytes };
 }
 
-/** Decodes the messages in a parcel, and stops at the first malformed one. */
+/** Decodes a batch of concatenated messages, and stops at the first malformed message. */
 export function decodeMessages({ buffer, byteOffset, length }: Uint8Array): ChannelMessage[] {
   const parcel = Buffer.from(buffer, byteOffset, length);
   const messages: ChannelMessage[] = [];

@@ -1,4 +1,4 @@
-// Tests the sender together with its real directory and inbox writer.
+// Tests `ChannelSender` together with a real `ChannelDirectory` and a real `InboxWriter`.
 
 import { expect, test } from "vitest";
 import { ScriptedPeer } from "../../test/support/pubsub-peer.js";
@@ -19,7 +19,7 @@ function rig(state = {}) {
   return { peer, directory, sender, send, flush };
 }
 
-test("batches consecutive messages into one parcel only if they have exactly the same receivers", async () => {
+test("consecutive pub/sub messages are sent in one batch only if they have exactly the same receivers", async () => {
   const { peer, send } = rig();
   for (const at of ["a", "b", "own"]) peer.hear(at, "channels", "ab", 2);
   for (const at of "ac") peer.hear(at, "channels", "ac", 1);
@@ -36,15 +36,18 @@ test.each([
   [64, 1, 1],
   [2, 8_182, 0],
   [2, 8_183, 1],
-])("writing %i messages of %i bytes sends %i full parcels immediately", (count, bytes, parcels) => {
-  const { peer, send } = rig();
-  const deferred = [];
-  peer.environment.defer = (call) => deferred.push(call);
-  for (let left = count; left > 0; left -= 1) void send("a", "x".repeat(bytes));
-  expect([peer.parcels.length, deferred.length]).toEqual([parcels, 1]);
-});
+])(
+  "when %i pub/sub messages of %i bytes each are published in one tick, the number of batches sent immediately is %i",
+  (count, bytes, parcels) => {
+    const { peer, send } = rig();
+    const deferred = [];
+    peer.environment.defer = (call) => deferred.push(call);
+    for (let left = count; left > 0; left -= 1) void send("a", "x".repeat(bytes));
+    expect([peer.parcels.length, deferred.length]).toEqual([parcels, 1]);
+  },
+);
 
-test("a write waits while there is a backlog, and a failed send rejects the waiting write or is logged", async () => {
+test("a pub/sub write waits while earlier batches are blocked by backpressure, and a failed send rejects a waiting write or else is logged", async () => {
   const { peer } = rig();
   peer.backlog = new Promise((_, reject) =>
     peer.environment.setTimer(() => reject(new Error("full")), 5),
@@ -57,14 +60,14 @@ test("a write waits while there is a backlog, and a failed send rejects the wait
   expect([writer.waitingBytes, peer.errors]).toEqual([0, ["sending pub/sub messages: full"]]);
 });
 
-test("a leaving peer sends each message immediately, without batching", async () => {
+test("a leaving peer sends a pub/sub message immediately, without batching", async () => {
   const { peer, send } = rig({ isEnding: true });
   const sent = send("a");
   expect(peer.parcels).toEqual(["a: a"]);
   expect(await peer.outcomeOf(sent)).toBe(1);
 });
 
-test("holds messages in order until the subscribers are first known, and does not hold them afterwards", async () => {
+test("a publisher buffers pub/sub messages in order until it first learns the subscribers, and does not buffer later messages", async () => {
   const { peer, send } = rig({ knowsSubscribers: false });
   expect(await peer.outcomeOf(send("a", 1), 30)).toBe("pending");
   peer.knowsSubscribers = true;
@@ -74,7 +77,7 @@ test("holds messages in order until the subscribers are first known, and does no
   expect(peer.parcels).toEqual(["a: 1,2", "a: 3"]);
 });
 
-test("a peer that was alone holds messages again while subscribers are unknown, and a flush sends them to all members", async () => {
+test("a publisher that was alone in its cluster buffers pub/sub messages again when the subscribers become unknown, and a flush sends them to all members", async () => {
   const { peer, send, flush } = rig({ members: new Map() });
   await peer.outcomeOf(send("a", 1));
   peer.knowsSubscribers = false;
@@ -85,7 +88,7 @@ test("a peer that was alone holds messages again while subscribers are unknown, 
   expect(peer.parcels).toEqual(["a: 1", "x,y: 2"]);
 });
 
-test("rejects new messages when 512 MiB are held, and rejects the held messages when the peer stops", async () => {
+test("a publisher rejects new pub/sub messages when 512 MiB are buffered, and rejects the buffered messages when the peer stops", async () => {
   const { peer, sender, send } = rig({ knowsSubscribers: false });
   const huge = { channel: "a", bytes: { length: 2 ** 29 - MESSAGE_OVERHEAD_BYTES } };
   const waiting = Promise.all([sender.send(huge), send("a")]);
@@ -101,7 +104,7 @@ test.each([
   ["failed", HEAD_KEPT_MS, 0],
   ["live", 0, 0],
 ])(
-  "a failed member whose status is %s after %i ms has %i remembered subscriptions",
+  "if a member that failed with two pub/sub subscriptions has the status %s after %i ms, a publisher still remembers %i of them",
   (status, ms, count) => {
     const { peer, directory } = rig();
     peer.hear("a", "globs", "a*", 1);
@@ -114,7 +117,7 @@ test.each([
   },
 );
 
-test("a new directory loads existing registry entries, and ignores patterns that are too long", () => {
+test("a new ChannelDirectory loads the subscriptions that are already in the registry, and ignores patterns that are too long", () => {
   const peer = new ScriptedPeer();
   peer.registry.core.keys = () => [4_096, 4_097].map((length) => "[a".padEnd(length, "a"));
   peer.registry.core.ownersOf = () => [["b", "3"]];
@@ -123,7 +126,7 @@ test("a new directory loads existing registry entries, and ignores patterns that
   ]);
 });
 
-test("after a stall, holds a message until pending socket input is read, unless a flush or a long burst releases it", async () => {
+test("after a stall, a publisher holds a pub/sub message until pending socket input is read, unless a flush or a burst of more than 256 messages releases it", async () => {
   const { peer, send, flush } = rig();
   const afterInput = [];
   peer.environment.afterInput = (call) => afterInput.push(call);
@@ -139,7 +142,7 @@ test("after a stall, holds a message until pending socket input is read, unless 
   expect(peer.parcels).toHaveLength(4);
 });
 
-test("records a missed message for a late subscriber even after its channel was evicted from the recent channels", () => {
+test("a publisher records that a late subscriber missed a message, even if the channel has since been evicted from the table of recently used channels", () => {
   const { peer, directory, send } = rig();
   peer.environment.nowMs = 7;
   for (let channel = 0; channel < 2_000; channel += 1) void send(channel);

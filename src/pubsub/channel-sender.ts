@@ -1,5 +1,6 @@
-// Sends messages to the members that subscribe to them. Each member reads a single topic without retention, its inbox.
-// So a publisher's messages stay in order across channels, and a slow member delays only its own messages.
+// Sends pub/sub messages to the members that subscribe to them. Each member receives the messages of all its channels
+// on one topic without retention, called its inbox. A publisher's messages therefore stay in order across channels, and
+// a slow member delays only the messages addressed to it.
 
 import { GossipError, stopped } from "../base/core/errors.js";
 import { type ChannelDirectory, inboxOf } from "./channel-directory.js";
@@ -7,16 +8,21 @@ import type { ChannelMessage } from "./channel-messages.js";
 import { InboxWriter, MESSAGE_OVERHEAD_BYTES } from "./inbox-writer.js";
 import type { PubSubContext } from "./pubsub-context.js";
 
-/** The limit for queued messages. It is large because many programs do not await `publish`. */
+/**
+ * The limit on the total size of messages waiting to be sent. It is large because many applications do not await
+ * `publish`.
+ */
 const MAX_WAITING_BYTES = 512 * 1_048_576;
 const JOIN_POLL_MS = 10;
 /**
- * If socket input was last known to be read this long ago, a message is held until pending input has been read. This is
- * shorter than the time that a subscriber waits for a silent member.
+ * If the sockets may not have been read for this long, a new message is held until their pending input has been read,
+ * because that input may contain new subscriptions. The value is below the time for which a subscriber waits for a
+ * silent member's acknowledgement.
  */
 const MAX_UNREAD_MS = 100;
 /**
- * A burst of more messages than this is released without waiting for input, because holding it would reduce throughput.
+ * The maximum number of messages that are held while pending socket input is read. A longer burst is sent without
+ * waiting, because holding it would reduce throughput.
  */
 const MAX_HELD_FOR_INPUT = 256;
 
@@ -24,7 +30,10 @@ export class ChannelSender {
   readonly #context: PubSubContext;
   readonly #directory: ChannelDirectory;
   readonly #writer: InboxWriter;
-  /** Sends that are held until this peer knows the subscribers, or has read its pending input. */
+  /**
+   * Sends that are postponed until this peer knows the other members' subscriptions, or has read the pending input on
+   * its sockets.
+   */
   readonly #held: ((inboxes?: readonly string[]) => void)[] = [];
   #hasReadMembers = false;
   #heldBytes = 0;
@@ -72,8 +81,9 @@ export class ChannelSender {
   }
 
   /**
-   * Hands held messages to the topics, because a flush or leave waits only for topics. If the subscribers are still
-   * unknown, the messages go to all inboxes, and each member filters them by its subscriptions.
+   * Passes the postponed messages to the topic layer, because a flush or leave waits only for messages in that layer.
+   * If the subscribers are still unknown, the messages go to all members, and each member filters them by its own
+   * subscriptions.
    */
   #handOver(): void {
     if (this.#awaitsInput) this.#release();

@@ -14,6 +14,6 @@ test.each([
   ["[\\]a]", ["]", "a"], ["\\"]],
   ["[A-]x]", ["B", "]", "x"], ["-"]],
   ["[ab", ["a", "b"], ["[ab"]],
-])("the pattern %j matches %j, and not %j", (pattern, matching, others) => {
+])("the glob pattern %j matches the channel names %j, and not %j", (pattern, matching, others) => {
   expect([...matching, ...others].filter(globTest(pattern))).toEqual(matching);
 });

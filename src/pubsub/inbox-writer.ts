@@ -1,11 +1,12 @@
-// Writes messages to the inboxes of other members. Consecutive messages of one tick that have the same receivers are
-// batched into one topic message, called a parcel. This keeps the cost of each additional receiver low.
+// Writes pub/sub messages to the inboxes of other members. An inbox is the topic on which a member receives the
+// messages of all its channels. Consecutive messages of one tick that have the same receivers are batched into one
+// topic message, called a parcel. This keeps the cost of each additional receiver low.
 
 import { piecesOf } from "../topics/pieces.js";
 import type { Publisher } from "../topics/publisher.js";
 import type { PubSubContext } from "./pubsub-context.js";
 
-/** A parcel is sent as soon as it reaches either of these limits. */
+/** A batch of messages (a parcel) is sent as soon as it reaches this size or `FULL_COUNT` messages. */
 const FULL_BYTES = 16_384;
 const FULL_COUNT = 64;
 /** The approximate memory overhead of one queued message. */
@@ -14,13 +15,13 @@ export const MESSAGE_OVERHEAD_BYTES = 256;
 interface Parcel {
   readonly inboxes: readonly string[];
   readonly messages: Uint8Array[];
-  /** Resolves the `write` calls that are waiting for this parcel to be sent. */
+  /** Callbacks that resolve the `write` calls that are waiting for this batch to be sent. */
   readonly waiters: ((sent: Promise<void>) => void)[];
   byteLength: number;
 }
 
 export class InboxWriter {
-  /** The approximate memory used by parcels that are blocked by topic backpressure. */
+  /** The approximate memory used by batches of messages that cannot be sent yet because of topic backpressure. */
   waitingBytes = 0;
   readonly #context: PubSubContext;
   readonly #publisher: Publisher;
@@ -34,8 +35,8 @@ export class InboxWriter {
   }
 
   /**
-   * Adds a message to the open parcel. Returns a promise if the caller should wait: the parcel is full, there is a
-   * backlog, or the peer is leaving.
+   * Adds a message to the current batch. Returns a promise if the caller should wait for the batch to be sent: when the
+   * batch is full, earlier batches are blocked by backpressure, or the peer is leaving.
    */
   write(inboxes: readonly string[], message: Uint8Array): Promise<void> | undefined {
     if (this.#open !== undefined && !areEqual(this.#open.inboxes, inboxes)) this.close();
@@ -55,7 +56,7 @@ export class InboxWriter {
     return sent;
   }
 
-  /** Sends the open parcel. */
+  /** Sends the current batch of messages, if there is one. */
   close(): void {
     const parcel = this.#open;
     if (parcel === undefined) return;
@@ -86,7 +87,8 @@ export class InboxWriter {
     if (sent === undefined) return;
     const size = byteLength + MESSAGE_OVERHEAD_BYTES * messages.length;
     this.waitingBytes += size;
-    // Return the promise instead of awaiting it: an `await` would keep the messages in memory alongside their pieces.
+    // Return the promise instead of awaiting it. An `await` would keep the original messages in memory, in addition to
+    // the fragments that were copied from them.
     return sent
       .then(() => {})
       .finally(() => {

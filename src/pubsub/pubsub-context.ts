@@ -15,7 +15,7 @@ export interface PubSubContext
   readonly topics: PeerTopics;
   /** Aborted when a leave or a graceful shutdown begins. */
   readonly shutdown: AbortSignal;
-  /** Whether the peer has finished the hand-over of its leave, or is stopping. */
+  /** Whether the peer is stopping, or is leaving and has already handed over its shards and singletons. */
   isEnding(): boolean;
   /** Whether the peer is stopping, or has stopped. */
   isStopping(): boolean;

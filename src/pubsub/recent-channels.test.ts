@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { keyOf } from "./channel-messages.js";
 import { RecentChannels } from "./recent-channels.js";
 
-test("returns the time of the latest message on a channel, or on any channel that matches a pattern", () => {
+test("RecentChannels returns the time of the latest message on a channel, or on any channel that matches a pattern", () => {
   const recent = new RecentChannels();
   for (const [atMs, channel] of ["job:1", "job:2", "job:1", "news"].entries())
     recent.onPublished(channel, atMs);
@@ -16,12 +16,15 @@ test("returns the time of the latest message on a channel, or on any channel tha
 
 test.each([
   ["too many channels", Array.from({ length: 1_024 }, (_, index) => `c${index}`)],
-  ["a long name", ["c".repeat(1_025)]],
-])("never reports too early a time for a channel after %s cleared the table", (_, channels) => {
-  const recent = new RecentChannels();
-  recent.onPublished("first", 1);
-  for (const channel of channels) recent.onPublished(channel, 5);
-  expect(recent.latestAtMs("channels", keyOf(channels.at(-1)))).toBe(5);
-  expect(recent.latestAtMs("channels", "first")).toBe(5);
-  expect(recent.latestAtMs("globs", "c*")).toBe(5);
-});
+  ["an overlong channel name", ["c".repeat(1_025)]],
+])(
+  "after its table is cleared because of %s, RecentChannels reports the time of the clearing as each channel's latest publish time",
+  (_, channels) => {
+    const recent = new RecentChannels();
+    recent.onPublished("first", 1);
+    for (const channel of channels) recent.onPublished(channel, 5);
+    expect(recent.latestAtMs("channels", keyOf(channels.at(-1)))).toBe(5);
+    expect(recent.latestAtMs("channels", "first")).toBe(5);
+    expect(recent.latestAtMs("globs", "c*")).toBe(5);
+  },
+);

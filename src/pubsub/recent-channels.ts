@@ -10,7 +10,10 @@ const MAX_NAME_BYTES = 1_024;
 
 export class RecentChannels {
   readonly #byKey = new Map<string, { readonly channel: string; atMs: number }>();
-  /** The time at which the table was last cleared. It is reported for every channel that is not in the table. */
+  /**
+   * The time at which the table was last cleared. For a channel that is not in the table, it is reported as the latest
+   * publish time.
+   */
   #forgottenAtMs = Number.NEGATIVE_INFINITY;
 
   onPublished(channel: string, now: number): void {

@@ -28,8 +28,8 @@ function rig() {
   };
   const skipped = new SkippedMembers(context, directory, (_, clients) => missed.push(...clients));
   /**
-   * Replies to all pending requests as if this peer had last missed a message at `missedAtMs`. Returns the clients that
-   * were notified.
+   * Answers all of the subscriber's pending queries, stating that it last missed a message at `missedAtMs`. Returns the
+   * clients that were notified of a gap.
    */
   const answer = async (missedAtMs) => {
     for (await clock.advance(0); requests.length > 0; await clock.advance(0))
@@ -43,14 +43,14 @@ function rig() {
   return { clock, member, directory, skipped, requests, add, answer, subscribeAt };
 }
 
-test("reports a gap only to clients that had subscribed by the time of the missed message", async () => {
+test("when a publisher reports a missed message, only the pub/sub clients that had subscribed by the time of that message get a gap", async () => {
   const { subscribeAt, answer, requests } = rig();
   for (const atMs of [100, 200, 300]) subscribeAt(atMs, `at ${atMs}`);
   expect(requests, "one request at a time").toHaveLength(1);
   expect(await answer(200)).toEqual(["at 100", "at 200"]);
 });
 
-test("a client's second subscription does not hide a loss after its first", async () => {
+test("a pub/sub client gets a gap for a message that it missed between its first and its second subscription", async () => {
   const { subscribeAt, answer } = rig();
   subscribeAt(0, "keeps the request open");
   subscribeAt(100, "client");
@@ -58,7 +58,7 @@ test("a client's second subscription does not hide a loss after its first", asyn
   expect(await answer(200)).toContain("client");
 });
 
-test("a later subscription that skipped a member does not hide a loss from the time when that member was absent", async () => {
+test("a pub/sub client gets a gap for a message missed while the publisher was not listed, even if a later subscription has also queued a query to that publisher", async () => {
   const { skipped, subscribeAt, answer } = rig();
   subscribeAt(50, "keeps the request open");
   subscribeAt(100, "client", []);
@@ -67,7 +67,7 @@ test("a later subscription that skipped a member does not hide a loss from the t
   expect(await answer(200)).toContain("client");
 });
 
-test("queries a member again for a subscription that is made after its reply", async () => {
+test("a subscriber queries a publisher for missed messages again if the publisher does not acknowledge a later subscription either", async () => {
   const { subscribeAt, answer } = rig();
   subscribeAt(100, "client");
   expect(await answer(-Infinity)).toEqual([]);
@@ -79,19 +79,22 @@ test.each([
   [{ hasClient: true }, 1],
   [{ hasClient: false, link: {} }, 1],
   [{ hasClient: false }, 0],
-])("a skipped member with %j gets %i requests", (state, count) => {
-  const { member, subscribeAt, requests } = rig();
-  Object.assign(member, state);
-  subscribeAt(0, "client");
-  expect(requests).toHaveLength(count);
-});
+])(
+  "if a member with %j does not acknowledge a subscription, the number of queries that it gets about missed messages is %i",
+  (state, count) => {
+    const { member, subscribeAt, requests } = rig();
+    Object.assign(member, state);
+    subscribeAt(0, "client");
+    expect(requests).toHaveLength(count);
+  },
+);
 
 test.each([
   [true, false, ["client"]],
   [false, true, ["client"]],
   [false, false, []],
 ])(
-  "after a failed request to a member (had a client: %s, has one afterwards: %s), reports a gap to %j",
+  "if the query for missed messages fails (the queried member had a pub/sub client before: %s, afterwards: %s), a gap is reported to %j",
   async (before, after, told) => {
     const { member, subscribeAt, requests, answer } = rig();
     Object.assign(member, { hasClient: before, link: {} });
@@ -102,7 +105,7 @@ test.each([
   },
 );
 
-test("queries a returning member on behalf of the open clients that subscribed while it was absent", async () => {
+test("when a failed member returns, the open pub/sub clients that subscribed during its absence get a gap for the messages that they missed", async () => {
   const { clock, skipped, subscribeAt, answer } = rig();
   for (const client of ["before", "twice"]) subscribeAt(50, client, []);
   clock.nowMs = 100;
@@ -114,7 +117,7 @@ test("queries a returning member on behalf of the open clients that subscribed w
   expect(await answer(200)).toEqual(["twice", "during"]);
 });
 
-test("queries a returning member only after the subscriptions are acknowledged", async () => {
+test("a subscriber does not query a returning member for missed messages while its subscriptions are still unacknowledged", async () => {
   const { clock, directory, skipped, subscribeAt, requests } = rig();
   directory.confirmed = () => new Promise(() => {});
   subscribeAt(100, "client", []);
@@ -126,15 +129,18 @@ test("queries a returning member only after the subscriptions are acknowledged",
 test.each([
   [-2_000, ["client"]],
   [-1_999, []],
-])("a member that started at %i ms and joins late causes a gap for %j", async (atMs, told) => {
-  const { member, skipped, subscribeAt, answer } = rig();
-  member.startedAtMs = atMs;
-  subscribeAt(10_000, "client", []);
-  skipped.onJoined(MEMBER);
-  expect(await answer(10_000)).toEqual(told);
-});
+])(
+  "if a member that started at %i ms is first listed after a subscription at 10 s, the pub/sub clients that get a gap are %j",
+  async (atMs, told) => {
+    const { member, skipped, subscribeAt, answer } = rig();
+    member.startedAtMs = atMs;
+    subscribeAt(10_000, "client", []);
+    skipped.onJoined(MEMBER);
+    expect(await answer(10_000)).toEqual(told);
+  },
+);
 
-test("replies with the age of the latest message that the requesting member missed", () => {
+test("a publisher answers a query for missed messages with the age of the latest message that the querying member missed", () => {
   const { clock, add } = rig();
   const [[, , handler]] = add.mock.calls;
   clock.nowMs = 100;

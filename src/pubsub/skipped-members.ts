@@ -1,9 +1,9 @@
-// Detects lost messages when a subscription completed without a member's acknowledgement: that member may have
-// published before it received the subscription.
+// Detects lost pub/sub messages when a subscription completed without some member's acknowledgement. That member may
+// have published matching messages before it received the subscription.
 //
-// The subscriber requests the age of the latest such message from the member. Subscriptions are delivered before the
-// request, so the reply is final. The reply's transit time only makes the message appear more recent, so no loss is
-// overlooked.
+// The subscriber asks that member for the age of the latest such message. The subscription is delivered before this
+// query, so no further message can be missed after the reply. The reply's transit time only makes the message appear
+// more recent, so no loss is overlooked.
 
 import { setLatest } from "../base/core/collections/latest-entries.js";
 import { GENERATION_EPOCH_MS } from "../base/core/members/own-record.js";
@@ -13,7 +13,10 @@ import type { PubSubContext } from "./pubsub-context.js";
 
 const MISSED_AGE = "gossip/pubsub/missed";
 const TIMEOUT_MS = 60_000;
-/** A margin on a member's start time, so that members that start together do not all query each other. */
+/**
+ * A joining member is queried for missed messages only if it had already been running for this long when its absence
+ * began. The margin keeps members that start together from all querying each other.
+ */
 const START_MS = 2_000;
 
 type OnMissed<Client> = (from: string, clients: readonly Client[]) => void;
@@ -23,8 +26,8 @@ export class SkippedMembers<Client> {
   readonly #directory: ChannelDirectory;
   readonly #onMissed: OnMissed<Client>;
   /**
-   * For each member with a request in flight: the clients that the next request will cover, and the time since which
-   * each client expects messages.
+   * The keys are the members to which a query about missed messages is in flight. Each value has the clients that wait
+   * for the next query to that member, with the time since which each client expects messages.
    */
   readonly #waiting = new Map<string, Map<Client, number>>();
   readonly #createdAtMs: number;
@@ -63,8 +66,8 @@ export class SkippedMembers<Client> {
   }
 
   /**
-   * Checks a joining member for missed messages. Subscriptions do not wait for an unlisted member, but it may have been
-   * publishing on the other side of a split.
+   * Checks whether this peer's clients missed messages from a member that has just joined. A subscription does not wait
+   * for members that are not in the list, but this member may have been publishing on the other side of a split.
    */
   onJoined({ address }: Member): void {
     const { environment, mesh } = this.#context;
@@ -78,7 +81,8 @@ export class SkippedMembers<Client> {
     if (environment.wallClockMs() - startedAtMs < absentMs + START_MS) return;
     for (const [client, atMs] of this.#subscribedAtMs) {
       if (atMs < absentSinceMs) continue;
-      // Wait for the acknowledgement first, because only recent subscriptions are delivered ahead of a request.
+      // Wait until the member has acknowledged our subscriptions before querying it. The query must not overtake them,
+      // and only recent subscriptions are automatically sent ahead of a request.
       void this.#directory.confirmed().then(() => this.#check(address, client, absentSinceMs));
     }
   }
@@ -112,7 +116,8 @@ export class SkippedMembers<Client> {
       const request = requests.prepare(MISSED_AGE, null, options);
       return Number(await requests.request(address, request));
     } catch {
-      // The member is gone, runs release 0.5.0, or has no client. Assume a loss if it has or had a client.
+      // The query failed: the member is gone, runs release 0.5.0, or has no pub/sub client. If it has or had a client,
+      // assume that a message was missed just now (age 0).
       return hadClient || this.#directory.hasClient(address) ? 0 : Number.POSITIVE_INFINITY;
     }
   }

@@ -14,9 +14,12 @@ interface Confirming {
   onSkipped?(addresses: readonly string[]): void;
 }
 
-/** Adds the registry to a peer's mesh, and offers writes and promise-based confirmations. */
+/**
+ * Connects the registry to a peer's message layer (the mesh). Other features use it to write entries, and to await
+ * their confirmation by all members.
+ */
 export class PeerRegistry implements Feature {
-  /** The registry itself, for reads and for other services of the mesh. */
+  /** The underlying registry. Use it for reads, and from other protocol services that run inside the message layer. */
   readonly core: Registry;
   readonly #context: FeatureContext;
   readonly #waits: Waits;

@@ -36,11 +36,14 @@ export interface AnyRequestsContext extends FeatureContext {
   waitFor(isReached: () => boolean, options: WaitOptions): Promise<unknown>;
 }
 
-/** After a member has answered `no-handler`, it is tried last for this long. */
+/**
+ * After a member has answered a request with `no-handler`, it has the lowest priority for requests of that name for
+ * this long.
+ */
 const LACKING_MS = 5_000;
 const MAX_LACKING = 16_384;
 
-/** Chooses members for the requests of one peer. */
+/** Implements `Peer.requestAny`: chooses a member for each request, and retries at other members. */
 export class AnyRequests {
   readonly #context: AnyRequestsContext;
   /** The time until which a member is assumed to lack a handler, keyed by its address and the request's name. */
@@ -95,8 +98,9 @@ export class AnyRequests {
   }
 
   /**
-   * Called when no candidate is left. Waits for the join or, if the peer has already found members, for their latest
-   * handler announcements. It returns normally on timeout.
+   * Called when no untried member is known to have the handler. If the peer is still searching for its cluster, waits
+   * until it finds a member. Otherwise waits until it has the members' latest handler announcements. A timeout does not
+   * reject.
    */
   async #refreshHandlers(wait: WaitOptions): Promise<void> {
     const { join, waitFor, registry } = this.#context;
@@ -109,7 +113,10 @@ export class AnyRequests {
     }
   }
 
-  /** Ranks the members that were not tried yet, picks two of the best rank at random, and returns the less busy one. */
+  /**
+   * Chooses the next member to try. It ranks the untried members by known handler, readiness and zone, picks two of the
+   * best rank at random, and returns the less busy of the two.
+   */
   #choose(
     name: string,
     { where, near }: Pick<AnyRequestOptions, "where" | "near">,

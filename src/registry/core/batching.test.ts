@@ -17,15 +17,15 @@ function pauseAfter(delaysMs: number[], owners = "abcd"): number {
 const LATE = Array(100).fill(100);
 
 test.each([
-  ["stays short while timers are on time", Array(100).fill(5), 20],
-  ["grows little after a single stall", [60_000], 80],
-  ["grows while batches are late", LATE, 500],
-  ["is short again once the load has ended", [...LATE, ...Array(1_000).fill(0)], 20],
-])("the pause between batches %s", (_, delaysMs, pauseMs) => {
+  ["stays at 20 ms while timers fire on time", Array(100).fill(5), 20],
+  ["grows only to 80 ms after a single long stall", [60_000], 80],
+  ["grows to 500 ms while batches keep being sent late", LATE, 500],
+  ["returns to 20 ms after batches are on time again", [...LATE, ...Array(1_000).fill(0)], 20],
+])("the pause between the registry's batches of changes %s", (_, delaysMs, pauseMs) => {
   expect(pauseAfter(delaysMs)).toBe(pauseMs);
 });
 
-test("batches are sent without a pause while at most three members make changes, even under load", () => {
+test("the registry sends its batches without a pause while only three members make changes, even if its timers fire late", () => {
   expect(pauseAfter(LATE, "abc")).toBe(0);
 });
 
@@ -35,7 +35,7 @@ function busyAt(now: number): Batching {
   return batching;
 }
 
-test("the pause grows to match the answer delay of two slow neighbours, and resets when that measurement expires or one of them answers promptly", () => {
+test("the pause between registry batches grows to the response time of two slow neighbours, and resets when those measurements expire or one of the two answers promptly", () => {
   const batching = busyAt(1_000);
   batching.onAnswered("a", 0, 1_000);
   expect(batching.pauseMs(1_000)).toBe(20);
@@ -46,17 +46,17 @@ test("the pause grows to match the answer delay of two slow neighbours, and rese
   expect(batching.nextAtMs).toBe(1_120);
 });
 
-test("the pause grows with the number of members that may send to the same seed", () => {
+test("the pause between registry batches grows with the number of members that may be sending to the same seed", () => {
   const batching = busyAt(0);
   batching.setSeedSenders(300);
   expect(batching.pauseMs(0)).toBe(75);
 });
 
 test.each([
-  ["lifts the pause", 63, 0, 0],
-  ["keeps the pause of a large cluster", 64, 0, 20],
-  ["keeps the pause of an overloaded machine", 9, 1_000, 80],
-])("an urgent change %s", (_, otherMembers, delayMs, nextAtMs) => {
+  ["suspends the pause between batches in a cluster of 64 members", 63, 0, 0],
+  ["does not suspend the pause between batches in a cluster of 65 members", 64, 0, 20],
+  ["does not suspend the pause between batches on an overloaded machine", 9, 1_000, 80],
+])("an urgent registry change %s", (_, otherMembers, delayMs, nextAtMs) => {
   const batching = busyAt(0);
   batching.onSent(-delayMs, 0);
   batching.hurry(otherMembers, 0);

@@ -1,16 +1,16 @@
-// Paces the registry's sends. Every change or confirmation crosses every link of the overlay, so while many members
-// write at the same time, their changes are batched into shared frames. While only a few members write, changes are
-// sent immediately, however frequent they are.
+// Paces the registry's outgoing traffic. Every change or confirmation crosses every link of the overlay, so while many
+// members write at the same time, their changes are batched into shared frames. While only a few members write, changes
+// are sent immediately, however frequent they are.
 //
-// The pause between batches grows with local CPU load. A stall makes shards write and confirm, so at a fixed rate
-// stalls would cause more stalls. The pause also grows when neighbours answer slowly, because healthy members would
-// otherwise keep an overloaded machine overloaded.
+// The pause between batches grows with local CPU load. A stall makes the shard logic write registry entries and request
+// confirmations, so at a fixed send rate stalls would cause more stalls. The pause also grows when neighbours answer
+// slowly, because healthy members would otherwise keep an overloaded machine overloaded.
 
 import { setLatest } from "../../base/core/collections/latest-entries.js";
 
 /**
- * The registry is busy while this many members have written or requested a confirmation within the last
- * {@link BUSY_PAUSES} pauses.
+ * The registry counts as busy, and pauses between batches, while this many members have recently written an entry or
+ * requested a confirmation. "Recently" means within {@link BUSY_PAUSES} times the pause between batches.
  */
 const BUSY_OWNERS = 4;
 const BUSY_PAUSES = 10;
@@ -19,40 +19,52 @@ const MIN_PAUSE_MS = 20;
 const MAX_PAUSE_MS = 500;
 /** Timer lateness up to this value is ignored, because it also occurs on a healthy machine. */
 const USUAL_DELAY_MS = 10;
-/** When a batch is sent late, the target pause is this multiple of the delay beyond `USUAL_DELAY_MS`. */
+/**
+ * When a batch is sent late, the pause between batches moves towards a target value. The target is this multiple of the
+ * lateness beyond `USUAL_DELAY_MS`.
+ */
 const PAUSE_PER_DELAY = 24;
 /**
- * One late batch raises the pause by only this fraction of the distance to the target, because a garbage collection may
- * have caused the delay.
+ * One late batch raises the pause between batches by only this fraction of the difference to its target value, because
+ * a single garbage collection may have caused the delay.
  */
 const RISE = 1 / 8;
 /**
- * The pause decays over this period. It decays with time and not with each batch, because a batch triggered by an
- * incoming frame is never late and so says nothing about the load.
+ * When the load falls, the pause between batches shrinks back over this period. It shrinks with time and not with each
+ * batch, because a batch triggered by an incoming frame is never late and so says nothing about the load.
  */
 const FALL_MS = 2_000;
 /**
- * Every member may be sending to the same seed. While this peer sends to a seed, its pause therefore grows with the
- * cluster's size.
+ * While this peer sends registry batches to a seed, the pause between batches is at least this long per member of the
+ * cluster, because every member may be sending to the same seed.
  */
 const SEED_PAUSE_PER_MEMBER_MS = 0.25;
-/** Neighbours answer a fetch immediately, so an answer that takes at least this long indicates a backlog. */
+/**
+ * Neighbours answer a fetch of registry entries immediately, so an answer that takes at least this long shows that the
+ * neighbour has a backlog.
+ */
 const MIN_BACKLOG_MS = 400;
 const MAX_BACKLOG_MS = 2_000;
-/** A measured backlog expires after this multiple of its duration. */
+/** A neighbour's slow answer affects the pause between batches for this multiple of the time that the answer took. */
 const BACKLOG_MEMORY = 5;
 /**
- * The pause grows only if this many neighbours are slow. A single slow neighbour must not delay the traffic that
- * replaces it.
+ * Slow answers lengthen the pause between batches only if they come from this many neighbours. A single slow neighbour
+ * must not delay the registry traffic that moves its work to other members.
  */
 const SLOW_NEIGHBOURS = 2;
-/** An urgent change suspends the pause for this long, so that its confirmation is not delayed either. */
+/**
+ * After an urgent change, batches are sent without a pause for this long, so that the confirmation of the change is not
+ * delayed either.
+ */
 const HURRY_MS = 200;
-/** A pause longer than this indicates overload, and is not suspended for urgent changes. */
+/**
+ * If the pause between batches is longer than this, the machine is overloaded, and even urgent changes must wait for
+ * the pause.
+ */
 const MAX_LIFTED_PAUSE_MS = 2 * MIN_PAUSE_MS;
 /**
- * From this cluster size on, urgent changes do not suspend the pause, because members that start together would send
- * too many frames.
+ * With this many other members or more, even urgent changes wait for the pause between batches. Otherwise members that
+ * start together would send too many frames.
  */
 const MAX_HURRIED_MEMBERS = 64;
 
@@ -73,7 +85,10 @@ export class Batching {
     setLatest(this.#activeAtMs, owner, now, BUSY_OWNERS);
   }
 
-  /** Suspends the pause for `HURRY_MS`, because a caller is waiting for a change to be confirmed. */
+  /**
+   * Sends batches without a pause for the next `HURRY_MS`, because a caller is waiting for a change to be confirmed. It
+   * has no effect in a large cluster or on an overloaded machine.
+   */
   hurry(otherMembers: number, now: number): void {
     if (otherMembers >= MAX_HURRIED_MEMBERS) return;
     this.#hurriesUntilMs = now + HURRY_MS;
@@ -112,7 +127,8 @@ export class Batching {
   }
 
   /**
-   * Adjusts the pause after a batch was sent. `readyAtMs` is when the oldest item of the batch became ready to send.
+   * Adjusts the pause between batches according to how late the batch just sent was. `readyAtMs` is when the oldest
+   * item of that batch became ready to send.
    */
   onSent(readyAtMs: number, now: number): void {
     const delayMs = now - Math.max(readyAtMs, this.nextAtMs) - USUAL_DELAY_MS;

@@ -23,7 +23,7 @@ function claim(net, count, value) {
 
 const sentIn = (net) => net.frames.flatMap(({ changes = [] }) => changes);
 
-it("any list of changes survives bundling, encoding and decoding unchanged and in order", () => {
+it("a list of registry changes is unchanged and in order after it is packed into bundles, encoded, decoded and unpacked", () => {
   const number = fc.constantFrom(
     "",
     " ",
@@ -47,20 +47,20 @@ it("any list of changes survives bundling, encoding and decoding unchanged and i
   );
 });
 
-it("shard entries written together are sent as one bundle, also when another member relays them", () => {
+it("the registry entries of 64 shards that are written together are sent as one packed change, also when another member relays them", () => {
   const net = new MessagesNet(3, "line");
   claim(net, 64, Uint8Array.of(1));
   expect(sentIn(net)).toHaveLength(2);
   expect(net.nodes[2].core.registry.keyCount("t")).toBe(64);
 });
 
-it("entries that are too large for one bundle still all arrive", () => {
+it("registry entries that are too large to be packed into a single change all reach the other member", () => {
   const net = new MessagesNet(2);
   claim(net, 64, new Uint8Array(MAX_ENTRY_BYTES / 32));
   expect(net.nodes[1].core.registry.keyCount("t")).toBe(64);
 });
 
-it("a member without support for bundles that joins later receives each entry as a separate change", () => {
+it("a member that joins without support for packed registry changes (bundles) receives each entry as a separate change", () => {
   const net = new MessagesNet(1);
   claim(net, 64, Uint8Array.of(1));
   net.link(0, net.add(), OWN_CAPABILITIES & ~CAPABILITIES.registryBundles);
@@ -69,7 +69,7 @@ it("a member without support for bundles that joins later receives each entry as
   expect(sentIn(net)).toHaveLength(128);
 });
 
-it("rejects a small bundle whose unpacked entries exceed the size limit of an entry", () => {
+it("the registry codec rejects a packed change (bundle) that is small on the wire, if its unpacked entries together exceed the size limit of an entry", () => {
   const bundle = { table: "t", key: `0 ${"s".repeat(MAX_ENTRY_BYTES / 4)}`, value: "" };
   const siblings = [1, 2, 3].map((number) => ({ number, value: "" }));
   expect(overTheWire([{ ...bundle, siblings: siblings.slice(1) }])).toHaveLength(1);

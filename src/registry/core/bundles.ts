@@ -13,7 +13,10 @@ import { type Bundle, type Change, PAGE_BYTES, type Sibling, sizeOf } from "./re
 const NUMBERED_KEY = /^(?:0|[1-9]\d{0,8}) /;
 const SIBLING_OVERHEAD_BYTES = 16;
 
-/** Packs consecutive sibling changes into bundles. The entries of one bundle together fit in a page. */
+/**
+ * Packs consecutive changes whose keys differ only in their leading number into bundles. The entries of one bundle
+ * total at most `PAGE_BYTES`.
+ */
 export function bundled(changes: readonly Change[]): Bundle[] {
   const bundles: Bundle[] = [];
   let siblings: Sibling[] = [];
@@ -44,7 +47,7 @@ export function unbundled(bundles: readonly Bundle[]): Change[] {
   return changes;
 }
 
-/** Returns the number of bytes that a bundle counts towards the page size. */
+/** Returns the size of a bundle of changes, as counted towards the limit of one frame (`PAGE_BYTES`). */
 export function sizeOfBundle(bundle: Bundle): number {
   let bytes = sizeOf(bundle);
   for (const { value = "" } of bundle.siblings ?? [])
@@ -52,7 +55,9 @@ export function sizeOfBundle(bundle: Bundle): number {
   return bytes;
 }
 
-/** Returns an upper bound for the size of a sibling's entry, without building its key. */
+/**
+ * Returns an upper bound for the size that an entry packed in a bundle has after unpacking, without building its key.
+ */
 export function sizeOfSibling({ table, key }: Change, { number, value }: Sibling): number {
   return sizeOf({ table, key, value }) + `${number} `.length;
 }

@@ -1,5 +1,6 @@
-// Confirms that all members have received our entries, and that we have received theirs. A confirmation request floods
-// the overlay, and each acknowledgement travels back along the path on which the request first arrived.
+// Confirms that all members have received this peer's registry entries, and that this peer has received theirs. A
+// confirmation request floods the overlay, and each acknowledgement travels back along the path on which the request
+// first arrived.
 
 import { setLatest } from "../../base/core/collections/latest-entries.js";
 import { backoffMs } from "../../base/core/random.js";
@@ -12,15 +13,15 @@ import type { RegistryLinks } from "./registry-links.js";
 
 const RETRY_BACKOFF = { baseMs: 100, maxMs: 2_000 };
 /**
- * While the registry is busy, a request is retried only after this many batch pauses without progress, because
- * acknowledgements wait for a batch at each hop.
+ * While the registry is busy and batches its sends, a confirmation request is retried only after no progress for this
+ * multiple of the pause between batches. Acknowledgements wait for the next batch at each hop.
  */
 const BUSY_RETRY_PAUSES = 25;
 
-/** Called when a confirmation is complete. */
+/** Called when this peer and all required members have received each other's registry entries. */
 export type OnConfirmed = (now: number) => void;
 
-/** One call that waits for a confirmation. */
+/** One pending call of `Registry.confirm`: its callback, and the members that it need not wait for. */
 export interface Waiter {
   readonly onDone: OnConfirmed;
   readonly spares: Spares | undefined;
@@ -28,14 +29,17 @@ export interface Waiter {
 }
 
 /**
- * A confirmation request of this peer. Each retry starts a new round, and acknowledgements of `firstRound` or any later
- * round count.
+ * A confirmation request that this peer has sent. Each transmission, including a retry, has a new round number.
+ * Acknowledgements that carry `firstRound` or a later number count for this request.
  */
 interface OwnRequest {
   readonly firstRound: number;
   readonly waiters: Set<Waiter>;
   readonly confirmation: ConfirmationTally;
-  /** Heads that members have sent in acknowledgements, and that our copies of their entries have not reached yet. */
+  /**
+   * For each member that has acknowledged, the version of its own entries that it reported. The member counts as
+   * confirmed, and is removed from this map, when our copy of its entries reaches that version.
+   */
   readonly acks: Map<string, Head>;
 }
 
@@ -44,7 +48,8 @@ interface ReceivedRequest {
   readonly frame: ConfirmFrame;
   readonly linkId: number;
   /**
-   * The links on which the request has arrived. Undefined after it has been forwarded, or if it needs no forwarding.
+   * The links on which the confirmation request has arrived, and on which it is therefore not forwarded. Undefined
+   * after it has been forwarded, or if it needs no forwarding.
    */
   heardOn: Set<number> | undefined;
   readonly isRetry: boolean;
@@ -57,7 +62,7 @@ export interface ConfirmationsParts {
   readonly links: RegistryLinks;
   readonly batching: Batching;
   hasReached(head: Head): boolean;
-  /** Sends our unsent changes, and returns our head. */
+  /** Sends this peer's unsent changes, and returns the resulting version of its entries. */
   commit(): Head;
 }
 
@@ -67,11 +72,14 @@ export class Confirmations {
   relayAtMs = Number.POSITIVE_INFINITY;
   readonly #parts: ConfirmationsParts;
   readonly #heard = new Map<string, ReceivedRequest>();
-  /** The addresses of members whose requests still have acknowledgements to be sent, now or later. */
+  /**
+   * The addresses of the members whose confirmation requests this peer still has to acknowledge, or to relay
+   * acknowledgements for.
+   */
   readonly #open = new Set<string>();
   /**
-   * Our requests in flight. A new request starts only when the earlier ones are waiting for nobody but blocked members,
-   * so that a stream of new requests cannot starve a slow member.
+   * This peer's confirmation requests in flight. A new request starts only when the earlier requests are waiting for
+   * nobody but members with a blocked event loop, so that a stream of new requests cannot starve a slow member.
    */
   #own: OwnRequest[] = [];
   #queued = new Set<Waiter>();
@@ -92,14 +100,14 @@ export class Confirmations {
     this.#parts = parts;
   }
 
-  /** The members that the oldest request is waiting for. */
+  /** The members that have not yet acknowledged this peer's oldest confirmation request. */
   get awaited(): string[] {
     return [...(this.#own[0]?.confirmation.awaited() ?? [])];
   }
 
   /**
-   * Returns the members that have not yet confirmed one call. If its request has not been sent yet, that is all
-   * members.
+   * Returns the members that the `confirm` call with the callback `onDone` is still waiting for. If its request has not
+   * been sent yet, returns all members.
    */
   awaitedBy(onDone: OnConfirmed): string[] {
     const own = this.#own.find(({ waiters }) =>
@@ -109,9 +117,12 @@ export class Confirmations {
   }
 
   /**
-   * Whether we know everything that a blocked member wrote before it became blocked. This holds if the member has
-   * acknowledged a request, if we have a copy of its entries, or if this peer or a member that has confirmed started
-   * before it, and so would have seen its writes.
+   * Whether this peer knows all entries that a member wrote before its event loop became blocked. This holds in three
+   * cases:
+   *
+   * - The member has acknowledged an earlier request.
+   * - This peer has a copy of the member's entries.
+   * - This peer, or a member in `confirmed`, started before that member and so would have seen its writes.
    */
   knowsEntriesOf(address: string, confirmed: ReadonlyMap<string, number>): boolean {
     const { context, hasReached } = this.#parts;
@@ -126,7 +137,8 @@ export class Confirmations {
 
   add(waiter: Waiter, now: number): () => void {
     const waiters = this.#queued;
-    // Re-evaluate, because this waiter may ignore the member that the earlier requests are waiting for.
+    // Recheck the requests in flight. If this caller ignores the member that they are waiting for, its own request can
+    // start without waiting for them.
     this.#isDue ||= waiter.ignores !== undefined;
     waiters.add(waiter);
     this.#queuedAtMs = now;
@@ -136,7 +148,10 @@ export class Confirmations {
     };
   }
 
-  /** Call this when a copy or the member list has changed. */
+  /**
+   * Schedules a recheck of the pending confirmations. Call it when our copy of a member's entries, or the member list,
+   * has changed.
+   */
   recheck(): void {
     this.#isDue = true;
   }
@@ -147,8 +162,9 @@ export class Confirmations {
     if (owner === context.address) return;
     const last = this.#heard.get(owner)?.frame;
     const isFromAsker = links.used.get(linkId)?.address === owner;
-    // Deduplicate by equal round, not by "at most the latest round", so that a forged high round cannot suppress the
-    // asker's real requests. Relayed requests that are fewer than 1,024 rounds old are dropped as late duplicates.
+    // `round` numbers a member's confirmation requests. Drop a request with the same number as the last one seen. A
+    // lower number is not always dropped, so that a forged high number cannot suppress the member's real requests: it
+    // counts as a late duplicate only if it was relayed and is less than 1,024 behind.
     const behind = last?.head.generation === generation ? last.round - frame.round : -1;
     if (behind === 0) this.#heard.get(owner)?.heardOn?.add(linkId);
     if (behind === 0 || (behind > 0 && behind < 1_024 && !isFromAsker)) return;
@@ -180,7 +196,9 @@ export class Confirmations {
     return this.#mayBegin && this.#queued.size > 0 ? this.#queuedAtMs : this.#retryAtMs;
   }
 
-  /** Starts one request for all queued calls, or retries the current request if its retry is due. */
+  /**
+   * Sends one confirmation request for all queued `confirm` calls, or resends the current request if its retry is due.
+   */
   sendRequest(now: number): void {
     if (!this.#mayBegin || this.#queued.size === 0) {
       if (now >= this.#retryAtMs) this.#retry(now);
@@ -225,8 +243,9 @@ export class Confirmations {
   }
 
   /**
-   * Records an acknowledgement. Only a member's first head is kept, because our copy may never catch up with the latest
-   * head of a member that keeps writing.
+   * Records a member's acknowledgement, which carries the version (`head`) of that member's own entries. Only the first
+   * version reported for each request is kept, because our copy may never catch up with the latest version of a member
+   * that keeps writing.
    */
   #onAck(head: Head, round: number, now: number): void {
     const { owner, generation } = head;
@@ -255,8 +274,8 @@ export class Confirmations {
   }
 
   /**
-   * Whether our copy of a blocked member's entries may be stale: either this peer is marked as blocked itself, or a
-   * neighbour has announced a newer copy.
+   * Whether our copy of the entries of a member with a blocked event loop may be stale. It may be if this peer is
+   * itself marked as blocked, or if a neighbour has announced a newer copy.
    */
   #isBehind(address: string): boolean {
     const { context, links, hasReached } = this.#parts;
@@ -268,9 +287,9 @@ export class Confirmations {
   }
 
   /**
-   * Retries the request, or postpones the retry. Relays drop the acknowledgements of the previous round when a new
-   * round starts, so a busy registry retries only after acknowledgements have stopped arriving. The same applies if
-   * this peer sent the request directly to every member of a cluster that is larger than a full mesh.
+   * Resends the confirmation request, or postpones the retry. A retry makes relaying members drop the acknowledgements
+   * of the previous attempt, so a busy registry retries only after acknowledgements have stopped arriving. The same
+   * applies if this peer sent the request directly to every member of a cluster that is larger than a full mesh.
    */
   #retry(now: number): void {
     const { batching, context, links } = this.#parts;
@@ -282,7 +301,8 @@ export class Confirmations {
   }
 
   /**
-   * Whether an awaited member may have missed the request, because its link came into use after the request was sent.
+   * Whether a member that has not acknowledged may have missed the confirmation request, because its link came into use
+   * after the request was sent.
    */
   get #awaitsNewLink(): boolean {
     const { awaited } = this;
@@ -308,11 +328,11 @@ export class Confirmations {
     const { context, links, hasReached } = this.#parts;
     const request = this.#heard.get(asker);
     if (request?.heardOn === undefined) return;
-    // Hold the request until we have the asker's changes. No member can acknowledge without them, so the request is
-    // forwarded together with their announcement.
+    // Do not forward the confirmation request until we have the requester's changes. No member can acknowledge without
+    // those changes, so the request is forwarded together with our announcement of them.
     if (!request.isRetry && !hasReached(request.frame.head)) return;
-    // A retry suggests that the overlay is broken, so it is also forwarded on spare links, unless all members are
-    // linked directly.
+    // A retry suggests that the overlay is broken. It is therefore also forwarded on links to members that are not
+    // neighbours (spare links), unless all members are linked directly.
     const takesSpares = request.isRetry && context.direct.addresses === undefined;
     for (const link of links.used.values()) {
       if (request.heardOn.has(link.linkId) || link.address === asker) continue;
@@ -324,8 +344,8 @@ export class Confirmations {
   }
 
   /**
-   * Sends the acknowledgements that are ready for one asker. Returns false while our own acknowledgement is still
-   * outstanding.
+   * Sends the acknowledgements that are ready for one member's confirmation request. Returns false if this peer cannot
+   * acknowledge that request yet, because it lacks that member's changes.
    */
   #answer(asker: string): boolean {
     const { context, links, hasReached, commit } = this.#parts;

@@ -13,8 +13,9 @@ import type { ServiceContext } from "../../mesh/core/service.js";
 type Context = Pick<ServiceContext, "membership" | "links" | "limits">;
 
 /**
- * One follower would not be enough: the member that directly follows a change's owner would learn of the change from no
- * other member.
+ * How many members this peer announces every received change to, in case the change's owner cannot reach them. They are
+ * the next members in address order, its followers. One follower would not be enough: the member right after the owner
+ * would then depend on the owner alone.
  */
 const FOLLOWERS = 2;
 
@@ -25,14 +26,14 @@ export class DirectMembers {
    */
   addresses: ReadonlySet<string> | undefined;
   /**
-   * The members that come after this peer in address order. We announce every change to them, in case the change's
-   * owner cannot reach them.
+   * The next `FOLLOWERS` members after this peer in address order. This peer announces every registry change to them,
+   * in case the member that made the change cannot reach them.
    */
   followers: readonly string[] = [];
   readonly #context: Context;
   /**
-   * For each younger member, the time until which we wait for it to dial us, earliest first. If both sides dialled at
-   * once, each pair would connect twice.
+   * For each member that started after this peer, the time until which this peer waits to be dialled by it, earliest
+   * first. If both sides dialled at the same time, each pair would connect twice.
    */
   readonly #awaitedUntilMs = new Map<string, number>();
 

@@ -1,4 +1,5 @@
-// The entries of one member, with a short log of recent changes for readers that are a little behind.
+// The registry entries of one member, with a short log of recent changes. A member whose copy is slightly out of date
+// receives changes from the log instead of a full snapshot.
 
 import { type Change, type Head, sizeOf } from "./registry-frames.js";
 
@@ -8,8 +9,8 @@ import { type Change, type Head, sizeOf } from "./registry-frames.js";
  */
 const MIN_LOG_BYTES = 4_096;
 /**
- * The size limit of the change log. It is lifted temporarily after a snapshot has been served, because the snapshot's
- * reader then needs all later changes.
+ * The size limit of the change log. It is lifted temporarily after a full snapshot of the entries has been served,
+ * because the member that receives the snapshot then needs all later changes.
  */
 const MAX_LOG_BYTES = 1_024 * 1_024;
 
@@ -20,8 +21,8 @@ interface Batch {
 }
 
 /**
- * The changes that advance a copy from sequence number `from` to `head`. If `from` is 0, they are a snapshot that
- * replaces the copy.
+ * The changes that advance a copy of a member's entries from sequence number `from` to the version `head`. If `from` is
+ * 0, they are a full snapshot that replaces the copy.
  */
 export interface Delta {
   readonly head: Head;
@@ -67,8 +68,8 @@ export class OwnerEntries {
   }
 
   /**
-   * Advances the head to `seq`, and logs the changes. If `changes` is omitted, the log is cleared, so readers that are
-   * behind get a snapshot.
+   * Sets the sequence number of these entries to `seq`, and logs the changes. If `changes` is omitted, the log is
+   * cleared, so members with an older copy get a full snapshot.
    */
   advance(seq: number, changes?: readonly Change[]): void {
     if (changes === undefined) {

@@ -1,9 +1,9 @@
-// Prevents a message or request from overtaking its sender's subscriptions. Replication goes through the overlay and
-// may be slower than the message, so recent subscriptions are also sent ahead of such a frame, once on each link. A
-// member that relays a request forwards the asker's recent subscriptions too.
+// Prevents a message or request from overtaking its sender's subscriptions. Registry replication goes through the
+// overlay and may be slower than the message, so recent subscriptions are also sent directly ahead of such a frame,
+// once on each link. A member that relays a request forwards the requester's recent subscriptions too.
 //
-// Invariant: the index shows our copy of a member's entries, overlaid with the subscriptions that were sent ahead and
-// that the copy does not contain yet. Those subscriptions are never written into the copy, so replication and
+// Invariant: the registry index shows our replicated copy of a member's entries, plus the subscriptions that were sent
+// ahead and that the copy does not contain yet. Those subscriptions are never written into the copy, so replication and
 // confirmations do not depend on them.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
@@ -23,7 +23,10 @@ export const SUBSCRIPTION_TABLES = {
 } as const;
 
 const TABLES = new Set<string>(Object.values(SUBSCRIPTION_TABLES));
-/** A subscription counts as recent until the second sweep after it was added: between one and two of these periods. */
+/**
+ * The interval of the sweep that expires recent subscriptions. A subscription expires at the second sweep after it was
+ * added, so it counts as recent for between one and two intervals.
+ */
 const SWEEP_PERIOD_MS = 30_000;
 /**
  * The size (by `sizeOf`) of the recent subscriptions kept for one member. The oldest are dropped when the total exceeds
@@ -34,7 +37,7 @@ const MAX_BYTES_OF_ALL = 64 * KEPT_BYTES;
 
 interface Entry {
   readonly change: Change;
-  /** The owner's sequence number from which on a copy contains this subscription. */
+  /** A copy of the subscriber's registry entries contains this subscription if its sequence number is at least this. */
   readonly seq: number;
   readonly round: number;
   isSwept: boolean;
@@ -44,12 +47,18 @@ interface Entry {
 interface Recent {
   readonly owner: string;
   readonly generation: number;
-  /** Oldest first. */
+  /** The member's recent subscriptions, oldest first. */
   readonly entries: Entry[];
-  /** The entries that were sent ahead, and that our replicated copy does not contain yet. */
+  /**
+   * The subscriptions that arrived ahead of replication, and that our replicated copy of the member's entries does not
+   * contain yet.
+   */
   readonly pending: Set<Entry>;
   readonly sentRounds: WeakMap<ReadyLink, number>;
-  /** The owner's running count of its subscriptions, up to the last one that we have received. */
+  /**
+   * The member numbers its subscriptions consecutively. This is the number of the latest subscription that we have
+   * received.
+   */
   round: number;
   byteLength: number;
   wasListed: boolean;
@@ -85,8 +94,8 @@ export class RecentSubscriptions {
   }
 
   /**
-   * Sends an owner's recent subscriptions on a link, except those that have been deleted or were already sent on that
-   * link.
+   * Sends the recent subscriptions of the member `owner` on a link, except those that have been deleted or were already
+   * sent on that link.
    */
   send(link: ReadyLink, owner: string): void {
     const recent = this.#byOwner.get(owner);
@@ -129,7 +138,8 @@ export class RecentSubscriptions {
   }
 
   /**
-   * Applies changes of our copy of a member's entries to the index, without undoing subscriptions that were sent ahead.
+   * Updates the registry index after our replicated copy of a member's entries has changed. Subscriptions that arrived
+   * ahead of replication stay in the index, even if the copy does not contain them yet.
    */
   onCopyChanged(owner: string, changes: readonly Change[], now: number): void {
     const { index, hasReached } = this.#parts;
@@ -204,8 +214,9 @@ export class RecentSubscriptions {
   }
 
   /**
-   * Updates the index: the `ended` entries stop being pending, and take their values from the copy. The copy's
-   * `changes` are applied too, but must not override entries that are still pending.
+   * Updates the registry index for one member. The `ended` subscriptions, which arrived ahead of replication, are from
+   * now on read from our replicated copy. The copy's `changes` are applied too, but must not override the subscriptions
+   * that are still ahead of the copy.
    */
   #settle(recent: Recent, ended: readonly Entry[], changes: readonly Change[], now: number): void {
     const { copies, index } = this.#parts;

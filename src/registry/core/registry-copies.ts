@@ -1,5 +1,6 @@
-// The receiving side of replication. It keeps a copy of each live member's entries, and fetches newer versions that
-// neighbours announce. A transfer of several pages is applied atomically when its last page arrives.
+// The receiving side of registry replication. It keeps a copy of each live member's entries, and fetches newer versions
+// that neighbours announce. A large transfer is split into several frames (pages), and is applied atomically when its
+// last page arrives.
 
 import type { Batching } from "./batching.js";
 import { unbundled } from "./bundles.js";
@@ -16,16 +17,19 @@ import {
 import type { Fetch, RegistryLink, RegistryLinks } from "./registry-links.js";
 
 /**
- * Maximum number of fetches in flight on one link. Each is answered with its first page immediately, so this also
- * limits the bytes queued on the link.
+ * The maximum number of fetches of registry entries in flight on one link. The other side answers each fetch with one
+ * frame of changes immediately, so this also limits the bytes queued on the link.
  */
 const MAX_FETCHES = 16;
-/** How long to wait before fetching an owner's entries again after they were rejected as too large. */
+/** How long to wait before fetching a member's entries again after they were rejected as too large. */
 const REFUSED_MS = 60_000;
 
 export interface CopiesParts {
   readonly context: RegistryContext;
-  /** The copies by owner. The map also contains our own entries, which this class does not modify. */
+  /**
+   * The copy of each member's registry entries, by the member's address. The map also contains this peer's own entries,
+   * which `RegistryCopies` does not modify.
+   */
   readonly copies: Map<string, OwnerEntries>;
   readonly links: RegistryLinks;
   readonly batching: Batching;
@@ -35,14 +39,14 @@ export interface CopiesParts {
 /** The copies of other members' entries. */
 export class RegistryCopies {
   readonly #parts: CopiesParts;
-  /** Owners of whose entries a neighbour may have a newer copy. */
+  /** The members for which a neighbour may have a newer copy of the registry entries than this peer. */
   readonly #stale = new Set<string>();
   /**
-   * Owners whose entries are being fetched. They need not be checked again until the fetch ends, or its link closes or
-   * goes silent.
+   * The members whose entries are being fetched. There is no need to look for a newer copy of their entries until the
+   * fetch ends, or its link closes or goes silent.
    */
   readonly #fetching = new Set<string>();
-  /** Owners that a neighbour has announced with a generation that our member list does not have yet. */
+  /** The members whose entries a neighbour has announced with a generation that our member list does not have yet. */
   readonly #unlisted = new Set<string>();
   readonly #refusedUntilMs = new Map<string, number>();
   #byteLength = 0;
@@ -53,8 +57,8 @@ export class RegistryCopies {
   }
 
   /**
-   * Whether our copy has reached the given head. Entries that were rejected as too large count as reached, so that they
-   * do not block confirmations.
+   * Whether our copy of a member's entries is at least at the given version. Returns true as well if those entries were
+   * rejected as too large, so that they do not block confirmations.
    */
   hasReached({ owner, generation, seq }: Head): boolean {
     if (this.#parts.context.members.generations.get(owner) !== generation) return false;
@@ -68,19 +72,21 @@ export class RegistryCopies {
     else if (link.offers.size < context.maxMembers || link.offers.has(owner)) {
       link.offers.set(owner, head);
     } else return context.reject("too-many-records", owner);
-    // A neighbour answers a fetch with such a head if it has dropped the copy that it announced. That ends the fetch.
+    // If a neighbour has dropped the copy that we are fetching, it answers with a version that is no newer than ours or
+    // has another generation. Such an answer ends the fetch.
     const isWithdrawn =
       head.generation !== context.members.generations.get(owner) ||
       head.seq <= (link.fetches.get(owner)?.seq ?? 0);
     if (isWithdrawn) this.#endFetch(link, owner);
-    // Avoid needless checks. Each check iterates over all links, and a seed receives an announcement of each change
-    // from every member.
+    // Schedule a search for a newer copy only if it can lead to a fetch. Each search iterates over all links, and a
+    // seed receives an announcement of each change from every member.
     if (!this.hasReached(head) && !this.#fetching.has(owner)) this.#recheck(owner);
   }
 
   onChanges(link: RegistryLink, page: ChangesFrame, now: number): void {
     const { owner, generation, seq } = page.head;
-    // Do not replace a newer offer, because a later announcement may have overtaken the pages of this transfer.
+    // Record the version that this neighbour holds, unless it has already announced a newer version. A later
+    // announcement may have overtaken the frames of this transfer.
     const offer = link.offers.get(owner);
     if (offer?.generation !== generation || offer.seq < seq) this.onOffer(link, page.head);
     if (this.#parts.context.members.generations.get(owner) !== generation)
@@ -123,7 +129,10 @@ export class RegistryCopies {
     return this.#refusedUntilMs.values().next().value ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Checks the fetches again, because a link may have gone silent, and retries owners whose rejection has expired. */
+  /**
+   * Rechecks the fetches in flight, because their links may have gone silent. It also allows a new fetch for members
+   * whose entries were rejected as too large at least `REFUSED_MS` ago.
+   */
   onTimeout(now: number): void {
     this.#recheckFetches();
     for (const [owner, untilMs] of this.#refusedUntilMs) {
@@ -138,8 +147,8 @@ export class RegistryCopies {
   }
 
   /**
-   * Fetches an owner's entries from a neighbour that has a newer copy, unless a fetch is already in progress. Returns
-   * false if the owner must be checked again later.
+   * Fetches the entries of the member `owner` from a neighbour that has a newer copy, unless a fetch is already in
+   * progress. Returns false if the call must be repeated later.
    */
   #fetch(owner: string, now: number): boolean {
     if (this.#refusedUntilMs.has(owner)) return true;
@@ -172,7 +181,7 @@ export class RegistryCopies {
     if (offset === 0) fetch.received = { head, from, changes: [], byteLength: 0, offset };
     const { received } = fetch;
     const isSameTransfer = received?.head.seq === head.seq && received.from === from;
-    // Ignore a page that belongs to an abandoned transfer.
+    // Ignore a frame of changes that belongs to an abandoned transfer.
     if (!isSameTransfer || offset !== received.offset) return;
     link.onAnswered(now);
     if (offset === 0) this.#parts.batching.onAnswered(link.address, fetch.askedAtMs, now);
@@ -194,9 +203,9 @@ export class RegistryCopies {
   /** Whether we must announce these changes immediately, because some member may learn of them only through us. */
   #needsRelay(source: RegistryLink, { head, from, isRelayed = false }: ChangesFrame): boolean {
     const { context, links } = this.#parts;
-    // The changes came from a member other than their owner. In a small cluster an initial copy needs no relaying,
-    // because every member also gets it on its own link to the owner. A later change does, because it was evidently
-    // lost on the owner's link.
+    // The changes were relayed, and did not come from the member that made them (their owner). In a small cluster, an
+    // initial copy needs no further relaying, because every member also gets it on its own link to the owner. A later
+    // change does need relaying, because it was evidently lost on the owner's link.
     if (source.address !== head.owner)
       return from > 0 || context.direct.addresses === undefined || !links.reaches([head.owner]);
     // An older release does not set `isRelayed`, so infer it from whether we have a link to every member.
@@ -215,8 +224,8 @@ export class RegistryCopies {
     this.#byteLength -= copy.byteLength;
     const made = changes.filter((change) => copy.write(change));
     this.#byteLength += copy.byteLength;
-    // Log all received changes, including those that were no-ops here, because a neighbour whose copy is between `from`
-    // and our head may need them.
+    // Log all received changes, including those that were no-ops here. A neighbour whose copy has a sequence number
+    // between `from` and `head.seq` may need them.
     copy.advance(head.seq, from === 0 || changes.length === 0 ? undefined : changes);
     copies.set(owner, copy);
     links.announce(owner, needsRelay, now);

@@ -19,27 +19,31 @@ export interface Change {
 }
 
 /**
- * An additional change in a {@link Bundle}. Its key is the bundle's key with the leading number replaced by `number`.
+ * An additional change that is packed into a {@link Bundle}. Its key is the bundle's key with the leading number
+ * replaced by `number`.
  */
 export interface Sibling {
   readonly number: number;
   readonly value: string | undefined;
 }
 
-/** A change as it is sent on a link. It has siblings only if the receiver has the capability `registryBundles`. */
+/**
+ * A change as it is sent on a link. `siblings` holds further changes whose keys differ only in a leading number. It is
+ * used only if the receiver has the capability `registryBundles`.
+ */
 export interface Bundle extends Change {
   readonly siblings?: readonly Sibling[];
 }
 
 /**
- * One page of the changes that advance a copy from sequence number `from` to `head`. If `from` is 0, the changes
- * replace the copy.
+ * Carries changes that advance a copy of a member's entries from sequence number `from` to the version `head`. A large
+ * transfer is split over several such frames, called pages. If `from` is 0, the changes replace the copy.
  */
 export interface ChangesFrame {
   readonly type: "registry-changes";
   readonly head: Head;
   readonly from: number;
-  /** The number of bundles on earlier pages. */
+  /** The number of items of `changes` that earlier frames of the same transfer have carried. */
   readonly offset: number;
   readonly changes: readonly Bundle[];
   readonly hasMore: boolean;
@@ -50,18 +54,21 @@ export interface ChangesFrame {
   readonly isRelayed?: boolean;
 }
 
-/** Asks every member to acknowledge once its copy of the asker's entries has reached `head`. */
+/**
+ * A confirmation request. It asks every member to acknowledge as soon as its copy of the requester's entries has
+ * reached the version `head`.
+ */
 export interface ConfirmFrame {
   readonly type: "registry-confirm";
   readonly head: Head;
   readonly round: number;
-  /** Whether receivers must forward the request. False if the asker sent it directly to every member. */
+  /** Whether receivers must forward the request. False if the requester sent it directly to every member. */
   readonly isRelayed: boolean;
 }
 
 /**
- * Acknowledgements on their way back to the asker. Each is the head of the acknowledging member's own entries at the
- * time of the acknowledgement.
+ * Acknowledgements of a confirmation request, on their way back to the requester (`asker`). Each item of `heads` is one
+ * acknowledgement: the version that the acknowledging member's own entries had at that time.
  */
 export interface AcksFrame {
   readonly type: "registry-acks";
@@ -71,13 +78,16 @@ export interface AcksFrame {
 }
 
 /**
- * One page of recent subscriptions, sent ahead of replication. The receiver uses them until its own copy has reached
- * `head`.
+ * Carries a member's recent subscriptions ahead of normal replication. The receiver uses them until its own copy of
+ * that member's entries has reached the version `head`.
  */
 export interface AheadFrame {
   readonly type: "registry-ahead";
   readonly head: Head;
-  /** The number of subscriptions that the owner had made when these were sent. */
+  /**
+   * The total number of subscriptions that the subscribing member had made when this frame was sent. The receiver uses
+   * it to drop duplicates.
+   */
   readonly round: number;
   readonly changes: readonly Change[];
   readonly hasMore: boolean;
@@ -85,9 +95,15 @@ export interface AheadFrame {
 
 /** A message of the registry. */
 export type RegistryFrame =
-  /** Announces the heads of all copies that the sender holds, or of the copies that have changed. */
+  /**
+   * Announces which version of each member's entries the sender holds. It lists either all copies, or only the copies
+   * that have changed.
+   */
   | { readonly type: "registry-heads"; readonly heads: readonly Head[] }
-  /** Requests the changes after `head`. With an offset above 0, it acknowledges the pages before that offset. */
+  /**
+   * Requests the changes to a member's entries after the version `head`. With an `offset` above 0, it instead
+   * acknowledges the part of a running transfer before that offset.
+   */
   | { readonly type: "registry-fetch"; readonly head: Head; readonly offset: number }
   | ChangesFrame
   | AheadFrame
@@ -101,11 +117,14 @@ export type RegistryFrame =
 export const MAX_OWNER_BYTES = 32 * 1_024 * 1_024;
 /** The maximum total size of the entries of all other members. */
 export const MAX_REGISTRY_BYTES = 16 * MAX_OWNER_BYTES;
-/** The maximum size of one entry, or of all entries of a bundle, by {@link sizeOf}. */
+/**
+ * The maximum size of one entry, as measured by {@link sizeOf}. It also limits the total size of the entries that are
+ * packed into one `Bundle`.
+ */
 export const MAX_ENTRY_BYTES = 256 * 1_024;
-/** The target size of a page. The change that reaches this size is the last one on the page. */
+/** The target size of the changes in one frame. The change that reaches this size is the last change in the frame. */
 export const PAGE_BYTES = 64 * 1_024;
-/** The maximum number of heads in one frame. */
+/** The maximum number of version records (`Head`) in one frame. */
 export const MAX_HEADS = 1_024;
 
 const ENTRY_OVERHEAD_BYTES = 64;
@@ -115,7 +134,7 @@ export function sizeOf({ table, key, value }: Change): number {
   return ENTRY_OVERHEAD_BYTES + table.length + key.length + (value?.length ?? 0);
 }
 
-/** Splits heads into lists that each fit a frame. */
+/** Splits version records into lists of at most `MAX_HEADS`, so that each list fits in one frame. */
 export function headLists(heads: readonly Head[]): (readonly Head[])[] {
   return Array.from({ length: Math.ceil(heads.length / MAX_HEADS) }, (_, index) =>
     heads.slice(index * MAX_HEADS, (index + 1) * MAX_HEADS),

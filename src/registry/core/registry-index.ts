@@ -66,8 +66,8 @@ export class RegistryIndex {
   }
 
   /**
-   * Applies all changes before calling any observer, so that no observer sees an intermediate state that the owner
-   * never had.
+   * Applies all of a member's changes before calling any observer, so that no observer sees an intermediate state that
+   * the member never had.
    */
   apply(owner: string, changes: readonly Change[], now: number): void {
     for (const { table, key, value } of changes) {

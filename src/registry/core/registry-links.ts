@@ -1,4 +1,5 @@
-// The sending side of replication: announces the copies that this peer holds, and serves them in pages.
+// The sending side of registry replication. It announces which version of each member's entries this peer holds, and
+// sends those entries on request, in frames of limited size (pages).
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { IDLE_LINK_MS } from "../../base/core/timing/native-timing.js";
@@ -17,20 +18,22 @@ import {
   PAGE_BYTES,
 } from "./registry-frames.js";
 
-/** Non-urgent announcements, which only repair lost changes, are delayed by this many batch pauses. */
+/**
+ * Non-urgent announcements, which only repair lost changes, are delayed by this multiple of the pause between batches.
+ */
 const LAZY_PAUSES = 10;
 /**
- * The minimum time between two rounds of announcements on all links. They can be rare, because most receivers already
- * have the changes.
+ * The minimum interval at which pending announcements are flushed on all links. This can be rare, because most
+ * receivers already have the announced changes.
  */
 const FULL_ROUND_MS = 3_000;
 /**
- * Announcing that we dropped the copy of a member that left only frees the receiver's memory. Such withdrawals wait
- * until another announcement is sent, or until this many have accumulated.
+ * When a member leaves, this peer drops its copy of that member's entries. Announcing the drop only frees memory at the
+ * receiver, so it is postponed until another announcement is sent, or until this many have accumulated.
  */
 const MAX_WITHDRAWN = 32;
 
-/** A fetch of one owner's entries that this peer has in flight. */
+/** A request for one member's entries that this peer has sent to a neighbour, and that is not fully answered yet. */
 export interface Fetch {
   /** The sequence number of our copy when the fetch was sent. */
   readonly seq: number;
@@ -40,20 +43,23 @@ export interface Fetch {
 
 /** The registry's replication state for one link. */
 export class RegistryLink extends ReplicaLink<Fetch> {
-  /** The copies that the other end has announced, by owner. */
+  /** For each member, the version of its entries that the other end of the link has announced that it holds. */
   readonly offers = new Map<string, Head>();
   /**
-   * The multi-page transfers being sent on this link, by owner. Each transfer is a consistent state of the owner's
-   * entries.
+   * The transfers on this link that need several frames, keyed by the member whose entries they carry. Each transfer is
+   * a consistent state of that member's entries.
    */
   readonly transfers = new Map<string, { readonly delta: Delta; offset: number }>();
-  /** Owners whose copy has changed since it was last announced on this link. */
+  /** The members for which our copy of the entries has changed since we last announced its version on this link. */
   readonly unannounced = new Set<string>();
   readonly takesBundles: boolean;
   usedSinceMs = 0;
   /** Whether this link has been in use while the peer sent its changes directly to all members of a small cluster. */
   wasDirect = false;
-  /** Whether an announcement was skipped on this link because it was a spare link at the time. */
+  /**
+   * Whether an announcement was skipped on this link, because the other end was not a neighbour at the time. If it
+   * becomes a neighbour, it is sent the versions of all our copies.
+   */
   isBehind = false;
 
   constructor(link: ReadyLink) {
@@ -72,7 +78,10 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   readonly #context: RegistryContext;
   readonly #copies: ReadonlyMap<string, OwnerEntries>;
   readonly #batching: Batching;
-  /** Owners with a change that our neighbours may learn of only through us, and that must be announced immediately. */
+  /**
+   * The members that made a change that our neighbours may learn of only through this peer. These changes must be
+   * announced immediately.
+   */
   readonly #urgent = new Set<string>();
   /** A lazily computed cache of the addresses of the links in use. */
   #linked: Set<string> | undefined;
@@ -127,8 +136,8 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   }
 
   /**
-   * Pushes our own changes on all links if they fit in one page. Otherwise it announces only the new head, and readers
-   * fetch the changes.
+   * Pushes this peer's own changes on all links if they fit in one frame. Otherwise it announces only the new version,
+   * and the receivers fetch the changes.
    */
   push(delta: Delta): void {
     const plainPage = pageOf(delta, 0);
@@ -154,15 +163,18 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   }
 
   /**
-   * Announces that we have dropped our copy of an owner's entries. A failed owner may come back, and neighbours must
-   * not then try to fetch its entries from us.
+   * Announces that this peer has dropped its copy of a member's entries. If that member failed and later comes back,
+   * neighbours must not try to fetch its entries from this peer.
    */
   withdraw(owner: string, now: number): void {
     for (const link of this.used.values()) link.unannounced.add(owner);
     this.#schedule(this.#context.statusOf(owner) === "left" ? FULL_ROUND_MS : 0, now);
   }
 
-  /** Serves a fetch. The first page is sent immediately, so that a small change never waits behind a large snapshot. */
+  /**
+   * Answers a neighbour's request for a member's entries. The first frame is sent immediately, so that a small change
+   * never waits behind a large snapshot.
+   */
   onFetch(link: RegistryLink, { owner, generation, seq }: Head, offset: number, now: number): void {
     if (offset > 0) return link.onPageTaken(now);
     const copy = this.#copies.get(owner);
@@ -251,7 +263,8 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   #sendAllHeads(link: RegistryLink): void {
     const heads = [...this.#copies.values()].flatMap(({ head }) => (head.seq > 0 ? head : []));
     link.isBehind = false;
-    // Send pending withdrawals first, because the receiver limits how many of our offers it stores.
+    // Send the pending announcements first, because they include the copies that we have dropped. The receiver limits
+    // how many announced copies it records for one link.
     this.announceOn(link);
     this.#sendHeads(link, heads);
   }

@@ -23,7 +23,7 @@ function stateOf(net, index) {
 describe.each([
   ["a full mesh", 5, "mesh"],
   ["a line", 6, "line"],
-])("in %s", (_, size, shape) => {
+])("the registry in %s", (_, size, shape) => {
   it("the registry sends nothing while it is empty, or after all members have converged", () => {
     const net = new MessagesNet(size, shape);
     net.run(5_000);
@@ -36,7 +36,7 @@ describe.each([
     for (const { core } of net.nodes) expect(core.registry.nextAtMs()).toBe(Infinity);
   });
 
-  it("sets, overwrites and deletes reach every member exactly once", () => {
+  it("a set, an overwrite and a delete of a registry entry are each sent once per member, and an observer at the last member sees them in order", () => {
     const net = new MessagesNet(size, shape);
     const seen = [];
     registryOf(net, -1).observe("t", (...change) => seen.push(change.slice(0, 3)));
@@ -53,7 +53,7 @@ describe.each([
     expect(registryOf(net, -1).keyCount("t")).toBe(0);
   });
 
-  it("when two members write the same key concurrently, each sees the other's entry by the time its write is confirmed", () => {
+  it("when two members write the same registry key concurrently, each sees the other's entry by the time its own write is confirmed", () => {
     const net = new MessagesNet(size, shape);
     const counts = [];
     for (const peer of [registryOf(net, 0), registryOf(net, -1)]) {
@@ -65,7 +65,7 @@ describe.each([
   });
 });
 
-it("a snapshot of many pages is applied atomically, while its owner keeps writing", () => {
+it("a member applies another member's 10,000 registry entries atomically, although they arrive in many frames while that member keeps writing", () => {
   const net = new MessagesNet(3, "line");
   const [owner, reader] = [registryOf(net, 0), registryOf(net, 2)];
   const sizes = new Set();
@@ -83,7 +83,7 @@ it("a snapshot of many pages is applied atomically, while its owner keeps writin
   expect(stateOf(net, 2)).toEqual(stateOf(net, 0));
 });
 
-it("a relay forwards a confirmation request only after it has received the changes to be confirmed", () => {
+it("a relaying member forwards a registry confirmation request only after it has received the changes to be confirmed", () => {
   const net = new MessagesNet(4, "line");
   registryOf(net, 0).set("t", "k", ONE, net.now);
   registryOf(net, 0).confirm(() => {}, net.now);
@@ -93,7 +93,7 @@ it("a relay forwards a confirmation request only after it has received the chang
   expect(before.filter((type) => type === "registry-changes")).toHaveLength(2);
 });
 
-it("a change that was lost while a link was down is fetched when a new link opens", () => {
+it("a registry change that was lost while a link was down is fetched when a new link opens", () => {
   const net = new MessagesNet(2, "mesh");
   registryOf(net, 0).set("t", "k", ONE, net.now);
   net.run(100);
@@ -105,7 +105,7 @@ it("a change that was lost while a link was down is fetched when a new link open
   expect(stateOf(net, 1)).toEqual([]);
 });
 
-it("a failed member's entries are dropped, and fetched again when the failure is refuted", () => {
+it("a failed member's registry entries are dropped, and fetched again when the failure is refuted", () => {
   const net = new MessagesNet(3, "line");
   registryOf(net, 0).set("t", "k", ONE, net.now);
   net.run(500);
@@ -117,7 +117,7 @@ it("a failed member's entries are dropped, and fetched again when the failure is
   expect(stateOf(net, 2)).toHaveLength(1);
 });
 
-it("a restarted member's old entries are dropped", () => {
+it("when a member restarts, the registry entries of its previous process are dropped", () => {
   const net = new MessagesNet(3, "mesh");
   registryOf(net, 0).set("t", "old", ONE, net.now);
   net.run(500);
@@ -127,7 +127,7 @@ it("a restarted member's old entries are dropped", () => {
   expect(registryOf(net, 2).keys("t")).toEqual(["new"]);
 });
 
-it("a confirmation waits for an unreachable member, reports it as awaited, and completes when it is declared failed", () => {
+it("a registry confirmation waits for an unreachable member, lists it in `awaited`, and completes when that member is declared failed", () => {
   const net = new MessagesNet(3, "mesh");
   let calls = 0;
   net.cut(0, 2);
@@ -141,7 +141,7 @@ it("a confirmation waits for an unreachable member, reports it as awaited, and c
   expect(calls).toBe(1);
 });
 
-it("rejects a write that exceeds the entry or member size limit with REGISTRY_FULL, and keeps the existing entries", () => {
+it("the registry rejects a write with REGISTRY_FULL if it exceeds the size limit per entry or per member, and keeps the existing entries", () => {
   const net = new MessagesNet(1);
   const [peer, now] = [registryOf(net, 0), net.now];
   const full = expect.objectContaining({ code: "REGISTRY_FULL" });
@@ -155,7 +155,7 @@ it("rejects a write that exceeds the entry or member size limit with REGISTRY_FU
   peer.set("t", "k", value, now);
 });
 
-it("a member that announces a million entries is rejected, without affecting other members", () => {
+it("the registry stops accepting entries from a member that sends too many, and still accepts other members' entries", () => {
   const net = new MessagesNet(3, "mesh");
   const { address: owner, generation } = net.nodes[0];
   for (let page = 0; page < 1_000 && net.nodes[1].rejected.length === 0; page += 1) {
@@ -181,7 +181,7 @@ it("a member that announces a million entries is rejected, without affecting oth
   expect(registryOf(net, 1).keyCount("other")).toBe(1);
 });
 
-it("entries that another member forged in the owner's name are replaced", () => {
+it("registry entries that were forged in a member's name are replaced by that member's real entries", () => {
   const net = new MessagesNet(3, "mesh");
   registryOf(net, 0).set("t", "k", ONE, net.now);
   net.run(500);
@@ -197,7 +197,7 @@ it("entries that another member forged in the owner's name are replaced", () => 
 });
 
 it.each([1, 2, 3, 4, 5, 6, 7, 8])(
-  "all members converge after random writes, link cuts and false failure reports, seed %i",
+  "the registries of all members converge after random writes, link cuts and false failure reports, seed %i",
   (seed) => {
     const random = seededRandom(seed);
     const pick = (count) => Math.floor(random() * count);
@@ -250,20 +250,20 @@ describe("a member whose event loop is blocked", () => {
     };
   }
 
-  it("delays a confirmation that needs all members, but not one that needs only the members with a given key", () => {
+  it("a member with a blocked event loop delays a registry confirmation that needs all members, but not one that needs only the members with a key that it has not set", () => {
     const { done, confirm, spares } = withBlocked("other job");
     confirm("all");
     confirm("candidates", spares);
     expect(done).toEqual(["candidates"]);
   });
 
-  it("delays a confirmation for a key that it has set", () => {
+  it("a member with a blocked event loop delays a registry confirmation that needs the members with a key that it has set", () => {
     const { done, confirm, spares } = withBlocked("job");
     confirm("candidates", spares);
     expect(done).toEqual([]);
   });
 
-  it("is always awaited by a peer that is marked as blocked itself", () => {
+  it("a peer that is itself marked as blocked waits for another blocked member's registry confirmation, even if that member is not known to have set the key", () => {
     const { net, done, confirm, spares } = withBlocked("other job");
     net.nodes[0].core.onBlocked(net.nodes[0].address, true, net.now);
     confirm("candidates", spares);

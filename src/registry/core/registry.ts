@@ -34,8 +34,8 @@ import type { RegistryLink } from "./registry-links.js";
 import { RegistryLinks } from "./registry-links.js";
 
 /**
- * A valid sequence number is at most this plus the wall-clock time. The bound keeps rising, so an owner can always
- * overtake a forged number.
+ * A valid sequence number is at most this plus the wall-clock time in milliseconds. The bound keeps rising, so a member
+ * can always overtake a sequence number that was forged for its entries.
  */
 const SEQ_HEADROOM = 2 ** 40;
 /** Changes made in one event-loop iteration are sent as one batch, up to this many. */
@@ -78,7 +78,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       this.#confirmations.onConfirm(linkId, frame);
     }),
     "registry-acks": this.#handler((_, frame, now) => this.#confirmations.onAcks(frame, now)),
-    // This frame may arrive on any link, so it bypasses `#handler`, which would start replication on that link.
+    // This frame carries subscriptions that are sent ahead of a message, and may arrive on any link. It bypasses
+    // `#handler`, which would start replication on that link.
     "registry-ahead": (_, frame, now) => {
       this.#context.updateAll();
       this.#activate(now);
@@ -182,8 +183,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   }
 
   /**
-   * Whether we have a replicated copy of a member's entries. Until then, we know only the subscriptions that it sent
-   * ahead.
+   * Whether this peer has a replicated copy of a member's entries. Without a copy, it knows only the recent
+   * subscriptions that the member sent ahead of its messages.
    */
   hasCopyOf(owner: string): boolean {
     const generation = this.#context.members.generations.get(owner) ?? 0;
@@ -191,8 +192,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   }
 
   /**
-   * The heads of other members' entries that linked members have announced. Their owners may be missing from this
-   * peer's member list.
+   * The versions of other members' entries that the peers at the other end of our links have announced. The members
+   * that wrote those entries may be missing from this peer's member list.
    */
   get offers(): Head[] {
     const all = [...this.#links.used.values()].flatMap(({ offers }) => [...offers.values()]);
@@ -205,8 +206,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   }
 
   /**
-   * Returns a predicate with which a confirmation skips the blocked members that are known to have no entry for this
-   * key.
+   * Returns a predicate for the `spares` argument of `confirm`. With it, the confirmation does not wait for a member
+   * whose event loop is blocked, if that member is known to have no entry for this key.
    */
   sparingAllWithout(table: string, key: string): Spares {
     return (address, confirmed) =>
@@ -249,18 +250,20 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   update(now: number): void {
     if (!this.#isActive) return;
     this.#followMembers(now);
-    // Handle a link's silence timeout here too, because a frame may be processed before the overdue timer fires.
+    // Check here too whether a link with a pending fetch has been silent for too long, because a frame may be processed
+    // before the overdue timer fires.
     if (now >= this.#links.nextAtMs()) this.#copies.onTimeout(now);
     this.#copies.update(now);
     this.#links.update(now);
     this.#confirmations.update(now);
-    // A busy registry includes its own changes in the batch. Otherwise relaying could use every batch and starve them.
+    // While the registry is busy, add this peer's own changes to each batch of relayed traffic. Otherwise relayed
+    // traffic could use every batch, and the own changes would never be sent.
     if (now >= this.#relayAtMs) this.#sendBatch(this.#batching.isBusy(now), now);
   }
 
   /**
-   * When our own changes or confirmation requests are due. They are sent from a timer, so that all those of one
-   * event-loop iteration share a batch.
+   * The time at which this peer's own changes or confirmation requests are due to be sent. They are sent from a timer,
+   * so that everything from one event-loop iteration shares a batch.
    */
   get #ownAtMs(): number {
     return this.#unsent.length > 0 ? this.#writtenAtMs : this.#confirmations.askAtMs;
@@ -353,8 +356,9 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   }
 
   /**
-   * Returns true if a received head is valid and belongs to another member. A head for our own entries that is ahead of
-   * ours must be forged: we advance past it, so that other members replace their copies with a snapshot.
+   * Returns true if a received version record is valid and describes another member's entries. If it describes this
+   * peer's own entries and is newer than they are, it must be forged. This peer then raises its sequence number above
+   * the forged one, so that other members replace their copies with a full snapshot.
    */
   #admits({ owner, generation, seq }: Head, now: number): boolean {
     const { address, wallMs, reject } = this.#context;

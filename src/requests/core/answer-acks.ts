@@ -1,20 +1,23 @@
-// Acknowledges completed requests, so that the serving member can drop their cached answers. The ids are piggybacked on
-// the next request to that member.
+// Acknowledges completed requests, so that the member that served them can drop their cached answers. The ids of the
+// completed requests are piggybacked on the next request to that member.
 
 import { setLatest } from "../../base/core/collections/latest-entries.js";
 import { MAX_ENDED } from "./message.js";
 
 /**
- * Maximum number of ids queued for one member. Further requests are not acknowledged, so the member drops them at their
- * deadline.
+ * The maximum number of request ids that wait to be acknowledged to one member. Further requests are not acknowledged,
+ * so that member keeps their cached answers until their deadline.
  */
 const MAX_WAITING = 64 * MAX_ENDED;
-/** The number of recent ids that every forwarded question carries. */
+/**
+ * A request to many members that is forwarded through other members also acknowledges earlier such requests. It carries
+ * the ids of this many recently completed ones.
+ */
 const MAX_FORWARDED = 64;
 
 /**
- * How long an abandoned request is remembered, because a stuck link may deliver it this long after its caller has
- * stopped waiting.
+ * How long this peer remembers a request that its caller has abandoned. A stuck link may still deliver the request this
+ * long afterwards, so it may have to be cancelled again on a new link.
  */
 const ABANDONED_MS = 180_000;
 const MAX_ABANDONED = 4_096;
@@ -25,7 +28,10 @@ const NONE: readonly number[] = [];
 export class AnswerAcks {
   readonly #waiting = new Map<string, number[]>();
   readonly #abandoned = new Map<number, { readonly address: string; readonly atMs: number }>();
-  /** The ids of the most recently completed questions that were forwarded through other members. */
+  /**
+   * The ids of the most recently completed requests to many members (questions) that were forwarded through other
+   * members.
+   */
   forwarded = NONE;
 
   addForwarded(id: number): void {
@@ -43,8 +49,8 @@ export class AnswerAcks {
   }
 
   /**
-   * Returns the recently abandoned requests to a member. They are cancelled first on a new link, because a delayed copy
-   * on the old link could otherwise run after later requests.
+   * Returns the ids of the requests to a member that their callers have recently abandoned. A new link to that member
+   * first sends a cancel for each, because a copy delayed on the old link could otherwise run after later requests.
    */
   abandonedAt(address: string, now: number): readonly number[] {
     const ids: number[] = [];

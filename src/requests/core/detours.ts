@@ -1,6 +1,7 @@
-// Routes requests to an unreachable member through relays, for cases in which a tunnel is impossible because a member
-// runs an older release. The request names its relays in its route, which every release understands. The mesh decides
-// when to search for a path. A path is used only after an empty test request has been answered over it.
+// Routes requests through relaying members when their target cannot be reached directly. This is the fallback if a link
+// cannot be tunnelled through those members, because one of them runs an older release. The request names its relays in
+// its route, which every release understands. The message layer decides when to search for a path. A path is used only
+// after an empty test request has been answered over it.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
@@ -9,7 +10,7 @@ import { type Answers, drawQuestionId, emptyRequest, type Hop } from "./message.
 
 /** Finds and stores the relay paths for this peer's requests. */
 export class Detours {
-  /** The verified path to each member. */
+  /** For each member that cannot be reached directly, the list of relays over which a test request has reached it. */
   readonly ways = new Map<string, Way>();
   readonly #context: ServiceContext;
   /** For each member, the paths being tested, with the ids of their test requests. */
@@ -24,7 +25,7 @@ export class Detours {
     if (this.ways.has(address)) return;
     const lacksTunnels = (each: string): boolean =>
       (membership.capabilitiesOf(each) & CAPABILITIES.tunnels) === 0;
-    // Keep the previous round's trials, because their answers may still arrive over a slow connection.
+    // Keep the test requests of the previous search, because their answers may still arrive over a slow connection.
     const trials = this.#trials.get(address)?.slice(-WAYS_TRIED_AT_ONCE) ?? [];
     this.#trials.set(address, trials);
     for (const [link, way] of routesToTry(this.#context, address, CAPABILITIES.requestHeaders)) {
@@ -36,7 +37,7 @@ export class Detours {
     }
   }
 
-  /** Drops the path to a member, because it is not needed any more or is broken. */
+  /** Drops the relay path to a member, because the path is broken or is not needed any more. */
   forget(address: string): void {
     this.ways.delete(address);
     this.#trials.delete(address);
@@ -58,7 +59,10 @@ export class Detours {
   }
 }
 
-/** Builds the route to `last`, on which the members of `way` only forward the request and do not run it. */
+/**
+ * Builds a request's route to the member `last`. The members in `way` are relays: they forward the request without
+ * running it.
+ */
 export function routeOver(way: Way, last: Hop): Hop[] {
   const relays = way.map((address, index) => {
     return { address, below: way.length - index, relaysOnly: true, generation: 0 };

@@ -23,12 +23,12 @@ function serving(bounds = { concurrency: 16, maxWaiting: 16 }): LoneMessagesCore
   return lone;
 }
 
-/** Returns the `serveId` of each request that the effects hand to the application. */
+/** Returns the `serveId` of each request that `effects` passes to an application handler. */
 function served(effects): number[] {
   return effects.flatMap((effect) => (effect.type === "serve" ? [effect.served.serveId] : []));
 }
 
-/** Returns the outcomes that the effects send, each as its request id and outcome type. */
+/** Returns the answers that `effects` sends, each as a pair of request id and outcome type. */
 function sent(effects): unknown[] {
   return effects.flatMap((effect) => {
     if (effect.type !== "send" || effect.message.type !== "answers") return [];
@@ -46,7 +46,7 @@ const THIRD = "10.0.0.3:7946";
 const { process } = requestOf(1);
 
 describe("a request to one member", () => {
-  test("is answered over the link on which it arrived, even if a newer link to the asker exists", () => {
+  test("a request is answered over the link on which it arrived, even if a newer link to the requester exists", () => {
     const lone = serving();
     lone.link(2);
     const [serveId = 0] = served(lone.hear(requestOf(1), 1));
@@ -54,7 +54,7 @@ describe("a request to one member", () => {
     expect(lone.hear(requestOf(1), 2)).toMatchObject([{ type: "send", linkId: 2 }]);
   });
 
-  test("does not reveal its answer to another member that uses the same id", () => {
+  test("a member that reuses the id of another member's request does not get that request's cached answer", () => {
     const lone = serving();
     lone.link(2, THIRD);
     answer(lone, served(lone.hear(requestOf(1)))[0] ?? 0);
@@ -63,7 +63,7 @@ describe("a request to one member", () => {
     expect(served(effects)).toHaveLength(1);
   });
 
-  test("cannot be cancelled or acknowledged by a member other than its sender", () => {
+  test("a request cannot be cancelled or acknowledged by a member other than its sender", () => {
     const lone = serving();
     lone.link(2, THIRD);
     const [serveId = 0] = served(lone.hear(requestOf(1)));
@@ -74,8 +74,8 @@ describe("a request to one member", () => {
   });
 });
 
-describe("requests that the asker has abandoned", () => {
-  test("do not run if their cancel overtakes them on a new link", () => {
+describe("requests that their sender has abandoned", () => {
+  test("a cancelled request does not run if its cancel, resent on a new link, arrives before the request", () => {
     const asker = new LoneMessagesCore();
     asker.link();
     const { id } = asker.ask([OTHER]);
@@ -90,7 +90,7 @@ describe("requests that the asker has abandoned", () => {
     expect(served(lone.hear(requestOf(1)))).toEqual([]);
   });
 
-  test("are forgotten about a minute after they are cancelled, even if their timeout is longer", () => {
+  test("the serving member forgets a cancelled request after about a minute, even if the request's timeout is longer", () => {
     const lone = serving();
     for (let id = 1; id <= 3; id += 1) {
       const [serveId = 0] = served(lone.hear(requestOf(id, { timeoutMs: 3_600_000 })));
@@ -102,7 +102,7 @@ describe("requests that the asker has abandoned", () => {
     expect(lone.core.requests.incoming.size).toBe(0);
   });
 
-  test("count towards their sender's limit, even if each has a different process id", () => {
+  test("requests count towards their sender's maxRequestsPerMember, even if each carries a different process id", () => {
     const lone = new LoneMessagesCore({ maxRequestsPerMember: 2 });
     lone.core.requests.incoming.addHandler("task", { concurrency: 16, maxWaiting: 16 });
     lone.link();
@@ -112,7 +112,7 @@ describe("requests that the asker has abandoned", () => {
 });
 
 describe("an incoming request", () => {
-  test("runs only once if duplicates arrive, and a duplicate gets the cached answer", () => {
+  test("a duplicate of a request does not run the handler again, and gets the cached answer", () => {
     const lone = serving();
     const [serveId = 0] = served(lone.hear(requestOf(1)));
     expect(lone.hear(requestOf(1))).toEqual([]);
@@ -120,14 +120,14 @@ describe("an incoming request", () => {
     expect(sent(lone.hear(requestOf(1)))).toEqual([[1, "answered"]]);
   });
 
-  test("does not run again when a duplicate arrives after its deadline", () => {
+  test("a request does not run again when a duplicate arrives shortly after its deadline", () => {
     const lone = serving();
     answer(lone, served(lone.hear(requestOf(1, { timeoutMs: 3_000 })))[0] ?? 0);
     lone.wait(3_000 + LATE_COPY_MS / 2);
     expect(served(lone.hear(requestOf(1, { timeoutMs: 2_000 })))).toEqual([]);
   });
 
-  test("is answered over a new link if the original link has closed", () => {
+  test("a request is answered over a new link if the link on which it arrived has closed", () => {
     const lone = serving();
     const [serveId = 0] = served(lone.hear(requestOf(1)));
     lone.tell("onLinkOver", 1);
@@ -136,7 +136,7 @@ describe("an incoming request", () => {
     expect(effects).toEqual([expect.objectContaining({ type: "send", linkId: 2 })]);
   });
 
-  test("is remembered until the asker acknowledges the answer, or for about a minute", () => {
+  test("the serving member remembers an answered request until the requester acknowledges the answer, or for about a minute", () => {
     const lone = serving();
     const timeoutMs = 2 * ANSWER_KEPT_MS;
     for (const id of [1, 2]) answer(lone, served(lone.hear(requestOf(id, { timeoutMs })))[0] ?? 0);
@@ -149,7 +149,7 @@ describe("an incoming request", () => {
     expect(lone.core.requests.incoming.size).toBe(1);
   });
 
-  test("that is cancelled while queued does not run", () => {
+  test("a request that is cancelled while it is queued for its handler does not run", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 1 });
     const [first = 0] = served(lone.hear(requestOf(1)));
     lone.hear(requestOf(2));
@@ -158,7 +158,7 @@ describe("an incoming request", () => {
     expect(served(lone.hear(requestOf(2)))).toEqual([]);
   });
 
-  test("that times out while queued does not run", () => {
+  test("a request that times out while it is queued for its handler does not run", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 2 });
     const [first = 0] = served(lone.hear(requestOf(1)));
     lone.hear(requestOf(2, { timeoutMs: 100 }));
@@ -167,7 +167,7 @@ describe("an incoming request", () => {
     expect(served(answer(lone, first))).toEqual([first + 2]);
   });
 
-  test("is aborted when the asker cancels it or dies, or when it times out", () => {
+  test("a running request handler is aborted when the requester cancels or leaves, or when the request times out", () => {
     const aborted = (end: (lone: LoneMessagesCore) => unknown[]) => {
       const lone = serving();
       const [serveId] = served(lone.hear(requestOf(1, { timeoutMs: 5_000 })));
@@ -179,7 +179,7 @@ describe("an incoming request", () => {
     aborted((lone) => lone.wait(5_000));
   });
 
-  test("keeps its handler slot until the handler finishes, even after it is cancelled", () => {
+  test("a cancelled request counts towards its handler's concurrency limit until the handler finishes", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 1 });
     const [first = 0] = served(lone.hear(requestOf(1)));
     lone.hear({ type: "cancel", process: requestOf(1).process, id: 1 });
@@ -189,7 +189,7 @@ describe("an incoming request", () => {
     expect(served(effects)).toHaveLength(1);
   });
 
-  test("is answered with `restarted` and does not run, if it was first sent to this peer before a restart", () => {
+  test("a retransmitted request that was first sent before the receiver restarted is answered with `restarted` instead of running", () => {
     const lone = serving();
     const hop = { address: OWN, below: 0, relaysOnly: false };
     const repeated = (id: number, generation: number) =>
@@ -198,7 +198,7 @@ describe("an incoming request", () => {
     expect(served(repeated(2, GENERATION))).toHaveLength(1);
   });
 
-  test("that is queued when its handler is removed is answered with no-handler", () => {
+  test("a request that is still queued when its handler is removed is answered with no-handler", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 1 });
     const [first = 0] = served(lone.hear(requestOf(1)));
     lone.hear(requestOf(2));
@@ -216,13 +216,13 @@ describe("when one member's requests fill all capacity", () => {
     return lone.hear(requestOf(100), 2);
   }
 
-  test("another member's request evicts the first member's newest queued request", () => {
+  test("when one member's requests fill a handler's queue, a request from a second member evicts the first member's newest queued request", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 3 });
     expect(sent(askedByBoth(lone))).toEqual([[4, "refused"]]);
     expect(sent(lone.hear(requestOf(5)))).toEqual([[5, "refused"]]);
   });
 
-  test("another member's request evicts one of the first member's unacknowledged answers", () => {
+  test("when one member's unacknowledged answers fill maxRequests, a request from a second member evicts one of them and runs", () => {
     const lone = new LoneMessagesCore({ maxRequests: 3 });
     lone.core.requests.incoming.addHandler("task", { concurrency: 16, maxWaiting: 16 });
     lone.link();
@@ -233,7 +233,7 @@ describe("when one member's requests fill all capacity", () => {
   });
 });
 
-test("evicts the oldest cached answers above the byte limit, and does not run their requests again", () => {
+test("the serving member evicts its oldest cached answer above the byte limit, and a duplicate of that request fails instead of running again", () => {
   const data = new Uint8Array(MAX_KEPT_ANSWER_BYTES / 4);
   const large: Outcome = { type: "answered", payload: { encoding: "bytes", data } };
   const lone = serving();
@@ -266,7 +266,7 @@ test("a duplicate of a refused request is refused again, even after capacity has
   expect(sent(lone.hear(requestOf(4)))).toEqual([[4, "refused"]]);
 });
 
-test("a handler refuses requests above its byte limit, while other handlers still accept theirs", () => {
+test("a request handler refuses requests when its pending payloads reach the byte limit, while another handler still accepts requests", () => {
   const lone = serving({ concurrency: 1, maxWaiting: Number.POSITIVE_INFINITY });
   lone.core.requests.incoming.addHandler("other", { concurrency: 1, maxWaiting: 0 });
   const payload = { encoding: "bytes", data: new Uint8Array(65_536) } as const;
