@@ -1,4 +1,5 @@
-// Tests how a peer suspects other members and reacts to being suspected. In most tests its watchers are scripted.
+// Tests how a peer suspects other members of having failed, and how it reacts to being suspected. In most tests, the
+// peer's neighbours are scripted.
 
 import { MEASURED_COSTS } from "../../src/simulator/world/costs.js";
 import { DELIVERY_MS, LINKED_MS, SECOND_MS } from "./support/durations.js";
@@ -6,23 +7,27 @@ import { type ForgedLink, Forger, forged, GENERATION } from "./support/forger.js
 import { alone, lists, nth, type Scene } from "./support/scene.js";
 import { STABLE_AFTER_MS, scenario } from "./support/stage.js";
 
-scenario("a suspected member stops being a watcher", { peers: 24 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(STABLE_AFTER_MS);
-  const dead = sim.peer(7);
-  sim.killHost(dead);
-  const suspecting = () => sim.running.find(({ native }) => (native?.sizes.suspected ?? 0) > 0);
-  stage.until("a peer suspects the member", () => suspecting() !== undefined, 5_000);
-  const peer = suspecting()?.peer;
-  stage.check(
-    "the suspect is no longer a watcher",
-    peer?.watchersOf(peer.address).includes(dead.address) === false,
-  );
-});
+scenario(
+  "a peer stops counting a member among its watchers as soon as it suspects that member of having failed",
+  { peers: 24 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(STABLE_AFTER_MS);
+    const dead = sim.peer(7);
+    sim.killHost(dead);
+    const suspecting = () => sim.running.find(({ native }) => (native?.sizes.suspected ?? 0) > 0);
+    stage.until("a peer suspects the member", () => suspecting() !== undefined, 5_000);
+    const peer = suspecting()?.peer;
+    stage.check(
+      "the suspect is no longer a watcher",
+      peer?.watchersOf(peer.address).includes(dead.address) === false,
+    );
+  },
+);
 
 /**
- * Links eight forged members, silences the first, and waits until the subject suspects it. The members answer indirect
- * probes with `finds`.
+ * Links eight scripted members to the peer under test, makes the first stop answering probes, and waits until the peer
+ * suspects it. The members answer indirect probes with the result `finds`.
  */
 function suspected({ stage, subject, forger }: Scene, finds?: ForgedLink["finds"]): ForgedLink[] {
   const links = forger.members(subject, 8);
@@ -35,7 +40,7 @@ function suspected({ stage, subject, forger }: Scene, finds?: ForgedLink["finds"
   return links;
 }
 
-/** Sends the subject a rumor over each of `links` that declares the subject itself failed. */
+/** Sends the peer under test a rumor over each of `links`. The rumor declares that same peer failed. */
 function declareSubjectFailed({ stage, subject }: Scene, links: readonly ForgedLink[]): void {
   const { incarnation = 0 } = subject.native?.own ?? {};
   const status = forged(subject.address, {
@@ -50,7 +55,7 @@ function declareSubjectFailed({ stage, subject }: Scene, links: readonly ForgedL
 }
 
 alone(
-  "a member that all its watchers find silent stays listed for about one more ping period, and is then removed",
+  "a suspected member that answers none of its watchers' probes stays listed for about one more ping period, and is then removed",
   (scene) => {
     const { stage, subject } = scene;
     const { address } = nth(suspected(scene, "silent"), 0);
@@ -61,7 +66,7 @@ alone(
 );
 
 alone(
-  "a peer asks all watchers to probe a member before it reports a failure that only one watcher has confirmed",
+  "a peer asks all of a suspected member's watchers to probe it before reporting a failure that only one watcher has confirmed",
   (scene) => {
     const { stage, subject } = scene;
     const links = suspected(scene);
@@ -89,7 +94,7 @@ alone(
 );
 
 alone(
-  "a peer opens a new link to a suspected member whose existing link is silent",
+  "a peer opens a new link to a suspected member that has stopped answering on its existing link",
   ({ stage, subject, forger }) => {
     forger.members(subject, 6);
     const { address } = forger.peer;
@@ -138,7 +143,7 @@ alone(
 );
 
 scenario(
-  "a peer declares no failure while the watchers that confirmed the suspicion are silent too",
+  "a peer does not declare a suspected member failed while the watchers that confirmed the suspicion have stopped answering too",
   {
     peers: 2,
     start: "seeded",
@@ -189,13 +194,14 @@ scenario(
 );
 
 alone(
-  "a late probe answer from another member delays the removal of a suspect, because the fault may be local",
+  "a late probe answer from a healthy member delays a peer's removal of a suspected member, because the peer's own network may be at fault",
   (scene) => {
     const { stage, subject } = scene;
     const links = suspected(scene);
     const [silent, late, asker] = [nth(links, 0), nth(links, 1), nth(links, 2)];
     /**
-     * Advances time while making the subject probe another member regularly, so that it knows that its own network works.
+     * Advances time, and meanwhile makes the peer under test probe a healthy member every 250 ms. The answers show the
+     * peer that its own network works.
      */
     const pass = (durationMs: number): void => {
       for (let ms = 0; ms < durationMs; ms += 250) {
@@ -227,7 +233,8 @@ alone(
       "the member stays listed while the fault may be local",
       lists(subject, silent.address),
     );
-    // The watchers never answer indirect probes, so the subject asks them once more before it removes the member.
+    // The watchers never answer indirect probes, so the peer under test asks them once more before it removes the
+    // silent member.
     pass(7 * SECOND_MS);
     stage.check("the member is removed eventually", !lists(subject, silent.address));
   },
@@ -257,7 +264,7 @@ alone("a peer suspects at most 64 members at a time", ({ stage, subject, forger 
 });
 
 alone(
-  "a peer sends no failure report when all other members fall silent",
+  "a peer reports no member as failed when all other members stop answering at once",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 2);
     stage.pass(2 * SECOND_MS);
@@ -273,7 +280,7 @@ alone(
 );
 
 alone(
-  "a peer waits briefly for a possible leave announcement before it removes the last other member",
+  "a peer that has just seen one member leave waits briefly for a leave announcement before it removes the last other member, which has crashed",
   ({ stage, subject, forger }) => {
     const leaver = nth(forger.members(subject, 1), 0);
     const { address } = forger.peer;
@@ -291,7 +298,7 @@ alone(
   },
 );
 
-/** The subject's own network fails: for three seconds none of its probes is answered. */
+/** Simulates a failure of the network of the peer under test: for three seconds, none of its probes is answered. */
 function outage({ stage }: Scene, links: readonly ForgedLink[]): void {
   for (const link of links) link.answers = false;
   stage.pass(3 * SECOND_MS);
@@ -306,7 +313,7 @@ alone("a peer that is itself declared failed does not report other members as fa
   const { stage, subject, forger } = scene;
   const links = forger.members(subject, 8);
   stage.pass(2 * SECOND_MS);
-  // After repeated failures the subject takes ten seconds to rejoin.
+  // Declare the peer under test failed repeatedly. After repeated failures, it waits ten seconds before it rejoins.
   for (let time = 0; time < 6 && subject.native?.own.status === "live"; time += 1) {
     outage(scene, links);
     declareSubjectFailed(scene, links.slice(6));
@@ -326,7 +333,7 @@ alone("a peer that is itself declared failed does not report other members as fa
 });
 
 scenario(
-  "removes a member whose port another program has taken",
+  "peers remove a crashed member within a second if an unrelated program has taken over its port",
   { peers: 4, isChecked: false },
   (stage) => {
     const { sim } = stage;

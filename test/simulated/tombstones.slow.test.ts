@@ -7,7 +7,7 @@ import { STABLE_AFTER_MS, scenario } from "./support/stage.js";
 
 const NOW_MINUTES = GENERATION / 60_000;
 alone(
-  "a peer forwards a known tombstone again only if its expiry has become much later",
+  "a peer forwards a tombstone that it already knows only if the new copy expires much later",
   (scene) => {
     const [reporter, other] = twoNeighbours(scene, 2);
     for (const days of [1, 3, 2]) {
@@ -26,7 +26,7 @@ function dialsOf({ running }: Simulator): number {
 }
 
 scenario(
-  "a forgotten member is hidden and rarely dialled, and can return",
+  "a member removed with forget() is hidden from detail(), is rarely dialled, and can rejoin",
   { peers: 12 },
   (stage) => {
     const { sim } = stage;
@@ -47,7 +47,7 @@ scenario(
   },
 );
 
-scenario("a member that left is rarely dialled", { peers: 6 }, (stage) => {
+scenario("the remaining peers rarely dial a member that has left", { peers: 6 }, (stage) => {
   const { sim } = stage;
   stage.pass(STABLE_AFTER_MS);
   sim.leave(sim.peer(3));
@@ -57,17 +57,21 @@ scenario("a member that left is rarely dialled", { peers: 6 }, (stage) => {
   stage.atMost("dials by all peers in 30 s", dialsOf(sim) - before, 3);
 });
 
-scenario("a failed member is dialled at a bounded rate", { peers: 24 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(STABLE_AFTER_MS);
-  sim.killHost(sim.peer(3));
-  stage.pass(20_000);
-  const before = dialsOf(sim);
-  stage.pass(60_000);
-  const dials = dialsOf(sim) - before;
-  stage.atMost("dials by all peers in a minute", dials, 400);
-  stage.check("the member is dialled", dials > 60);
-});
+scenario(
+  "the remaining peers keep dialling a failed member, at a bounded rate",
+  { peers: 24 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(STABLE_AFTER_MS);
+    sim.killHost(sim.peer(3));
+    stage.pass(20_000);
+    const before = dialsOf(sim);
+    stage.pass(60_000);
+    const dials = dialsOf(sim) - before;
+    stage.atMost("dials by all peers in a minute", dials, 400);
+    stage.check("the member is dialled", dials > 60);
+  },
+);
 
 scenario(
   "peers whose tombstone table is full exchange no further updates while the cluster is idle",

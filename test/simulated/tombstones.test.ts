@@ -21,8 +21,8 @@ test("detail() still returns the metadata of a member that has failed", () => {
   });
 });
 
-describe("an anti-entropy round", () => {
-  test("informs peers that were paused while a member was declared failed, and does not revive that member on any list", () => {
+describe("anti-entropy", () => {
+  test("peers that were paused while a member was declared failed remove that member after they resume, and no peer lists it again", () => {
     const sim = new Simulator({ seed: 1, peers: 20, start: "converged" });
     sim.runFor(5_000);
     const dead = sim.peer(10);
@@ -41,7 +41,7 @@ describe("an anti-entropy round", () => {
 });
 
 describe("a tombstone", () => {
-  test("expires at all peers at the same time despite clock skew, and its member is not listed again", () => {
+  test("a tombstone expires at all peers within the same minute despite clock skew, and its member is not listed again", () => {
     const minuteMs = 60_000;
     const sim = new Simulator({
       seed: 1,
@@ -72,7 +72,7 @@ describe("a tombstone", () => {
 });
 
 describe("stale records of a dead peer that other members relay", () => {
-  test("make a newcomer list the dead peer only until it is declared failed", () => {
+  test("a new peer that receives a stale record of a dead peer lists it only until it is declared failed, and does not list it again", () => {
     const sim = new Simulator({ seed: 1, peers: 8, start: "stopped" });
     const [late, dead] = [sim.peer(7), sim.peer(5)];
     for (const peer of sim.peers.slice(0, 7)) sim.restart(peer);
@@ -91,7 +91,7 @@ describe("stale records of a dead peer that other members relay", () => {
   });
 
   test.each(["cut off", "paused"] as const)(
-    "do not revive the dead peer when they come from a peer that was %s until the tombstone had expired",
+    "stale records from a peer that was %s until a tombstone had expired do not make other peers list the dead member again",
     (how) => {
       const options = { deadRetentionMs: 60_000 };
       const sim = new Simulator({ seed: 1, peers: 10, start: "converged", options });
@@ -127,7 +127,7 @@ function knows(peer: SimPeer, { address }: SimPeer): boolean {
 
 describe("a member that is removed with forget()", () => {
   test.each(["failed", "left"] as const)(
-    "after it %s disappears from the details of all peers within a second",
+    "a member that %s and is then removed with forget() disappears from detail() at all peers within a second",
     (how) => {
       const { sim, checker } = newCluster(20);
       const dead = sim.peer(7);
@@ -152,7 +152,7 @@ describe("a member that is removed with forget()", () => {
     },
   );
 
-  test("stays forgotten when a peer that missed the removal returns", () => {
+  test("a member removed with forget() stays forgotten when a peer that missed the removal returns", () => {
     const { sim, checker } = newCluster(12);
     const [dead, asleep] = [sim.peer(4), sim.peer(9)];
     sim.killHost(dead);
@@ -167,7 +167,7 @@ describe("a member that is removed with forget()", () => {
     expect(checker.violations).toEqual([]);
   });
 
-  test("rejoins when it restarts, with a new knownSinceMs", () => {
+  test("a member removed with forget() rejoins when it restarts, with a later knownSinceMs", () => {
     const { sim, checker } = newCluster(8);
     const dead = sim.peer(5);
     const knownSinceMs = sim.peer(0).peer.detail(dead.address)?.knownSinceMs ?? Number.NaN;
@@ -182,7 +182,7 @@ describe("a member that is removed with forget()", () => {
     expect(checker.violations).toEqual([]);
   });
 
-  test("rejoins with a higher incarnation if it was alive all along", () => {
+  test("a member that was only partitioned when it was removed with forget() rejoins with a higher incarnation", () => {
     const { sim, checker } = newCluster(10);
     const cutOff = sim.peer(6);
     const others = sim.peers.filter((peer) => peer !== cutOff);
@@ -202,7 +202,7 @@ describe("a member that is removed with forget()", () => {
   });
 });
 
-test("the survivor of two peers can forget the other, although no member can confirm the failure", () => {
+test("the survivor of a two-peer cluster can forget() the dead peer, although no other member can confirm the failure", () => {
   const { sim } = newCluster(2);
   const [survivor, dead] = [sim.peer(0), sim.peer(1)];
   sim.killHost(dead);
@@ -214,7 +214,7 @@ test("the survivor of two peers can forget the other, although no member can con
 });
 
 describe("a single membership core", () => {
-  test("announces that it has forgotten a member, and ignores stale records of that member", () => {
+  test("after forget(), a peer announces that the member is forgotten, and ignores that member's records unless they have a higher incarnation", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER), forged(SUBJECT, { status: "failed" }));
@@ -229,7 +229,7 @@ describe("a single membership core", () => {
     expect(lone.core.lists(SUBJECT)).toBe(true);
   });
 
-  test("does not forget a live member, an unknown address or itself", () => {
+  test("forget() changes nothing for a live member, an unknown address or the peer's own address", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER), forged(SUBJECT));

@@ -48,7 +48,8 @@ test("a pattern subscription receives a burst in order across topics, even if th
   await sim.runForAsync(100);
   sim.resetConnections(sim.peer(0));
   await sim.runForAsync(3_000);
-  // The readers need more microtask ticks than the simulator runs, so wait for the next event-loop iteration.
+  // The subscriptions need more microtask ticks than the simulator runs to deliver all messages, so wait for the next
+  // event-loop iteration.
   await nextTurn();
   expect(got.map((values) => values.join() === sent.join())).toEqual([true, true]);
 });
@@ -59,7 +60,7 @@ test("a pattern subscription whose queue overflows reports gaps, and keeps the l
   expect(got[1]).toEqual([...Array(50).fill("gap of 2"), ...sent.slice(100)]);
 });
 
-test("neither a message nor a relayed question arrives before a subscription that its sender made earlier", async () => {
+test("members can reply on a topic that a sender subscribed to just before it published or called ask(), and the sender receives every reply", async () => {
   const sim = new Simulator({ seed: 1, peers: 24, start: "converged" });
   const [asker, ...others] = sim.peers;
   for (const other of others) {
@@ -77,7 +78,7 @@ test("neither a message nor a relayed question arrives before a subscription tha
   expect(got.map(({ length }) => length)).toEqual([23, 23]);
 });
 
-test("a subscription sent ahead of the registry's ordered changes survives older changes, and is overridden by later changes", () => {
+test("a subscription that is announced ahead of its owner's ordered registry changes survives the arrival of older changes, and is overridden by later changes", () => {
   const net = new MessagesNet(2);
   const [{ address: owner, generation }, { core }] = net.nodes;
   const deliver = (type, seq, value, key = "a") => {
@@ -100,7 +101,7 @@ test.each([
   [1, "a current member", OWN_CAPABILITIES],
   [0, "an older release", OWN_CAPABILITIES & ~CAPABILITIES.topicOrder],
 ])(
-  "a subscription is sent ahead of the registry's ordered changes %i time(s) to %s",
+  "a peer sends %i early announcement(s) of a subscription, ahead of its ordered registry changes, to %s",
   (count, _, capabilities) => {
     const net = new MessagesNet(1);
     net.link(0, net.add(), capabilities);
@@ -119,7 +120,7 @@ test("a pattern subscriber that keeps reading loses no message of a burst that i
   expect(got[1].filter(Number.isInteger).length).toBe(20_000);
 });
 
-test("large messages on one topic keep their order among other topics' messages, which still fit in a small publish queue", async () => {
+test("a burst that mixes large messages on one topic with small messages on other topics fits in a 1 MiB publish queue and arrives in order", async () => {
   const { sim, got } = await burst(0, { maxPublishQueueBytes: 1_048_576 });
   const sent = Array.from({ length: 4_000 }, (_, index) =>
     index % 200 === 0 ? "x".repeat(40_000) : index,

@@ -8,7 +8,10 @@ import { type Stage, scenario } from "./support/stage.js";
 
 const TOPIC = "news";
 
-/** Subscribes, and returns an array that collects the first byte of each message, and each gap with its count. */
+/**
+ * Subscribes to `TOPIC`, and returns an array that collects the first byte of each message, and each gap with its
+ * number of missed messages.
+ */
 function read({ peer }: SimPeer, from = "now"): (number | string)[] {
   const got: (number | string)[] = [];
   void (async () => {
@@ -28,7 +31,10 @@ function publish(
   for (const value of values) peer.topic(TOPIC, options).publish(new Uint8Array(bytes).fill(value));
 }
 
-/** Declares a scenario with four linked peers. `limits` applies only to peer 0, which is passed to `play` first. */
+/**
+ * Declares a scenario with four linked peers. `play` receives peer 0 and peer 1, in that order. `limits` applies only
+ * to peer 0.
+ */
 function fourPeerScenario(
   name: string,
   play: (stage: Stage, subscriber: SimPeer, publisher: SimPeer) => Promise<void>,
@@ -46,7 +52,7 @@ function copiesAt({ topicLogs }: SimPeer): number {
 }
 
 fourPeerScenario(
-  "a restarted subscriber gets the retained messages until they expire",
+  'a restarted subscriber that reads from "retained" gets a topic\'s retained messages, and all peers drop those messages when they expire',
   async (stage, publisher, subscriber) => {
     publish(publisher, [1, 2, 3, 4], 1, { retain: { messages: 2, forMs: 9_000 } });
     await stage.sim.runForAsync(1_000);
@@ -60,7 +66,7 @@ fourPeerScenario(
 );
 
 fourPeerScenario(
-  "a large message reaches a subscriber in a single copy, and large messages are delivered even if the publisher leaves immediately",
+  "a large topic message reaches a subscriber without duplicates, and large messages are delivered even if the publisher leaves immediately",
   async (stage, subscriber, publisher) => {
     const got = read(subscriber);
     publish(publisher, [1], 60_000);
@@ -74,7 +80,7 @@ fourPeerScenario(
 );
 
 fourPeerScenario(
-  "an occasional message is flooded over all links, while under steady load each message arrives about once",
+  "an occasional topic message is flooded over all links, while under steady load each message reaches a subscriber about once",
   async (stage, subscriber, publisher) => {
     const got = read(subscriber);
     const copiesOf = async (count: number): Promise<number> => {
@@ -93,7 +99,7 @@ fourPeerScenario(
 );
 
 fourPeerScenario(
-  "a peer retains no more than maxRetainedBytes, and still delivers every message",
+  "a peer retains no more than maxRetainedBytes of topic messages, and still delivers every message to its subscriber",
   async (stage, subscriber) => {
     const got = read(subscriber);
     for (let round = 0; round < 8; round += 1) {

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 import { HOUR_MS } from "./support/durations.js";
 
-test("a newcomer receives later messages of a publisher whose clock was days behind for a while", async () => {
+test("a restarted subscriber receives the new messages of a publisher whose clock was temporarily days behind", async () => {
   const sim = new Simulator({ seed: 1, peers: 2, start: "converged" });
   const [publisher, newcomer] = [sim.peer(0), sim.peer(1)];
   const say = (text: string): void => {
@@ -118,7 +118,7 @@ test("a subscriber that stops reading applies backpressure only to the busy topi
   expect([sent, chat]).toEqual([{ feed: 11, bulk: 40, chat: 1 }, [0]]);
 });
 
-test("a subscriber that processes a publisher's position late reports no gap for a message published before it subscribed", async () => {
+test("a subscriber that is paused while a publisher leaves reports no gap for a message that was published before it subscribed", async () => {
   const sim = new Simulator({ seed: 1, peers: 2, start: "converged" });
   const [publisher, subscriber] = sim.peers;
   await sim.runForAsync(6_000);

@@ -18,7 +18,10 @@ async function pair() {
     await sim.runForAsync(1);
     return fresh.peer;
   };
-  /** Runs the simulation until `isReached` returns true, and returns the elapsed virtual time. */
+  /**
+   * Runs the simulation until `isReached` returns true, and returns the elapsed virtual time. Fails the test after
+   * `withinMs`.
+   */
   const until = async (isReached, withinMs) => {
     let tookMs = 0;
     for (; tookMs < withinMs && !isReached(); tookMs += STEP_MS) await sim.runForAsync(STEP_MS);
@@ -33,7 +36,7 @@ async function pair() {
   return { sim, old, join, until, settled };
 }
 
-test("a newcomer receives 100,000 presence entries within 3 s", async ({ annotate }) => {
+test("a newly joined member receives 100,000 presence entries within 3 s", async ({ annotate }) => {
   const { old, join, settled } = await pair();
   const online = old.peer.presence("online");
   for (let user = 0; user < 100_000; user += 1) online.set(`user-${user}`, VALUE);
@@ -43,7 +46,7 @@ test("a newcomer receives 100,000 presence entries within 3 s", async ({ annotat
 });
 
 test.for([1, 10_000])(
-  "a newcomer that awaits ready() on %i of 10,000 maps receives all the maps within 3 s",
+  "a newly joined member that awaits ready() on %i of 10,000 maps receives all the maps within 3 s",
   async (count, { annotate }) => {
     const { old, join, settled } = await pair();
     for (let map = 0; map < 10_000; map += 1) old.peer.map(`map-${map}`).set("key", VALUE);
@@ -54,7 +57,7 @@ test.for([1, 10_000])(
   },
 );
 
-test("a newcomer catches up although megabytes of presence entries change while its snapshot is transferred", async () => {
+test("a newly joined member catches up with presence although megabytes of entries change while the initial snapshot is transferred to it", async () => {
   const { sim, old, join, until } = await pair();
   const online = old.peer.presence("online");
   const value = Buffer.alloc(10_000);

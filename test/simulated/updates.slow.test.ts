@@ -1,4 +1,5 @@
-// Tests how a member's update spreads, how much traffic it causes, and how a missed update is repaired.
+// Tests how a change to a member's name or metadata spreads, how much traffic it causes, and how a peer that missed a
+// change catches up.
 
 import { expect, test } from "vitest";
 import type { SimPeer } from "../../src/simulator/index.js";
@@ -8,10 +9,10 @@ import { forged, GENERATION, unusedAddressOf } from "./support/forger.js";
 import { alone, deliverRumor, nth, type Scene, twoNeighbours } from "./support/scene.js";
 import { STABLE_AFTER_MS, type Stage, scenario } from "./support/stage.js";
 
-/** Long enough for the subject to probe each neighbour. */
+/** Long enough for the peer under test to probe each of its neighbours. */
 const PROBED_MS = 12_000;
 
-test("25 % packet loss on every path delays only a few updates", () => {
+test("with 25 % packet loss on every path, most name changes still reach all 60 peers within 150 ms", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 60,
@@ -83,7 +84,7 @@ function tombstones(count: number, from = 1_000) {
 }
 
 alone(
-  "a peer requests the full record when it receives a delta against a version that it has missed",
+  "a peer starts an anti-entropy comparison to get a member's full record when it receives a delta against a version that it has missed",
   ({ stage, subject, forger }) => {
     const member = nth(forger.members(subject, 2), 0);
     stage.pass(3_000);
@@ -101,7 +102,7 @@ alone(
 );
 
 alone(
-  "a peer relays an update of unknown age without an age, forwards a leave, and answers an indirect probe of the leaver with that leave",
+  "a peer relays a rumor of unknown age without adding an age, forwards a member's leave, and answers an indirect probe of that member with the leave",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 3);
     const [reporter, listener, third] = [nth(links, 0), nth(links, 1), nth(links, 2)];
@@ -136,7 +137,7 @@ alone(
 );
 
 alone(
-  "a peer includes in the rumor of its own update how long sending it was delayed",
+  "when a pause delays a peer's announcement of its own name change, the rumor states how long it was delayed",
   ({ stage, subject, forger }) => {
     const link = nth(forger.members(subject, 1), 0);
     stage.pass(LINKED_MS);
@@ -158,7 +159,8 @@ function nameOf({ subject }: Scene, address: string): string | undefined {
 }
 
 /**
- * Waits until the subject probes one neighbour, and returns that neighbour's link and the link of a second neighbour.
+ * Waits until the peer under test probes one neighbour. Returns that neighbour's link and the link of a second
+ * neighbour.
  */
 function justProbed(scene: Scene, count: number) {
   const [member, other] = twoNeighbours(scene, count);
@@ -178,7 +180,7 @@ alone(
 );
 
 alone(
-  "a peer ignores relayed name changes of a member that has refuted three false names",
+  "a peer ignores a second-hand name change for a member that has already refuted three false names",
   (scene) => {
     const [member, liar] = twoNeighbours(scene, 24);
     for (const version of [6, 8, 10]) {
@@ -190,23 +192,32 @@ alone(
   },
 );
 
-alone("a peer rate-limits a member's large updates, and eventually accepts the latest", (scene) => {
-  const [member] = twoNeighbours(scene, 2);
-  const taken = new Set<string | undefined>();
-  for (let version = 6; version < 16; version += 1) {
-    const metadata = new Map([["long", { value: new Uint8Array(60_000).fill(version), version }]]);
-    deliverRumor(scene, member, forged(member.address, { version, name: `${version}`, metadata }));
-    taken.add(nameOf(scene, member.address));
-  }
-  scene.stage.atMost("versions accepted at once", taken.size, 6);
-  scene.stage.until(
-    "the latest version is accepted",
-    () => nameOf(scene, member.address) === "15",
-    2_000,
-  );
-});
+alone(
+  "a peer rate-limits another member's large metadata updates, and eventually accepts the latest",
+  (scene) => {
+    const [member] = twoNeighbours(scene, 2);
+    const taken = new Set<string | undefined>();
+    for (let version = 6; version < 16; version += 1) {
+      const metadata = new Map([
+        ["long", { value: new Uint8Array(60_000).fill(version), version }],
+      ]);
+      deliverRumor(
+        scene,
+        member,
+        forged(member.address, { version, name: `${version}`, metadata }),
+      );
+      taken.add(nameOf(scene, member.address));
+    }
+    scene.stage.atMost("versions accepted at once", taken.size, 6);
+    scene.stage.until(
+      "the latest version is accepted",
+      () => nameOf(scene, member.address) === "15",
+      2_000,
+    );
+  },
+);
 
-/** The mean of a counter over all peers. */
+/** Returns the mean value of `counter` over all peers. */
 function meanOf({ sim }: Stage, counter: (peer: SimPeer) => number): number {
   return sim.peers.reduce((sum, peer) => sum + counter(peer), 0) / sim.peers.length;
 }
@@ -216,7 +227,7 @@ for (const [peers, mostCopies] of [
   [48, 7.5],
 ] as const) {
   scenario(
-    `a change to one key of large metadata reaches ${peers} peers quickly and cheaply`,
+    `a change to one key of a member's large metadata reaches ${peers} peers within 30 ms, at no more than 1,000 bytes sent per peer`,
     { peers },
     (stage) => {
       const { peer } = stage.sim.peer(7);

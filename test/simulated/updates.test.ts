@@ -1,4 +1,5 @@
-// Tests how peers measure the propagation delay of an update and estimate its encoded size.
+// Tests how peers measure the propagation delay of a member's info update, and how they estimate the update's encoded
+// size.
 
 import { expect, test } from "vitest";
 import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
@@ -29,7 +30,7 @@ function arrivalsAt(peers: readonly SimPeer[]): Arrivals {
   return { sumMs, count };
 }
 
-test("the propagation delay that peers report for an update is close to the true delay, even with wrong clocks", () => {
+test("the propagation delay that peers report for a member's info update is close to the true delay, even with wrong clocks", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 40,
@@ -64,7 +65,7 @@ test("the propagation delay that peers report for an update is close to the true
   expect(reportedMs).toBeLessThan(1.3 * trueMs);
 });
 
-test("a peer records no propagation delay for an update if it does not know the link's round-trip time", () => {
+test("not every peer records a propagation delay for a member's info update while the links' round-trip times are still unknown", () => {
   const sim = new Simulator({ seed: 1, peers: 12, start: "converged" });
   // No probe has been answered yet, so no round-trip time is known.
   sim.peer(0).peer.updateInfo({ name: "news" });
@@ -88,13 +89,13 @@ function sentBytes(records: readonly SentRecord[]): number {
   return writer.length;
 }
 
-test("deleted keys count towards the size of a record", () => {
+test("the size estimate of a member record includes its deleted metadata keys", () => {
   const record = withoutKeys(1, 20);
   expect(sentBytes([record])).toBeGreaterThan(20 * 200);
   expect(maxBytesOf(record)).toBeGreaterThanOrEqual(sentBytes([record]));
 });
 
-test("records with many deleted keys are split across frames", () => {
+test("member records with many deleted metadata keys are split across frames so that each frame stays within the size limit", () => {
   const records = Array.from({ length: 10 }, (_, index) => withoutKeys(index, 20));
   expect(sentBytes(records)).toBeGreaterThan(FRAME_BYTES);
   for (const { begin, end } of frameBatches(records, records.length)) {

@@ -1,11 +1,11 @@
-// The addresses that a peer listens on, advertises, and is known by.
+// Tests the addresses that a peer listens on, advertises, and is known by.
 
 import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { hasIpv6Loopback, portOf } from "../support/hosts.js";
 import { expectAllSeeAll, forEachFailureDetection, startPeer } from "../support/peers.js";
 
-/** Empty if this machine has no IPv6 loopback address. */
+/** The IPv6 loopback host as a one-element list, or an empty list if this machine has no IPv6 loopback address. */
 const ipv6Hosts = hasIpv6Loopback() ? ["[::1]"] : [];
 
 forEachFailureDetection(() => {
@@ -19,7 +19,7 @@ forEachFailureDetection(() => {
   ] as [string, string][];
 
   test.each(everywhere)(
-    "a peer that listens on %s is known by its advertiseAddress on %s",
+    "a peer that listens on %s is known to other members by its advertiseAddress with the host %s",
     async (address, host) => {
       const options = { address, advertiseAddress: `${host}:0` };
       const peer0 = await startPeer({ ...options, name: "peer0" });
@@ -55,7 +55,7 @@ test("with legacy failure detection, a peer whose advertised address is unreacha
 });
 
 test.each(ipv6Hosts)(
-  "a peer recognises a seed at its own alternative address %s as itself",
+  "a peer that is given its own port on the host %s as a seed recognises that seed as itself",
   async (host) => {
     const peer = await startPeer({ address: "[::]:0", advertiseAddress: "127.0.0.1:0" });
     await peer.addSeed(`${host}:${portOf(peer.address)}`);

@@ -2,7 +2,7 @@ import { startAdmin } from "gossip/admin";
 import { expect, onTestFinished, test } from "vitest";
 import { startPeer } from "../support/peers.js";
 
-test("the admin API rejects a JSON value that contains a number which parsing would round", async () => {
+test("the admin API rejects a JSON value that contains a number too large to be parsed without rounding", async () => {
   const admin = await startAdmin(await startPeer(), { address: "127.0.0.1:0" });
   onTestFinished(() => admin.close());
   const publish = (id: string) =>

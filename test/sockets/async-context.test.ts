@@ -1,4 +1,5 @@
-// A callback has the AsyncLocalStorage context of the call that supplied it, and never that of another call.
+// Checks that a callback runs in the AsyncLocalStorage context of the call that supplied it, and never in that of
+// another call.
 
 import { AsyncLocalStorage, createHook } from "node:async_hooks";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
@@ -15,7 +16,7 @@ const codecThatCalls = (decode: () => void) => ({ codec: { encode: json().encode
 
 const inRequest = <Result>(call: () => Result) => storage.run("request", call);
 
-/** Registers `note` as a callback, and makes the library call it. */
+/** Passes `note` to the library as a callback, and makes the library call it. */
 type Cause = (note: () => void, peer: Peer, other: Peer) => unknown;
 
 const CALLBACKS: Record<string, Cause> = {
@@ -85,7 +86,7 @@ test.each(Object.entries(CALLBACKS))(
 );
 
 test.each(Object.entries(CODECS))(
-  "%s runs without any caller's async context",
+  "%s runs outside the AsyncLocalStorage context of any caller",
   async (_, cause) => {
     expect(await contextsSeen(cause)).toEqual([undefined]);
   },
@@ -103,7 +104,7 @@ test("a pub/sub client's listeners can be listed and removed as on any EventEmit
   expect(client.listenerCount("message")).toBe(0);
 });
 
-test("an async context that a singleton's run enters does not leak into its next run", async () => {
+test("an AsyncLocalStorage context that a singleton's function enters does not leak into the function's next invocation", async () => {
   const seen: unknown[] = [];
   const work = () => {
     seen.push(storage.getStore());
@@ -156,7 +157,7 @@ function hookedContext() {
 }
 
 test.each(["getOrSet", "update"])(
-  "the callback of %s runs in its own call's context when contexts are tracked with async_hooks",
+  "the callback of store.%s() runs in its own call's context when contexts are tracked with async_hooks",
   async (method) => {
     const [peer, holder] = await startCluster(2);
     await holder.store("cache").ready();

@@ -28,7 +28,7 @@ afterEach(async () => {
   expect(uncaught.splice(0)).toEqual([]);
 });
 
-/** An object whose every property throws when it is read. */
+/** Returns an object with the given property names. Reading any of these properties throws. */
 function unreadable(...names: readonly string[]): object {
   const get = (): never => {
     throw new Error("not yet configured");
@@ -60,7 +60,7 @@ describe("a failing logger", () => {
         throw Object.create(null);
       },
     ],
-  ])("that %s loses its log lines, but does not disturb the peer", async (_how, log) => {
+  ])("a peer keeps working with a logger that %s, and counts the failures", async (_how, log) => {
     const other = await startPeer({ name: "other" });
     const peer = await startPeer({ seeds: [other.address], logger: loggerThat(log) });
     await eventually(() => expect(addressesSeenBy(other)).toHaveLength(2));
@@ -75,7 +75,7 @@ describe("a failing logger", () => {
     expect(peer.stats().callbacksFailed).toBeGreaterThan(0);
   });
 
-  test("whose methods throw when they are looked up loses its log lines, but does not disturb the peer", async () => {
+  test("a peer and its admin service keep working with a logger whose method getters throw, and the peer counts the failures", async () => {
     const logger = unreadable("debug", "info", "warn", "error") as Logger;
     const peer = await startPeer({ logger });
     const admin = await startAdmin(peer, { address: "127.0.0.1:0", logger });
@@ -83,7 +83,7 @@ describe("a failing logger", () => {
     expect(peer.stats().callbacksFailed).toBeGreaterThan(0);
   });
 
-  test("receives a message with the number of lost lines and the cause when it works again", () => {
+  test("a logger that works again after failing receives a message with the number of lost lines and the cause", () => {
     const kept = new RecordingLogger();
     let isBroken = true;
     const logger = new Callbacks().logger({
@@ -111,28 +111,35 @@ describe("a failing logger", () => {
 describe("an input object whose getters throw", () => {
   const address = "127.0.0.1:0";
   test.each([
-    ["an option", () => Peer.start(unreadable("address") as PeerOptions), "INVALID_OPTION"],
     [
-      "an option within another",
+      "a top-level option",
+      () => Peer.start(unreadable("address") as PeerOptions),
+      "INVALID_OPTION",
+    ],
+    [
+      "a nested option",
       () => Peer.start({ address, limits: unreadable("maxSeeds") }),
       "INVALID_OPTION",
     ],
     [
-      "a certificate",
+      "a TLS certificate",
       () => Peer.start({ address, tls: unreadable("ca") as TlsOptions }),
       "INVALID_OPTION",
     ],
     [
-      "the info",
+      "the member's info",
       () => Peer.start({ address, info: unreadable("name") as PeerInfo }),
       "INVALID_INFO",
     ],
-  ])("is rejected like any other invalid option: %s", async (_what, start, code) => {
-    const error = await errorOf(start());
-    expect(error).toMatchObject({ code, message: expect.stringContaining("not yet configured") });
-  });
+  ])(
+    "Peer.start() rejects with a validation error if a getter throws while it reads %s",
+    async (_what, start, code) => {
+      const error = await errorOf(start());
+      expect(error).toMatchObject({ code, message: expect.stringContaining("not yet configured") });
+    },
+  );
 
-  test("makes updateInfo fail, and leaves the info unchanged", async () => {
+  test("updateInfo() fails with INVALID_INFO and leaves the info unchanged if a metadata getter throws", async () => {
     const peer = await startPeer({ name: "peer" });
     const metadata = unreadable("role") as PeerInfo["metadata"];
     const update = async () => peer.updateInfo({ name: "new", metadata });
@@ -140,7 +147,7 @@ describe("an input object whose getters throw", () => {
     expect(peer.info.name).toBe("peer");
   });
 
-  test("makes reading the TLS options fail with the getter's message", async () => {
+  test("readTls() fails with the getter's message if a getter of the TLS options throws", async () => {
     const certificates = await readTls(unreadable("ca", "cert", "key") as TlsOptions).catch(String);
     expect(certificates).toContain("not yet configured");
   });
@@ -155,8 +162,8 @@ describe("an allow callback", () => {
       },
     ],
     ["rejects", () => Promise.reject(new Error("the list is not loaded"))],
-    ["gives something else than true", () => "yes"],
-  ])("that %s refuses the link", async (_how, rule) => {
+    ["returns a truthy value other than true", () => "yes"],
+  ])("a peer whose allow callback %s refuses the incoming link", async (_how, rule) => {
     const allow = rule as unknown as (candidate: LinkCandidate) => boolean;
     const choosy = await startPeer({ allow });
     const other = await startPeer();
@@ -166,7 +173,7 @@ describe("an allow callback", () => {
 });
 
 describe("a promise that the application does not await", () => {
-  test("causes no unhandled rejection when it fails, and still rejects if it is awaited later", async () => {
+  test("a failing peer method that the application does not await causes no unhandled rejection, and its promise still rejects if it is awaited later", async () => {
     const logger = new RecordingLogger();
     const peer = await startPeer({ logger, limits: { maxSeeds: 1 } });
     const failures = [

@@ -11,7 +11,7 @@ import { needsPosix } from "../support/platform.js";
 
 const DEEP = join("é".repeat(100), "d".repeat(200));
 
-test("two long data directories that differ only at the end are locked separately, each by one peer", async () => {
+test("two data directories whose long paths differ only at the end are locked separately, each by one peer", async () => {
   const folder = join(testFolder(), DEEP);
   for (const dataDir of [join(folder, "a"), join(folder, "b")]) {
     await startPeer({ dataDir });
@@ -33,7 +33,7 @@ describe.each(["linux", "darwin"] as const)(
       return { dir, short };
     }
 
-    test("the lock is compatible with that of an earlier release that uses a short path to the same directory", async () => {
+    test("the lock on a data directory with a long path is compatible with the lock that an earlier release takes through a short path to the same directory", async () => {
       const { dir, short } = setUp();
       const earlier = await holdSocket(join(short, "lock"));
       expect([await isLocked(dir), await lockDataDir(dir)]).toEqual([true, undefined]);
@@ -45,7 +45,7 @@ describe.each(["linux", "darwin"] as const)(
       expect(await isLocked(dir)).toBe(false);
     });
 
-    test("a stale lock is taken over, and a release removes only the lock", async () => {
+    test("a stale lock in a data directory with a long path is taken over, and releasing the lock deletes no other file", async () => {
       const { dir, short } = setUp();
       writeFileSync(join(dir, "data"), "");
       const crashed = await holdSocket(join(short, "crashed"));

@@ -38,11 +38,11 @@ function keptIn(dataDir: string): string[] {
 }
 
 forEachFailureDetection(() => {
-  test("a restarted peer keeps dialling its saved members until they return", async () => {
+  test("a restarted peer keeps dialling the members saved in its data directory until they return", async () => {
     const folder = testFolder();
     const dataDir = join(folder, "a");
-    // The other peer needs a data directory too. Without one it would restart as a peer of no cluster, and a saved
-    // address alone does not merge clusters.
+    // The other peer needs a data directory too. Without it, that peer would not remember its cluster after the
+    // restart, and a saved address alone does not make two clusters merge.
     const ofOther = { name: "b", dataDir: join(folder, "b") };
     const other = await startPeer(ofOther);
     const peer = await startPeer({ name: "a", dataDir, seeds: [other.address] });
@@ -62,7 +62,7 @@ forEachFailureDetection(() => {
   });
 });
 
-test("a member that has left is not saved in the snapshot", async () => {
+test("a member that has left is not saved in a peer's snapshot.json", async () => {
   const dataDir = testFolder();
   const [first, second, third] = await startCluster(3);
   const peer = await startPeer({ name: "d", dataDir, seeds: [first.address] });
@@ -85,29 +85,32 @@ describe("a snapshot file that is unusable", () => {
     ["torn", good.slice(0, 40)],
     ["empty", ""],
     ["foreign", "a shopping list"],
-    ["of another cluster", good.replace('"cluster":""', '"cluster":"x"')],
+    ["from another cluster", good.replace('"cluster":""', '"cluster":"x"')],
     ["newer", good.replace('"version":1', '"version":2')],
-  ])("because it is %s is moved aside, and the peer joins through its seeds", async (_, text) => {
-    const dataDir = testFolder();
-    const file = join(dataDir, "snapshot.json");
-    writeFileSync(file, text);
-    const other = await startPeer({ name: "b" });
-    const logger = new RecordingLogger();
-    const peer = await startPeer({ name: "a", dataDir, seeds: [other.address], logger });
-    await eventually(() => expectAllSeeAll([peer, other]));
-    const [warning, ...more] = logger.lines.filter(({ level }) => level === "warn");
-    expect(more).toEqual([]);
-    expect(warning?.message).toContain(file);
-    expect(warning?.message).toContain(`${file}.aside-1`);
-    expect(readFileSync(`${file}.aside-1`, "utf8")).toBe(text);
-    expect(peer.stats().snapshotsFailed).toBe(1);
-    // A valid snapshot replaces the file.
-    await eventually(() => expect(keptIn(dataDir)).toEqual([other.address]));
-  });
+  ])(
+    "a snapshot.json that is %s is moved aside with a warning, and the peer joins through its seeds",
+    async (_, text) => {
+      const dataDir = testFolder();
+      const file = join(dataDir, "snapshot.json");
+      writeFileSync(file, text);
+      const other = await startPeer({ name: "b" });
+      const logger = new RecordingLogger();
+      const peer = await startPeer({ name: "a", dataDir, seeds: [other.address], logger });
+      await eventually(() => expectAllSeeAll([peer, other]));
+      const [warning, ...more] = logger.lines.filter(({ level }) => level === "warn");
+      expect(more).toEqual([]);
+      expect(warning?.message).toContain(file);
+      expect(warning?.message).toContain(`${file}.aside-1`);
+      expect(readFileSync(`${file}.aside-1`, "utf8")).toBe(text);
+      expect(peer.stats().snapshotsFailed).toBe(1);
+      // The peer writes a valid snapshot in place of the unusable file.
+      await eventually(() => expect(keptIn(dataDir)).toEqual([other.address]));
+    },
+  );
 });
 
 describe("a data directory that cannot be written", () => {
-  test("does not stop the peer, which warns once and counts the failed writes", async () => {
+  test("a peer whose data directory cannot be written still joins, warns once, and counts the failed writes", async () => {
     const file = join(testFolder(), "file");
     writeFileSync(file, "");
     const other = await startPeer({ name: "b" });
@@ -122,7 +125,7 @@ describe("a data directory that cannot be written", () => {
     expect(warnings.map(({ message }) => message)).toEqual([expect.stringContaining(dataDir)]);
   });
 
-  test("is written again after it becomes writable", async () => {
+  test("a peer writes its snapshot again after its deleted data directory is recreated", async () => {
     const dataDir = join(testFolder(), "data");
     const logger = new RecordingLogger();
     const peer = await startPeer({ name: "a", dataDir, logger });
@@ -134,13 +137,13 @@ describe("a data directory that cannot be written", () => {
     mkdirSync(dataDir);
     const third = await startPeer({ name: "c", seeds: [peer.address] });
     await eventually(() => expect(keptIn(dataDir)).toContain(third.address));
-    // The counter rises only after the directory has been synced as well.
+    // `snapshotsWritten` rises only after the directory has been synced too, so it can lag behind the file.
     await eventually(() => expect(peer.stats().snapshotsWritten).toBeGreaterThan(1));
   });
 });
 
 describe("the lock on a data directory", () => {
-  test("is released by a peer that fails to listen", async () => {
+  test("a peer that fails to listen on its address releases the lock on its data directory", async () => {
     const dataDir = testFolder();
     const address = await unusedAddress();
     await startPeer({ name: "a", address });

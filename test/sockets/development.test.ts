@@ -27,7 +27,7 @@ function newProject(): string {
   return project;
 }
 
-test("in development, a restart keeps the data in a git-ignored folder, and waits neither at shutdown nor for other members", async () => {
+test("with GOSSIP_DEV, a peer keeps its data in a git-ignored folder across a restart, shuts down without a delay, and does not wait for other members", async () => {
   const options = optionsIn(newProject());
   const first = await startPeer(options);
   await first.store("sessions").set("ada", 1);
@@ -41,9 +41,14 @@ test("in development, a restart keeps the data in a git-ignored folder, and wait
 });
 
 test.each([
-  ["an observer gives no notice and no warning", "never", 0, 0],
-  ["an ordinary agent gives notice, and warns of the last copies", "auto", 1_000, 1],
-])("in development, a shutdown next to %s", async (_, ownsKeys, noticeMs, warnings) => {
+  ["skips the delay and logs no warning if the other member owns no keys", "never", 0, 0],
+  [
+    "waits one second and warns about its last store copies if the other member is an ordinary peer",
+    "auto",
+    1_000,
+    1,
+  ],
+])("with GOSSIP_DEV, shutDown() %s", async (_, ownsKeys, noticeMs, warnings) => {
   const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
   const server = await startPeer({ ...optionsIn(newProject()), logger });
   await server.store("sessions").set("ada", 1);
@@ -55,13 +60,13 @@ test.each([
   expect(logger.warn.mock.calls).toHaveLength(warnings);
 });
 
-test("processes of one project that start together form a cluster, and a process of another project stays separate", async () => {
+test("with GOSSIP_DEV, peers of one project folder that start together form a cluster, and a peer of another project stays separate", async () => {
   const options = optionsIn(newProject());
   const peers = await Promise.all([options, options, optionsIn(newProject())].map(startPeer));
   await eventually(() => expect(peers.map((peer) => peer.members().size)).toEqual([2, 2, 1]));
 });
 
-test("a script that is given the running server's port joins that server, and the script's crash only causes a warning", async () => {
+test("with GOSSIP_DEV, a script that is given the running server's port joins that server, and the script's crash only causes a warning", async () => {
   const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   const project = newProject();
   const server = await startPeer(optionsIn(project));
@@ -75,7 +80,7 @@ test("a script that is given the running server's port joins that server, and th
   await server.ready();
 });
 
-test("a restarted server recovers its stores even if another program of the project stopped last", async () => {
+test("with GOSSIP_DEV, a restarted server recovers its stores even if another program of the project stopped last", async () => {
   vi.spyOn(process.stderr, "write").mockReturnValue(true);
   const options = optionsIn(newProject());
   const server = await startPeer(options);
@@ -88,7 +93,7 @@ test("a restarted server recovers its stores even if another program of the proj
   expect(await (await startPeer(options)).store("sessions").get("ada")).toBe(1);
 });
 
-test("a process removes its address when it stops, and no former member is a seed after a restart", async () => {
+test("with GOSSIP_DEV, a peer deletes its address file when it stops, and uses no former member as a seed after a restart", async () => {
   vi.spyOn(process.stderr, "write").mockReturnValue(true);
   const options = optionsIn(newProject());
   const [first, second] = [await startPeer(options), await startPeer(options)];

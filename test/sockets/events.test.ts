@@ -5,7 +5,7 @@ import { EventLog } from "../support/event-log.js";
 import { forEachFailureDetection, restartPeer, startPeer } from "../support/peers.js";
 
 forEachFailureDetection(() => {
-  test("a member's events are emitted in order: joined, updated, failed, joined again, left", async () => {
+  test("peer.events() emits a member's events in order: joined, updated, failed, joined again, left", async () => {
     const peer0 = await startPeer({ name: "peer0" });
     const log = new EventLog(peer0);
     const peer1 = await startPeer({ name: "peer1", seeds: [peer0.address] });
@@ -28,7 +28,7 @@ forEachFailureDetection(() => {
     ]);
   });
 
-  test("an event holds the member's state at the time of the event", async () => {
+  test("a membership event keeps the member's state from the time of the event, even after the member fails", async () => {
     const peer0 = await startPeer({ name: "peer0" });
     const log = new EventLog(peer0);
     const peer1 = await startPeer({ name: "peer1", seeds: [peer0.address] });
@@ -40,7 +40,7 @@ forEachFailureDetection(() => {
     });
   });
 
-  test("a peer emits events for its own updates, but not for its own start", async () => {
+  test("peer.events() emits an event for the peer's own info update, but not for its own start", async () => {
     const peer = await startPeer({ name: "old" });
     const log = new EventLog(peer);
     peer.updateInfo({ name: "new" });
@@ -48,7 +48,7 @@ forEachFailureDetection(() => {
     expect(log.lines).toEqual(["member-updated new"]);
   });
 
-  test("a slow reader loses the oldest events, and receives their count", async () => {
+  test("a slow reader of peer.events() loses the oldest events, and receives their count", async () => {
     const peer = await startPeer({ limits: { maxQueuedEvents: 3 } });
     const slow = peer.events();
     const prompt = new EventLog(peer);
@@ -73,7 +73,7 @@ forEachFailureDetection(() => {
   });
 
   test.each(["stop", "leave"] as const)(
-    "after %s, readers receive the queued events and then the end of the stream",
+    "after peer.%s(), readers of peer.events() receive the queued events and then the end of the stream",
     async (end) => {
       const peer = await startPeer();
       const late = peer.events();

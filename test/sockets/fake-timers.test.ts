@@ -55,7 +55,7 @@ function realPause(durationMs: number): Promise<void> {
 
 describe.each(Object.entries(WAYS))("with the fake timers %s", (_, begin) => {
   forEachFailureDetection(() => {
-    test("peers exchange updates while the fakes are installed, and still exchange updates and detect failures afterwards", async () => {
+    test("peers exchange updates while fake timers are installed, and still exchange updates and detect failures after the real timers are restored", async () => {
       const [first, second] = await startCluster(2);
       if (second === undefined) expect.fail("there is no second peer");
       const end = begin();
@@ -70,7 +70,7 @@ describe.each(Object.entries(WAYS))("with the fake timers %s", (_, begin) => {
     });
   });
 
-  test("peers start, join and stop", async () => {
+  test("peers start, join and leave while fake timers are installed", async () => {
     const end = begin();
     onTestFinished(end);
     const first = await startPeer();
@@ -82,8 +82,8 @@ describe.each(Object.entries(WAYS))("with the fake timers %s", (_, begin) => {
   });
 });
 
-describe("the package, when it is loaded while node:timers is mocked with timers that never fire,", () => {
-  test("still joins a cluster, runs health checks, spreads updates and detects failures", async () => {
+describe("the package loaded with a mocked node:timers", () => {
+  test("peers still join, run health checks, spread updates and detect failures if the package is loaded while node:timers is mocked with timers that never fire", async () => {
     vi.resetModules();
     const never = () => ({ unref: () => {}, ref: () => {} });
     vi.doMock("node:timers", () => ({

@@ -22,7 +22,7 @@ forEachFailureDetection((kind) => {
     }
   });
 
-  test("an unread event is counted in the length of the events queue", async () => {
+  test("stats() counts an unread membership event in the length of the events queue", async () => {
     const peer0 = await startPeer();
     const events = peer0.events();
     peer0.updateInfo({ name: "again" });
@@ -34,7 +34,7 @@ forEachFailureDetection((kind) => {
     expect(peer0.stats().queues.events.length).toBe(0);
   });
 
-  test("flatFigures gives each numeric statistic its own dotted name", async () => {
+  test("flatFigures() turns the nested result of stats() into numbers with dotted names", async () => {
     const [peer0] = await startCluster(2);
     const figures = flatFigures(peer0.stats());
     for (const value of Object.values(figures)) expect(value).toBeTypeOf("number");
@@ -44,7 +44,7 @@ forEachFailureDetection((kind) => {
   });
 });
 
-test("frames and their bytes are counted by frame type, in both directions", async () => {
+test("stats() counts frames and their bytes by frame type, in both directions", async () => {
   const [peer0] = await startCluster(2);
   await eventually(() => {
     const { exchanges, framesIn, framesOut, bytesIn, bytesOut } = peer0.stats();

@@ -7,7 +7,7 @@ import type { Leftovers } from "../support/hundred-peers.js";
 
 const SCRIPT = fileURLToPath(new URL("../support/hundred-peers.ts", import.meta.url));
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
-/** A busy machine needs a good part of this time to start and join a hundred peers. */
+/** The time limit for the child process. A busy machine needs much of this time to start and join a hundred peers. */
 const END_BOUND_MS = 120_000;
 
 test(
@@ -35,8 +35,8 @@ test(
 );
 
 /**
- * Returns the resources that exist after the run and did not exist before. Resources of the loader may have closed in
- * between.
+ * Returns the active Node.js resources that exist after the hundred peers have run and did not exist before. Resources
+ * of the TypeScript loader may have closed in between.
  */
 function remaining({ resourcesBefore, resourcesAfter }: Leftovers): string[] {
   const known = [...resourcesBefore];

@@ -16,7 +16,7 @@ import {
 import { RecordingLogger } from "../support/recording-logger.js";
 
 forEachFailureDetection((kind) => {
-  test("a peer that stops does not announce it, and other members report it as failed", async () => {
+  test("a peer that calls stop() does not announce its departure, and other members report it as failed", async () => {
     const [peer0, peer1] = await startCluster(2);
     const log = new EventLog(peer0);
 
@@ -43,9 +43,9 @@ forEachFailureDetection((kind) => {
     expectAllSeeAll([peer0]);
   });
 
-  test("leave stops waiting for unresponsive members after leaveTimeoutMs", async () => {
+  test("leave() resolves after leaveTimeoutMs if the other member is unresponsive, and logs that the member was not notified", async () => {
     const logger = new RecordingLogger();
-    // Only leaveTimeoutMs can end the wait.
+    // The other timeouts are so long that only `leaveTimeoutMs` can end the wait in `leave()`.
     const options = { leaveTimeoutMs: 200, exchangeTimeoutMs: 600_000, probeTimeoutMs: 60_000 };
     const { road: road0, peer: peer0 } = await startPeerBehindRoad({ ...options, logger });
     const { road: road1, peer: peer1 } = await startPeerBehindRoad({ seeds: [road0.address] });
@@ -75,25 +75,31 @@ forEachFailureDetection((kind) => {
     ["leave, then stop", (peer) => peer.leave().then(() => peer.stop())],
   ];
 
-  test.each(endings)("a peer in a cluster ends up stopped after: %s", async (_, end) => {
-    const [peer0, peer1] = await startCluster(2);
-    const log = new EventLog(peer0);
-    await end(peer0);
-    await log.ended;
-    await expectStopped(peer0);
-    await eventually(() => expectAllSeeAll([peer1 ?? expect.fail("no peer1")]));
-  });
+  test.each(endings)(
+    "a peer in a cluster ends up stopped, and is removed by the other member, after this sequence of calls: %s",
+    async (_, end) => {
+      const [peer0, peer1] = await startCluster(2);
+      const log = new EventLog(peer0);
+      await end(peer0);
+      await log.ended;
+      await expectStopped(peer0);
+      await eventually(() => expectAllSeeAll([peer1 ?? expect.fail("no peer1")]));
+    },
+  );
 
-  test.each(endings)("a pending addSeed rejects with STOPPED after: %s", async (_, end) => {
-    const { address: silent } = await startSilentHost();
-    const peer = await startPeer();
-    const seeded = errorCodeOf(peer.addSeed(silent));
-    const namedSeeded = errorCodeOf(peer.addSeed(`localhost:${portOf(silent)}`));
-    await end(peer);
-    expect(await seeded).toBe("STOPPED");
-    expect(await namedSeeded).toBe("STOPPED");
-    await expectStopped(peer);
-  });
+  test.each(endings)(
+    "a pending addSeed() rejects with STOPPED after this sequence of calls: %s",
+    async (_, end) => {
+      const { address: silent } = await startSilentHost();
+      const peer = await startPeer();
+      const seeded = errorCodeOf(peer.addSeed(silent));
+      const namedSeeded = errorCodeOf(peer.addSeed(`localhost:${portOf(silent)}`));
+      await end(peer);
+      expect(await seeded).toBe("STOPPED");
+      expect(await namedSeeded).toBe("STOPPED");
+      await expectStopped(peer);
+    },
+  );
 
   test("a leaving peer rejects updateInfo and addSeed with STOPPED", async () => {
     const [peer0] = await startCluster(2);

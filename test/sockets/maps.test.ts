@@ -1,4 +1,4 @@
-// Maps, over real gRPC on loopback. src/maps/core tests their replication under faults.
+// Tests replicated maps over real gRPC on loopback. The tests in src/maps/core cover their replication under faults.
 
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ const SAMPLE = new URL("../released/maps-1.bin", import.meta.url);
 const flags = (peer, options = {}) => peer.map("flags", { schema: v.string(), ...options });
 const code = (expected) => expect.objectContaining({ code: expected });
 
-test('a member reads its own write immediately, and all members have a write after seenBy "all" resolves', async () => {
+test('a member reads its own map write immediately, and all members have a write once a write with seenBy "all" resolves', async () => {
   const [a, b, c] = await startCluster(3);
   flags(a).set("__proto__", "1");
   expect(flags(a).get("__proto__")).toBe("1");
@@ -32,7 +32,7 @@ test('a member reads its own write immediately, and all members have a write aft
   expect(c.stateStats()).toMatchObject([{ kind: "map", name: "flags", size: 1, tombstones: 1 }]);
 });
 
-test("thousands of concurrent confirmed writes, and a burst larger than a link's queue, reach all members", async () => {
+test('thousands of concurrent map writes with seenBy "all" reach the other member, and a new member receives a map of 12 MB', async () => {
   const [a, b] = await startCluster(2);
   await Promise.all(Array.from({ length: 3_000 }, (_, at) => flags(a).set(`k${at}`, "v", ALL)));
   expect(flags(b).size).toBe(3_000);
@@ -45,7 +45,7 @@ test("thousands of concurrent confirmed writes, and a burst larger than a link's
   expect(Object.values(a.stats().rejected).filter(Boolean)).toEqual([]);
 });
 
-test("watch yields the existing keys, and then changes and expiries", async () => {
+test("map.watch() yields the existing keys, and then later changes and expiries", async () => {
   const [a, b] = await startCluster(2);
   await flags(a).set("one", "1", ALL);
   const events = flags(b).watch();
@@ -61,7 +61,7 @@ test("watch yields the existing keys, and then changes and expiries", async () =
   await eventually(() => expect(b.stats().mapKeys + a.stats().mapKeys).toBe(0));
 });
 
-test("leave() hands over the writes that no other member has, even if it is called before the peer has joined", async () => {
+test("leave() hands over the map writes that no other member has, even if it is called before the peer has joined", async () => {
   const stayer = await startPeer();
   const leaver = await startPeer({ seeds: [stayer.address], leaveTimeoutMs: 30_000 });
   const map = flags(leaver);
@@ -71,7 +71,7 @@ test("leave() hands over the writes that no other member has, even if it is call
   expect(() => map.set("late", "")).toThrow(code("STOPPED"));
 });
 
-test("a value that fails the local schema is still stored and replicated, and is reported as invalid", async () => {
+test("a map value that fails a member's schema is still stored and replicated by that member, and is reported as invalid", async () => {
   const logger = new RecordingLogger();
   const [newer, older] = await startCluster(2, { logger });
   await flags(newer, { schema: v.number() }).set("k", 2, ALL);
@@ -84,7 +84,7 @@ test("a value that fails the local schema is still stored and replicated, and is
   expect(next.get("k")).toBe(2);
 });
 
-test("values written with json() can be read through a schema, and a schema that throws or is invalid gives a clear error", async () => {
+test("map values written with the json() codec can be read through a schema, and a schema that throws or is not a Standard Schema gives a clear error", async () => {
   const peer = await startPeer();
   const typed = peer.map("flags", { codec: json<string>() });
   typed.set("k", "on");
@@ -95,7 +95,7 @@ test("values written with json() can be read through a schema, and a schema that
   expect(() => peer.topic("t", { schema: {} })).toThrow("must be a Standard Schema");
 });
 
-test("opening one map name with two different lifetimes throws on the same peer, and logs a warning across peers", async () => {
+test("opening one map name with two different values of expireAfterMs throws on the same peer, and logs a warning across peers", async () => {
   const logger = new RecordingLogger();
   const [a, b] = await startCluster(2, { logger });
   await flags(a).set("k", "kept", ALL);
@@ -117,7 +117,7 @@ test("a full map refuses new keys, and still accepts overwrites and deletes", as
   expect(map.entries()).toEqual([["a", "longer"]]);
 });
 
-test("invalid keys, values and options are rejected and change nothing", async () => {
+test("a map rejects invalid keys, values and options, and stays unchanged", async () => {
   const peer = await startPeer();
   const map = flags(peer);
   for (const key of ["", "k".repeat(1_025), "\ud800", 1]) {
@@ -133,7 +133,7 @@ test("invalid keys, values and options are rejected and change nothing", async (
   expect(peer.stateStats()).toEqual([]);
 });
 
-test("a write with seenBy fails before the peer has joined, but is still applied locally", async () => {
+test("a map write with seenBy fails with NOT_READY before the peer has joined, but is still applied locally", async () => {
   const gone = await unusedAddress();
   const map = flags(await startPeer({ seeds: [gone] }));
   const error = await errorOf(map.set("k", "v", { ...ALL, timeoutMs: 100 }));
@@ -160,7 +160,7 @@ test("a cluster that was stopped completely restores its maps from disk, and del
   await eventually(() => expect(flags(first).entries()).toEqual([["kept", "1"]]));
 });
 
-test("a map of a restarted peer without seeds is ready only after the peer has synced with a member from its snapshot", async () => {
+test("on a peer restarted without seeds, map.ready() resolves only after the peer has synced with a member saved in its data directory", async () => {
   const dataDir = testFolder();
   const first = await startPeer({ dataDir });
   const other = await startPeer({ seeds: [first.address] });
@@ -180,7 +180,7 @@ test("a peer that never had other members leaves without waiting or warning abou
   expect(logger.lines.filter(({ level }) => level === "warn")).toEqual([]);
 });
 
-test("a map file of format 1 is loaded completely", async () => {
+test("a peer loads all entries and tombstones from a maps.bin file of format version 1", async () => {
   const dataDir = testFolder();
   copyFileSync(SAMPLE, join(dataDir, "maps.bin"));
   const peer = await startPeer({ dataDir, cluster: "sample" });
@@ -193,12 +193,12 @@ test("a map file of format 1 is loaded completely", async () => {
 });
 
 test.each([
-  ["cut in half", (bytes) => bytes.subarray(0, bytes.length / 2), "checksum"],
+  ["that is cut in half", (bytes) => bytes.subarray(0, bytes.length / 2), "checksum"],
   ["with a changed byte", (bytes) => bytes.fill(0, 60, 61), "checksum"],
   ["that is empty", (bytes) => bytes.subarray(0, 0), "not a map file"],
-  ["of a later format", (bytes) => bytes.fill(2, 10, 11), "has format 2"],
+  ["of a later format version", (bytes) => bytes.fill(2, 10, 11), "has format 2"],
   ["of another cluster", (bytes) => bytes, 'the cluster "sample"'],
-])("a map file %s is moved aside and reported", async (_, damage, fault) => {
+])("a peer moves aside and reports a maps.bin file %s", async (_, damage, fault) => {
   const [dataDir, logger] = [testFolder(), new RecordingLogger()];
   const bytes = damage(readFileSync(SAMPLE));
   writeFileSync(join(dataDir, "maps.bin"), bytes);
@@ -219,7 +219,7 @@ test("a start with the wrong cluster name does not destroy the maps that a later
   expect(flags(await startPeer({ dataDir, cluster: "right" })).keys()).toEqual(["right"]);
 });
 
-test("a map journal is replayed up to the first torn or damaged record, and a stop merges it into the map file", async () => {
+test("a peer replays its map journal up to the first torn or damaged record, and merges the journal into maps.bin when it stops", async () => {
   const dataDir = testFolder();
   copyFileSync(SAMPLE, join(dataDir, "maps.bin"));
   const map = flags(await startPeer({ dataDir, cluster: "sample" }));

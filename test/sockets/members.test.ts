@@ -1,4 +1,4 @@
-// The member list as an application reads it.
+// Tests the member list that `peer.members()` returns to an application.
 
 import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
@@ -28,7 +28,7 @@ forEachFailureDetection(() => {
     expect(peer1Then?.info.name).toBe("peer1");
   });
 
-  test("every peer lists itself first", async () => {
+  test("members() lists the peer itself first", async () => {
     const peers = await startCluster(4);
     for (const peer of peers) {
       expect(peer.members().size).toBe(4);
@@ -42,7 +42,7 @@ forEachFailureDetection(() => {
     }
   });
 
-  test("members() shows the peer's current version even if nothing but the version has changed", async () => {
+  test("members() shows the peer's own raised record version after the peer has refuted a false record about itself", async () => {
     const peer = await startPeer({ name: "peer" });
     const { version } = peer.members().get(peer.address) ?? expect.fail("not listed");
     const records = [{ addr: peer.address, version: version + 10, name: "another" }];

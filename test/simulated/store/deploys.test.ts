@@ -1,4 +1,5 @@
-// Deploys in which all new replicas start beside the old ones, and the platform then kills one of the two groups.
+// Tests the store during deploys in which all new replicas start next to the old replicas, and the hosting platform
+// then kills one of the two groups.
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CAPABILITIES } from "../../../src/base/core/capabilities.js";
@@ -12,7 +13,10 @@ import { range, SHARDS } from "./cluster.js";
 
 const MIB = 2 ** 20;
 
-/** Starts the old replicas and fills their store with too much data to be rebalanced immediately. */
+/**
+ * Starts `size` old replicas, and fills their store with so much data that it is not rebalanced immediately when new
+ * replicas join.
+ */
 async function platform(size, keyCount = 128) {
   const keys = range(keyCount).map(String);
   const warnings = [];
@@ -27,7 +31,7 @@ async function platform(size, keyCount = 128) {
   const storeOf = ({ peer }) => peer.runtime.features.stores.open("s", { onError() {} }, SHARDS);
   const releases = range(3).map((index) => sim.peers.slice(index * size, (index + 1) * size));
 
-  /** Resolves at the moment when the last replica of the release is ready. */
+  /** Starts a group of replicas, `gapMs` apart. Resolves as soon as the store is ready at all of them. */
   async function start(release, gapMs = 0, options = {}) {
     const readiness = [];
     for (const replica of release) {
@@ -55,7 +59,7 @@ test.each([
   [3, "old"],
   [3, "new"],
 ])(
-  "after %i new replicas are ready, killing all %s replicas loses no key",
+  "a store loses no key if %i new replicas become ready during a deploy and all %s replicas are then killed",
   async (size, killed) => {
     const { releases, warnings, start, keysLostByKilling } = await platform(size);
     await start(releases[1]);
@@ -64,7 +68,7 @@ test.each([
   },
 );
 
-test("a second deploy loses no key even if the replicas of the first deploy are still on probation", async () => {
+test("a store loses no key in a second deploy that starts right after the first, while the first deploy's replicas still count as recently joined", async () => {
   const { releases, start, keysLostByKilling } = await platform(3);
   await start(releases[1], 12_000);
   await keysLostByKilling(releases[0]);
@@ -72,7 +76,7 @@ test("a second deploy loses no key even if the replicas of the first deploy are 
   expect(await keysLostByKilling(releases[1])).toEqual([]);
 });
 
-test("a rolling deploy does not move copies away from the replicas that it started first", async () => {
+test("after a rolling deploy, a new replica that was started early still holds part of the store's data", async () => {
   const { sim, releases, start } = await platform(4);
   for (const [index, replica] of releases[1].entries()) {
     await start([replica], 11_000);
@@ -84,7 +88,7 @@ test("a rolling deploy does not move copies away from the replicas that it start
   expect(second.peer.storeStats()[0].own.bytes).toBeGreaterThan(0);
 });
 
-test("ready() warns and resolves if the new replicas lack the memory for the copies", async () => {
+test("store.ready() logs a warning and resolves if the new replicas of a deploy lack the memory for copies of the shards", async () => {
   const { sim, releases, warnings } = await platform(2, 1_000);
   const readiness = releases[1].map((replica) => {
     sim.restart(replica, { seeds: [sim.peer(0).address] });
@@ -97,7 +101,7 @@ test("ready() warns and resolves if the new replicas lack the memory for the cop
   );
 });
 
-test("ready() warns if the new replicas have taken copies that exceed their maxBytes", async () => {
+test("store.ready() logs a warning if the shard copies exceed the maxBytes of a deploy's new replicas", async () => {
   const { sim, releases, warnings } = await platform(2);
   const readiness = releases[1].map((replica) => {
     sim.restart(replica, { seeds: [sim.peer(0).address] });
@@ -108,7 +112,7 @@ test("ready() warns if the new replicas have taken copies that exceed their maxB
   expect(warnings[0]).toMatch(/the new replicas lack room/);
 });
 
-test("ready() warns and resolves after a minute if the copies transfer too slowly", async () => {
+test("store.ready() logs a warning and resolves after a minute if shards are copied to a deploy's new replicas too slowly", async () => {
   const { sim, releases, warnings, start } = await platform(2, 2_800);
   for (const replica of releases[0]) sim.narrow(replica, 200);
   const startMs = sim.nowMs;
@@ -117,7 +121,7 @@ test("ready() warns and resolves after a minute if the copies transfer too slowl
   expect(warnings[0]).toMatch(/the copies did not arrive in time/);
 });
 
-test("ready() waits for old holders that have not planned any moves yet, and resolves with a warning at its timeout", async () => {
+test("store.ready() at a new replica waits until its timeout, then warns and resolves, if the old holders never plan any shard moves", async () => {
   const { sim, releases, warnings, start } = await platform(2);
   for (const { peer } of releases[0])
     peer.runtime.features.stores.members.get("s").core.holder.mover.update = () => {};
@@ -127,7 +131,7 @@ test("ready() waits for old holders that have not planned any moves yet, and res
   expect(warnings[0]).toMatch(/16 of 16 shards would have copies only at older replicas/);
 });
 
-test("ready() keeps waiting while the old holders consider the new replicas silent", async () => {
+test("store.ready() at new replicas waits for the shard copies even if the old holders consider the new replicas unresponsive for three seconds", async () => {
   const { sim, releases, warnings, start, keysLostByKilling } = await platform(2);
   const newAddresses = releases[1].map(({ address }) => address);
   const endMs = sim.nowMs + 3_000;
@@ -141,7 +145,7 @@ test("ready() keeps waiting while the old holders consider the new replicas sile
   expect(warnings).toEqual([]);
 });
 
-test("deploy protection is the only store feature that is disabled while a holder runs release 0.6.0", () => {
+test("a store uses all its protocol features except deploy protection when a holder has only the capabilities of release 0.6.0", () => {
   const capabilities = Object.values(CAPABILITIES).filter((bit) => bit <= 131_072);
   const dialect = dialectOf(capabilities.reduce((sum, bit) => sum | bit));
   expect(dialect).toEqual({ ...OWN_DIALECT, protectsDeploys: false });

@@ -1,5 +1,6 @@
-// Tests which data survives when several members fail together. Covers the journal, the recovery gate, probation and
-// heirs.
+// Tests which data of a store survives when several members fail together. Covers the journal, the wait for other
+// members' journals after a crash, the placement of copies at recently joined members, and the hand-over of the data
+// when the last holder leaves.
 
 import { describe, expect, test, vi } from "vitest";
 import { SHUTDOWN_REASON } from "../../../src/routing/core/working-members.js";
@@ -55,7 +56,7 @@ async function afterCrashes(peers = 3) {
   return world;
 }
 
-test("a start with a clock that is ahead does not make keys expire at the next start with a correct clock", async () => {
+test("a member that restarts with its clock two hours ahead does not make store keys expire early at a later restart with a correct clock", async () => {
   const { sim, stores, run, start, crashAll, read } = await cluster(3);
   await run(Promise.all(KEYS.map((key) => stores[0].touch(key, 3_600_000))));
   crashAll();
@@ -86,8 +87,8 @@ test("an unacknowledged write in the journal of a member that returns late does 
   expect(await run(read(0))).toEqual([3]);
 });
 
-describe("the journal", () => {
-  test("persists values, deletes and TTLs, and a sole holder restarts without waiting for other members", async () => {
+describe("a store's journal", () => {
+  test("a store's only holder restores values, deletes and TTLs from its journal, and serves reads within three seconds of its restart", async () => {
     const { sim, stores, run, start, crashAll, errors } = await cluster(1);
     await run(
       Promise.all([
@@ -110,7 +111,7 @@ describe("the journal", () => {
   });
 
   test.each([0, 1])(
-    "stores each acknowledged write on two disks, so losing disk %i loses no data",
+    "acknowledged writes survive the crash of both holders of a store, even if member %i never returns with its journal",
     async (lost) => {
       const { run, start, read, crashAll } = await cluster(2);
       crashAll();
@@ -120,7 +121,7 @@ describe("the journal", () => {
   );
 
   test.each([1, 2])(
-    "persists receipts, so a retried increment is applied once after all holders crash (holders: %i)",
+    "an increment that is retried after all holders of a store crash and restart from their journals is applied only once (holders: %i)",
     async (running) => {
       const { sim, run, start, read } = await cluster(3, { running });
       const [caller, holders] = [start(2, { hold: false }), sim.peers.slice(0, running)];
@@ -136,7 +137,7 @@ describe("the journal", () => {
     },
   );
 
-  test("loses no write older than two seconds in a power cut", async () => {
+  test("a store with a journal keeps the writes that were made two seconds before a power cut", async () => {
     const { sim, run, start, write, read } = await cluster(1);
     await sim.runForAsync(5_000);
     await write(0, 2);
@@ -146,7 +147,7 @@ describe("the journal", () => {
     expect(await run(read(0))).toEqual([2]);
   });
 
-  test("keeps a moved copy until the new holder has synced it to disk", async () => {
+  test("a store loses no key if all members lose power while shards are moving to new holders with slow disks", async () => {
     const { sim, run, start, read } = await cluster(6, { running: 2 });
     await sim.runForAsync(2_000);
     for (const index of [2, 3, 4, 5]) {
@@ -159,7 +160,7 @@ describe("the journal", () => {
     expect(await run(read(0))).toEqual([1]);
   });
 
-  test("stays within its size limit, and survives a crash in the middle of a compaction", async () => {
+  test("a store's journal stays within its size limit, and restores the latest values after a crash in the middle of a compaction", async () => {
     const { sim, run, start, write, read, crashAll } = await cluster(1);
     const { files } = sim.peer(0);
     let value = "";
@@ -178,7 +179,7 @@ describe("the journal", () => {
     expect(await run(read(0))).toEqual([value]);
   });
 
-  test("reports a full disk without failing any call, and resumes within a minute after space is freed", async () => {
+  test("a store reports a full disk without failing writes, and its journal works again within a minute after space is freed", async () => {
     const { sim, run, start, write, read, crashAll, errors, shareOf } = await cluster(1);
     sim.fillDisk(sim.peer(0));
     await write(0, 2);
@@ -195,7 +196,7 @@ describe("the journal", () => {
     expect(await run(read(0))).toEqual([2]);
   });
 
-  test("that went stale on a full disk is loaded as an old copy after a crash, and this is reported", async () => {
+  test("after a crash, a store loads a journal that a full disk has left incomplete, and reports that the data may be stale", async () => {
     const { sim, run, start, write, read, crashAll, errors } = await cluster(1);
     sim.fillDisk(sim.peer(0));
     await write(0, 2);
@@ -207,7 +208,7 @@ describe("the journal", () => {
   });
 
   test.each(["crash", "leave"])(
-    "that has filled its disk frees space, so that the latest write survives a %s",
+    "a store's journal that has filled its disk frees space, so that the latest write survives the member's %s",
     async (end) => {
       const { sim, run, stores, start, write, shareOf } = await cluster(1);
       const { files, peer } = sim.peer(0);
@@ -224,7 +225,7 @@ describe("the journal", () => {
     },
   );
 
-  test("keeps its old files, even large ones, if the disk stays full whatever is deleted", async () => {
+  test("a store's journal keeps its existing files, even large ones, if deleting files does not free any disk space", async () => {
     const { sim, run, start, write, read, crashAll } = await cluster(1);
     for (const value of ["".padEnd(20_000), 2]) await write(0, value);
     sim.fillDisk(sim.peer(0));
@@ -235,7 +236,7 @@ describe("the journal", () => {
     expect(await run(read(0))).toEqual([2]);
   });
 
-  test("keeps the file saved at the last stop as an old copy for as long as the journal cannot be written", async () => {
+  test("while a full disk prevents journal writes, a store keeps the snapshot file from its last stop and restores from it after a crash", async () => {
     const { sim, run, start, write, read, crashAll, errors } = await cluster(1, { journal: false });
     await run(sim.peer(0).peer.leave());
     sim.fillDisk(sim.peer(0));
@@ -250,7 +251,7 @@ describe("the journal", () => {
     expect([...sim.peer(0).files.files.keys()].join()).not.toMatch(/\.(bin|old)/);
   });
 
-  test("expires no key after a restart because the wall clock jumped forward before the crash", async () => {
+  test("a store's keys do not expire early after a restart if the wall clock jumped forward before the crash", async () => {
     const { sim, run, start, read, crashAll } = await cluster(1, { ttlMs: 600_000 });
     sim.jumpClock(sim.peer(0), 7_200_000);
     await sim.runForAsync(3_000);
@@ -259,7 +260,7 @@ describe("the journal", () => {
     expect(await run(read(0))).toEqual([1]);
   });
 
-  test("is corrected with the TTLs of the running members when its member restarts with a wrong clock", async () => {
+  test("a member that restarts with its clock two hours ahead takes the keys' expiry times from the running member, so the keys do not expire early", async () => {
     const { sim, run, start, read } = await cluster(2, { ttlMs: 600_000 });
     sim.crash(sim.peer(1));
     sim.jumpClock(sim.peer(1), 7_200_000);
@@ -269,7 +270,7 @@ describe("the journal", () => {
     expect(await run(read(1))).toEqual([1]);
   });
 
-  test("warns about a slow disk, and does not delay shard moves for it", async () => {
+  test("a member whose disk is slow to sync reports a health warning, and does not keep store.ready() from resolving", async () => {
     const { sim, stores, run, start, errors } = await cluster(3, { running: 2 });
     sim.slowDisk(sim.peer(2), 600_000);
     await run(start(2).ready());
@@ -285,14 +286,17 @@ describe("the journal", () => {
     [{ journal: false }, "off"],
     [{ whenFull: "evict" }, "off"],
     [{ whenFull: "evict", journal: true }, "working"],
-  ])("has, with the store options %o, the state %s", async (options, state) => {
-    const { sim, shareOf } = await cluster(1, options);
-    expect([shareOf(0).journal, sim.peer(0).files.bytes > 0]).toEqual([state, state !== "off"]);
-  });
+  ])(
+    "a store that is opened with the options %o reports its journal as %s",
+    async (options, state) => {
+      const { sim, shareOf } = await cluster(1, options);
+      expect([shareOf(0).journal, sim.peer(0).files.bytes > 0]).toEqual([state, state !== "off"]);
+    },
+  );
 });
 
-describe("an old copy", () => {
-  test("stays on the disk of a member that leaves, and writes based on its stale values lose to the changes that it missed", async () => {
+describe("a stale copy of a shard on disk", () => {
+  test("a member that left a store early can serve from the stale copy on its disk, and its new writes lose to the changes it missed once a member with those changes returns", async () => {
     const { sim, run, stores, start, errors } = await cluster(3, { running: 2, shards: 2 });
     await run(sim.peer(0).peer.leave());
     await run(
@@ -312,7 +316,7 @@ describe("an old copy", () => {
     expect(errors.join()).toMatch(/may be missing or old.*lost their latest writes/);
   });
 
-  test("lets its writes lose to missed changes only for ten minutes after it first serves, even across a move and a restart", async () => {
+  test("writes to a stale shard copy lose to the changes that it missed only if they are made within ten minutes after it first serves, even across a move and a restart", async () => {
     const { sim, run, stores, start, write } = await cluster(3, { running: 2, shards: 1 });
     await run(sim.peer(0).peer.leave());
     await write(1, "missed");
@@ -329,7 +333,7 @@ describe("an old copy", () => {
     expect(values).toEqual(["missed", "late"]);
   });
 
-  test("is reported if it adds keys to a store that has opened empty", async () => {
+  test("a store that has opened empty reports the keys that a returning member later adds from its stale copy", async () => {
     const { sim, run, start, errors } = await cluster(3, { running: 2, shards: 1 });
     for (const index of [0, 1]) await run(sim.peer(index).peer.leave());
     await run(start(2).ready());
@@ -339,7 +343,7 @@ describe("an old copy", () => {
     expect(errors).toEqual([expect.stringMatching(/60 keys were added from an old copy/)]);
   });
 
-  test("is not saved in a .bin file, which an earlier release would load", async () => {
+  test("a stale shard copy survives a restart without being saved in a .bin file, which an earlier release would load", async () => {
     const { sim, run, start, read } = await cluster(2, { shards: 2 });
     for (const { peer } of sim.peers) await run(peer.leave());
     start(0);
@@ -350,7 +354,7 @@ describe("an old copy", () => {
     expect(await run(read(0))).toEqual([1]);
   });
 
-  test("can be merged safely because the latest tombstones are kept beyond ten minutes, even if no holder is missing", async () => {
+  test("a store keeps its latest tombstones for more than ten minutes even if no holder is missing, so that stale copies can be merged safely", async () => {
     const { sim, run, stores, shareOf } = await cluster(1, { shards: 1 });
     await run(stores[0].clear());
     await sim.runForAsync(700_000);
@@ -359,7 +363,7 @@ describe("an old copy", () => {
 });
 
 describe("a data directory", () => {
-  test("that is emptied while its member runs is rewritten", async () => {
+  test("a store rewrites its files if its data directory is emptied while the member runs, so the keys survive a crash", async () => {
     const { sim, run, start, read, crashAll } = await cluster(1);
     sim.peer(0).files.files.clear();
     await sim.runForAsync(10_000);
@@ -371,20 +375,28 @@ describe("a data directory", () => {
   test.each([
     ["journal", /lacks its newest file/],
     ["directory-id", /does not have the id/],
-  ])("that has lost its %s file is reported", async (ending, message) => {
-    const { sim, run, start, crashAll, errors } = await cluster(1);
-    crashAll();
-    const { files } = sim.peer(0).files;
-    files.delete([...files.keys()].find((name) => name.endsWith(ending)));
-    await run(start(0).ready());
-    expect(errors).toEqual([expect.stringMatching(message)]);
-  });
+  ])(
+    "a store reports an error if its data directory has lost its %s file",
+    async (ending, message) => {
+      const { sim, run, start, crashAll, errors } = await cluster(1);
+      crashAll();
+      const { files } = sim.peer(0).files;
+      files.delete([...files.keys()].find((name) => name.endsWith(ending)));
+      await run(start(0).ready());
+      expect(errors).toEqual([expect.stringMatching(message)]);
+    },
+  );
 
   test.each([
-    ["opens it", /./, 1, /a backup has been copied/],
-    ["reports one of an earlier release", /\.bin$/, 2, /older than the journal/],
+    ["loads the restored data if all files were restored", /./, 1, /a backup has been copied/],
+    [
+      "keeps its newer journal if only the .bin file was restored",
+      /\.bin$/,
+      2,
+      /older than the journal/,
+    ],
   ])(
-    "is overwritten with the files of a backup: the store %s",
+    "after files from a disk backup are copied over its data directory, a store reports an error and %s",
     async (_, copied, value, message) => {
       const { sim, run, start, write, read, errors } = await cluster(1);
       const stop = () => run(sim.peer(0).peer.leave());
@@ -400,7 +412,7 @@ describe("a data directory", () => {
     },
   );
 
-  test("and its clone count as separate journals, so recovery waits for both", async () => {
+  test("after a crash, a store waits for the journals of both members even if one member's data directory was cloned from the other's", async () => {
     const { sim, run, start, write, read, crashAll, errors } = await cluster(2, { running: 1 });
     start(1, {}, sim.peer(0));
     await sim.runForAsync(3_000);
@@ -419,7 +431,7 @@ describe("a wrong clock", () => {
     [3, -7_200_000, /^$/],
     [2, 7_200_000, /different clocks/],
   ])(
-    "at one of %i restarted members, off by %i ms, does not change when keys expire",
+    "store keys expire on time if one of %i restarted members has a clock that is off by %i ms",
     async (count, errorMs, reports) => {
       const { sim, run, start, read, crashAll, errors } = await cluster(count, { ttlMs: 600_000 });
       crashAll();
@@ -434,7 +446,7 @@ describe("a wrong clock", () => {
   );
 
   test.each([true, false])(
-    "that is behind at a restart does not extend TTLs (journal: %s)",
+    "a store does not extend TTLs if its member restarts with a clock that is two hours behind (journal: %s)",
     async (journal) => {
       const { sim, run, start, read } = await cluster(1, { ttlMs: 10_000, journal });
       await run(sim.peer(0).peer.leave());
@@ -446,7 +458,7 @@ describe("a wrong clock", () => {
     },
   );
 
-  test("that was ahead does not let old writes win over later writes to a shard that opened empty", async () => {
+  test("old writes from a member whose clock was ahead do not overwrite later writes to a shard that reopened empty while that member was down", async () => {
     const { sim, run, start, write, read } = await cluster(3, { running: 2 });
     sim.jumpClock(sim.peer(2), 7_200_000);
     start(2);
@@ -460,8 +472,8 @@ describe("a wrong clock", () => {
   });
 });
 
-describe("the recovery gate (the wait for journals after a crash)", () => {
-  test("blocks reads until the members with newer journals have returned", async () => {
+describe("a store's wait for other members' journals after a crash", () => {
+  test("after all members crash, a store blocks reads until the members with newer journals have returned", async () => {
     const { sim, run, start, read, errors, shareOf } = await afterCrashes();
     start(0);
     const values = read(0);
@@ -474,7 +486,7 @@ describe("the recovery gate (the wait for journals after a crash)", () => {
     expect(errors).toEqual([]);
   });
 
-  test("recognises a journal whose member returns at a new address", async () => {
+  test("after all members crash, a store recovers without errors from journals whose members return at new addresses", async () => {
     const { sim, run, start, read, crashAll, errors } = await cluster(4, { running: 2 });
     crashAll();
     for (const index of [2, 3]) start(index, {}, sim.peer(index - 2));
@@ -482,7 +494,7 @@ describe("the recovery gate (the wait for journals after a crash)", () => {
     expect(errors).toEqual([]);
   });
 
-  test("makes a survivor wait only for the shards of which it has no copy", async () => {
+  test("a store's surviving holder waits for crashed members' journals only for the shards of which it has no copy", async () => {
     const { sim, stores, run, start, errors } = await cluster(3, { shards: 24 });
     for (const peer of sim.peers.slice(1)) sim.crash(peer);
     const values = [];
@@ -495,7 +507,7 @@ describe("the recovery gate (the wait for journals after a crash)", () => {
     expect([new Set(values), errors]).toEqual([new Set([1]), []]);
   });
 
-  test("starts a survivor's wait when the first crashed member restarts, even if that member has lost its disk", async () => {
+  test("a store's surviving holder counts its wait for journals from the first restart of a crashed member, even if that member has lost its disk", async () => {
     const { sim, run, start, read } = await cluster(3, { shards: 24 });
     for (const peer of sim.peers.slice(1)) sim.crash(peer);
     await sim.runForAsync(6_000);
@@ -506,7 +518,7 @@ describe("the recovery gate (the wait for journals after a crash)", () => {
     expect(await run(values)).toEqual([1]);
   });
 
-  test("opens ten seconds after the first start, and reports that keys may be old", async () => {
+  test("a store stops waiting for a missing member's journal about ten seconds after the first member restarts, and reports that keys may be old", async () => {
     const { sim, run, start, read, errors } = await afterCrashes();
     start(0);
     await sim.runForAsync(8_000);
@@ -518,13 +530,13 @@ describe("the recovery gate (the wait for journals after a crash)", () => {
     expect(errors[0]).toMatch(/keys may be missing or old/);
   });
 
-  test("does not make calls or ready() time out when recoveryMs has its default", async () => {
+  test("with the default recoveryMs, a store's wait for missing journals does not make calls or ready() time out", async () => {
     const { run, start, read } = await afterCrashes();
     await run(start(0, { timeoutMs: 900 }).ready({ timeoutMs: 4_000 }));
     expect(await run(read(0))).toContain(1);
   });
 
-  test("does not open early for calls that used up most of their timeout during the outage", async () => {
+  test("a store does not cut short its wait for journals because of calls that used up most of their timeout during the outage", async () => {
     const { sim, run, start, read } = await afterCrashes(4);
     start(3, { hold: false });
     read(3).catch(() => {});
@@ -536,13 +548,13 @@ describe("the recovery gate (the wait for journals after a crash)", () => {
     expect(await run(values)).toEqual([2]);
   });
 
-  test("stays closed for an explicit recoveryMs, even if calls time out as a result", async () => {
+  test("with an explicit recoveryMs, a store keeps waiting for missing journals even if calls time out as a result", async () => {
     const { run, start, read } = await afterCrashes();
     start(0, { recoveryMs: 60_000 });
     await expect(run(read(0))).rejects.toThrow(/waits for members to return/);
   });
 
-  test("waits for the member that left last, while that member restarts without waiting", async () => {
+  test("after all members leave, the member that left last reopens a store without waiting for others, and a member that left earlier waits for it", async () => {
     const { sim, run, start, write, read, errors } = await cluster(2);
     await run(sim.peer(0).peer.leave());
     await write(1, 2);
@@ -557,9 +569,9 @@ describe("the recovery gate (the wait for journals after a crash)", () => {
   });
 
   test.each([
-    ["opens for the last holder", 0, [1]],
-    ["stays closed for an earlier one", 1, "NOT_READY"],
-  ])("%s to crash, if no seed answers when that holder restarts", async (_, index, result) => {
+    ["becomes ready if its holder was the last", 0, [1]],
+    ["fails with NOT_READY if its holder was not the last", 1, "NOT_READY"],
+  ])("after a restart at which no seed answers, a store %s to crash", async (_, index, result) => {
     const { sim, run, open, read } = await cluster(2, { shards: 2 });
     for (const peer of sim.peers.toReversed()) {
       sim.crash(peer);
@@ -572,7 +584,7 @@ describe("the recovery gate (the wait for journals after a crash)", () => {
     expect(await run(outcome.catch(({ code }) => code))).toEqual(result);
   });
 
-  test("recovers keys from the journal that an heir has written", async () => {
+  test("a store recovers its keys after a crash from the journal of a non-holder that received them when the last holder left", async () => {
     const { sim, run, boot, start, read, crashAll } = await cluster(2, { running: 1, shards: 64 });
     boot(1);
     await sim.runForAsync(3_000);
@@ -583,7 +595,7 @@ describe("the recovery gate (the wait for journals after a crash)", () => {
     expect(await run(read(1))).toEqual([1]);
   });
 
-  test("recovers keys from the journals of members that have not opened the store yet", async () => {
+  test("a store recovers its keys after a crash from the journals of restarted members that have not opened the store yet", async () => {
     const { run, boot, start, read, errors } = await afterCrashes();
     for (const index of [1, 2]) boot(index);
     start(0);
@@ -592,7 +604,7 @@ describe("the recovery gate (the wait for journals after a crash)", () => {
 });
 
 describe("a store without a data directory", () => {
-  test("loses nothing if all newly joined members crash together while older members survive", async () => {
+  test("a store without a data directory loses no key if all newly joined members crash together while the older members survive", async () => {
     const { sim, run, start, read } = await cluster(5, { running: 2, dataDir: "" });
     await sim.runForAsync(15_000);
     for (const index of [2, 3, 4]) start(index);
@@ -602,10 +614,10 @@ describe("a store without a data directory", () => {
   });
 
   test.each([
-    ["the new members crash", [1, 2], 0],
-    ["its machine fails", [0, 1], 2],
+    ["both new members crash", [1, 2], 0],
+    ["the older member crashes together with the new member on the same machine", [0, 1], 2],
   ])(
-    "with one older member and two new members, loses nothing if %s",
+    "a store without a data directory, with one older member and two new members, loses no key if %s",
     async (_, crashing, survivor) => {
       const { sim, run, boot, open, read } = await cluster(3, {
         running: 1,
@@ -623,7 +635,7 @@ describe("a store without a data directory", () => {
     },
   );
 
-  test("does not place both copies of a shard on members whose metadata names the same machine", async () => {
+  test("a store without a data directory loses no key when all members whose metadata names the same machine crash together", async () => {
     const { sim, run, boot, open, read } = await cluster(4, { running: 1, dataDir: "" });
     for (const index of [1, 2, 3]) {
       boot(index);
@@ -635,7 +647,7 @@ describe("a store without a data directory", () => {
     expect(await run(read(0))).toEqual([1]);
   });
 
-  test("is not listed after its holders have gone by a member that only inspected it for an operator", async () => {
+  test("a member that only inspected a store for an operator does not list that store in storeStats() after the store's holder has crashed", async () => {
     const { sim, run, boot } = await cluster(2, { running: 1, dataDir: "" });
     boot(1);
     await sim.runForAsync(3_000);
@@ -646,7 +658,7 @@ describe("a store without a data directory", () => {
     expect(peer.storeStats()).toEqual([]);
   });
 
-  test("is handed from member to member after its last holder leaves, without making these members holders", async () => {
+  test("when its last holder leaves, an in-memory store's data is passed from member to member, without making them holders, until a new holder opens the store", async () => {
     const { sim, run, boot, start, read, shareOf, errors } = await cluster(4, {
       running: 1,
       dataDir: "",
@@ -662,7 +674,7 @@ describe("a store without a data directory", () => {
     expect([await run(read(3)), shareOf(2), errors]).toEqual([[1], undefined, []]);
   });
 
-  test("is handed to two members when its last holder leaves, and never to a cordoned member", async () => {
+  test("when its last holder leaves, an in-memory store's data is handed to two other members, and not to a cordoned member", async () => {
     const { sim, run, boot, shareOf } = await cluster(5, { running: 1, dataDir: "" });
     for (const index of [1, 2, 3, 4]) boot(index);
     void sim.peer(1).peer.cordon("repairs");
@@ -673,10 +685,10 @@ describe("a store without a data directory", () => {
   });
 
   test.each([
-    ["is cordoned", "new disks", [expect.stringMatching(/are lost/)]],
-    ["shuts down too", SHUTDOWN_REASON, []],
+    ["is cordoned and stays running", "new disks", [expect.stringMatching(/are lost/)]],
+    ["is shutting down too", SHUTDOWN_REASON, []],
   ])(
-    "reports lost keys at its last holder's leave only if another member stays running: the other member %s",
+    "an in-memory store reports lost keys when its last holder leaves, unless the whole cluster is shutting down: the only other member %s",
     async (_, reason, reports) => {
       const { sim, run, boot, errors } = await cluster(2, { running: 1, dataDir: "" });
       boot(1);
@@ -687,7 +699,7 @@ describe("a store without a data directory", () => {
     },
   );
 
-  test("is not handed to a member with hold: false, and the loss of its keys is reported", async () => {
+  test("when its last holder leaves, an in-memory store's data is not handed to a member with hold: false, and the keys are reported as lost", async () => {
     const { sim, run, start, errors, shareOf } = await cluster(2, { running: 1, dataDir: "" });
     await run(start(1, { hold: false }).ready());
     await run(sim.peer(0).peer.leave());

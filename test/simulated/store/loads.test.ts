@@ -21,25 +21,28 @@ test("1,000 concurrent getOrSet calls on five members run the loader once", asyn
 test.each([
   ["throws", () => Promise.reject({ code: "OWN" }), "OWN"],
   ["hangs", hang, "REQUEST_FAILED"],
-  ["returns nothing", () => undefined, "INVALID_VALUE"],
-])("a loader that %s fails only its own call", async (_, load, code) => {
-  const { sim, stores, store, run } = await cluster(2);
-  const bad = store.getOrSet("k", () => after(sim, 200).then(load), { loadTimeoutMs: 400 });
-  await sim.runForAsync(100);
-  const startMs = sim.nowMs;
-  const calls = [
-    bad.catch((error) => error.code),
-    ...stores.map((each) => each.getOrSet("k", () => 1)),
-  ];
-  expect(await run(Promise.all(calls))).toEqual([code, 1, 1]);
-  expect(sim.nowMs - startMs).toBeLessThan(600);
-});
+  ["returns undefined", () => undefined, "INVALID_VALUE"],
+])(
+  "a getOrSet loader that %s fails only its own call, and the other calls for the key succeed",
+  async (_, load, code) => {
+    const { sim, stores, store, run } = await cluster(2);
+    const bad = store.getOrSet("k", () => after(sim, 200).then(load), { loadTimeoutMs: 400 });
+    await sim.runForAsync(100);
+    const startMs = sim.nowMs;
+    const calls = [
+      bad.catch((error) => error.code),
+      ...stores.map((each) => each.getOrSet("k", () => 1)),
+    ];
+    expect(await run(Promise.all(calls))).toEqual([code, 1, 1]);
+    expect(sim.nowMs - startMs).toBeLessThan(600);
+  },
+);
 
 test.each([
   ["delete", "k"],
   ["clear", {}],
 ])(
-  "a %s during a load prevents the loaded value from being stored or returned to later calls",
+  "a %s() while a getOrSet loader runs prevents the loaded value from being returned to a later getOrSet call",
   async (name, argument) => {
     const { sim, stores, store, run } = await cluster(2);
     const early = store.getOrSet("k", () => after(sim, 1_000, "old"));
@@ -52,7 +55,9 @@ test.each([
   },
 );
 
-/** Returns a loader that fails after 100 ms, and counters of how many of its loads run concurrently. */
+/**
+ * Returns a loader that fails after 100 ms, and counters of the current and the highest number of its concurrent calls.
+ */
 function failing(sim) {
   const loads = { running: 0, most: 0 };
   const load = async () => {
@@ -66,7 +71,7 @@ function failing(sim) {
 }
 
 test.each([1, 8])(
-  "while a loader fails for one second, loads of a key run one at a time (members: %i)",
+  "while a getOrSet loader keeps failing for one second, the loads of a key run one at a time (members: %i)",
   async (count) => {
     const { sim, stores, run } = await cluster(count);
     const { loads, load } = failing(sim);
@@ -79,7 +84,7 @@ test.each([1, 8])(
   },
 );
 
-test("loads that keep failing run in parallel up to a limit, and the key is loaded only once after the loader recovers", async () => {
+test("getOrSet runs up to 100 loads of a key in parallel if its loader keeps failing, and a single load once the loader works again", async () => {
   const { sim, stores, run } = await cluster(3);
   const { loads, load } = failing(sim);
   const burst = (loader) => range(450).map((index) => stores[index % 3].getOrSet("k", loader));
@@ -91,7 +96,7 @@ test("loads that keep failing run in parallel up to a limit, and the key is load
   expect(healthy).toHaveBeenCalledOnce();
 });
 
-test("after a load fails, exactly one other member runs the next load", async () => {
+test("after a getOrSet loader fails at one member, exactly one of the other waiting members runs its loader", async () => {
   const { sim, stores, store, run } = await cluster(3);
   const [sick, healthy] = [vi.fn(failing(sim).load), vi.fn(() => after(sim, 100, 1))];
   const calls = range(5).map(() => store.getOrSet("k", sick));
@@ -101,7 +106,7 @@ test("after a load fails, exactly one other member runs the next load", async ()
   expect([sick.mock.calls.length, healthy.mock.calls.length]).toEqual([1, 1]);
 });
 
-test("a healthy member's getOrSet does not wait for a member whose loads keep hanging", async () => {
+test("getOrSet succeeds at a healthy member without waiting for all the queued calls of a member whose loader keeps hanging", async () => {
   const { sim, stores, store, run } = await cluster(2);
   const onFailed = vi.fn();
   for (const _ of range(9)) store.getOrSet("k", hang, { loadTimeoutMs: 500 }).catch(onFailed);
@@ -110,7 +115,7 @@ test("a healthy member's getOrSet does not wait for a member whose loads keep ha
   expect(onFailed).toHaveBeenCalledTimes(2);
 });
 
-test("after a key has been loaded, no call waits for a parallel load that hangs", async () => {
+test("getOrSet calls that arrive just as a key's value is stored do not wait for a parallel load of that key that hangs", async () => {
   const { sim, stores } = await cluster(2, { holderCount: 1 });
   const call = (loader) => stores[1].getOrSet("k", loader).catch(() => {});
   const { load } = failing(sim);
@@ -118,7 +123,7 @@ test("after a key has been loaded, no call waits for a parallel load that hangs"
   await sim.runForAsync(3_000);
   const recover = async () => {
     await after(sim, 50);
-    // Some of these calls miss the key just before its value is stored.
+    // Some of these calls find the key absent just before its value is stored.
     for (const index of range(10)) sim.after(index / 10, () => call(hang).then(onLateCall));
     return after(sim, 0.6, 1);
   };
@@ -128,7 +133,7 @@ test("after a key has been loaded, no call waits for a parallel load that hangs"
   expect(onLateCall).toHaveBeenCalledTimes(10);
 });
 
-test("a full store rejects all calls that share a load together, without loading again for each call", async () => {
+test("if a loaded value does not fit in the store, all concurrent getOrSet calls fail with STORE_FULL, and the loader runs only once per member", async () => {
   const { sim, stores, run } = await cluster(2, { maxBytes: 1_000 });
   const load = vi.fn(() => after(sim, 100, "x".repeat(2_000)));
   const call = (index) => stores[index % 2].getOrSet("k", load).catch(({ code }) => code);
@@ -136,7 +141,7 @@ test("a full store rejects all calls that share a load together, without loading
   expect(load).toHaveBeenCalledTimes(2);
 });
 
-test("another member takes over the pending loads of a crashed member within a second", async () => {
+test("getOrSet calls finish within a second after the crash of the member that was loading their keys", async () => {
   const { sim, stores, store, run } = await cluster(3);
   for (const index of range(9)) stores[2].getOrSet(`k${index}`, hang);
   await sim.runForAsync(100);
@@ -146,7 +151,7 @@ test("another member takes over the pending loads of a crashed member within a s
   expect(sim.nowMs - startMs).toBeLessThan(1_000);
 });
 
-test("a loop that polls a key does not starve timers, and each read returns a separate object", async () => {
+test("a loop that polls a store key with get() does not starve timers, and successive reads return separate objects", async () => {
   const { sim, store, run } = await cluster(1);
   await run(store.set("k", { isDone: false }));
   sim.after(3, () => store.delete("k"));
@@ -158,7 +163,7 @@ test("a loop that polls a key does not starve timers, and each read returns a se
   expect(seen[0]).not.toBe(seen[1]);
 });
 
-test("a write with a short timeout does not wait for a paused reader's near cache", async () => {
+test("a store write with a short timeout succeeds although a paused member has recently read the key", async () => {
   const { sim, run } = await cluster(2);
   const reader = sim.peer(0).peer.store("other", { hold: false });
   const writer = sim.peer(1).peer.store("other", { timeoutMs: 100 });

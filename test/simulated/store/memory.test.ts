@@ -8,7 +8,10 @@ const MIB = 2 ** 20;
 const PAGE = "x".repeat(100_000);
 const shareOf = ({ peer }) => peer.storeStats().at(-1).own;
 
-/** Writes `count` keys, and returns those that were accepted. Any other write must fail with STORE_FULL. */
+/**
+ * Tries to write `count` keys, and returns the keys that the store accepted. Asserts that every failed write fails with
+ * STORE_FULL.
+ */
 async function fill({ run, store }, prefix, count, value = PAGE) {
   const stored = [];
   const write = (key) =>
@@ -27,7 +30,7 @@ async function missing({ run, store }, keys) {
 }
 
 describe("near the container's memory limit", () => {
-  test("a cache evicts keys to free memory for a session store, even when a member crashes", async () => {
+  test("near the container's memory limit, an evicting store frees memory for a second, non-evicting store, which loses no key even when a member crashes", async () => {
     const all = await cluster(3);
     const containers = all.sim.peers.map(({ peer }) => limitMemory(peer, 36 * MIB));
     const [cache] = all.sim.peers.map(({ peer }) =>
@@ -42,7 +45,7 @@ describe("near the container's memory limit", () => {
     expect(all.errors).toEqual([]);
   });
 
-  test("writes are refused while the backup is short of memory, and accepted again when it has enough", async () => {
+  test("a store refuses writes while its backup is near the container's memory limit, and accepts them again after the limit is raised", async () => {
     const all = await cluster(2);
     const container = limitMemory(all.sim.peer(1).peer, 22 * MIB);
     const stored = await fill(all, "a", 150);
@@ -54,7 +57,7 @@ describe("near the container's memory limit", () => {
     expect(await fill(all, "b", 20)).toHaveLength(20);
   });
 
-  test("a restarted member that lacks memory leaves the shards at their current holders until it has enough", async () => {
+  test("a restarted member near its container's memory limit does not take a store's shard copies until the limit is raised", async () => {
     const all = await cluster(2);
     const stored = await fill(all, "a", 400);
     all.sim.crash(all.sim.peer(1));
@@ -71,10 +74,10 @@ describe("near the container's memory limit", () => {
 });
 
 test.each([
-  ["shrinks a cache", { whenFull: "evict" }, true],
-  ["leaves other stores alone", {}, false],
+  ["makes an evicting store evict keys", { whenFull: "evict" }, true],
+  ["evicts no key from a non-evicting store", {}, false],
   [
-    "yields to memoryLimitBytes",
+    "evicts no key if memoryLimitBytes is set",
     { whenFull: "evict", peerOptions: { memoryLimitBytes: 1e9 } },
     false,
   ],
@@ -89,7 +92,7 @@ test.each([
   },
 );
 
-test("near the heap limit, calls are refused only while many other calls are pending", async () => {
+test("near the heap limit, a store refuses the last write of a large burst with STORE_FULL, but accepts a single write", async () => {
   const { sim, store, run } = await cluster(2);
   const { memory } = sim.peer(0).peer.runtime.setup.environment;
   memory.heap = () => ({ usedBytes: 90, youngBytes: 0, limitBytes: 100 });
@@ -99,9 +102,9 @@ test("near the heap limit, calls are refused only while many other calls are pen
 });
 
 test.each([
-  ["is accepted if the heap has room to end it", 0, true],
-  ["is refused if the young generation may need that room", 4 * MIB, "STORE_FULL"],
-])("a burst of writes near the heap limit %s", async (_, youngBytes, last) => {
+  ["succeeds if the heap has enough free space for the burst", 0, true],
+  ["fails with STORE_FULL if V8's young generation may need the free space", 4 * MIB, "STORE_FULL"],
+])("the last store write of a burst near the heap limit %s", async (_, youngBytes, last) => {
   const { sim, store, run } = await cluster(2);
   const { memory } = sim.peer(0).peer.runtime.setup.environment;
   memory.heap = () => ({ usedBytes: 36 * MIB, youngBytes, limitBytes: 40 * MIB });
@@ -109,7 +112,7 @@ test.each([
   expect((await run(Promise.all(range(50).map(write)))).at(-1)).toBe(last);
 });
 
-test("a small store is not restricted in a large process that is near its memory limits", async () => {
+test("a small store accepts writes and does not report a memory shortage in a large process that is near its memory limits", async () => {
   const { sim, store, run } = await cluster(2);
   const { peer } = sim.peer(0);
   limitMemory(peer, 4_096 * MIB).otherBytes = 3_900 * MIB;
@@ -122,7 +125,7 @@ test("a small store is not restricted in a large process that is near its memory
   expect(shareOf({ peer }).isShortOfMemory).toBe(false);
 });
 
-test("a store keeps its total capacity while one of its holders is away", async () => {
+test("a store keeps its total capacity after one of its eight holders has left", async () => {
   const all = await cluster(8, { maxBytes: 100_000 });
   const roomOf = () =>
     all.sim.running.reduce(
@@ -136,7 +139,7 @@ test("a store keeps its total capacity while one of its holders is away", async 
   expect(roomOf() / room).toBeCloseTo(1, 2);
 });
 
-test("lowering maxBytes drops no key from a store that refuses writes when full", async () => {
+test("restarting the holders with a lower maxBytes drops no key from a non-evicting store", async () => {
   const all = await cluster(2);
   const stored = await fill(all, "a", 120);
   for (const peer of all.sim.peers) {
@@ -149,7 +152,7 @@ test("lowering maxBytes drops no key from a store that refuses writes when full"
 });
 
 test.each(["crash", "leave"])(
-  "the least-recently-used order for eviction survives a holder's %s",
+  "an evicting store keeps its recently read keys when it evicts after a holder's %s",
   async (end) => {
     const all = await cluster(3, { whenFull: "evict", maxBytes: 300_000 });
     const value = "x".repeat(400);

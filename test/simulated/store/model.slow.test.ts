@@ -18,14 +18,17 @@ const KEYS = ["a1", "a2", "a3", "b1", "b2"];
  * middle of such a step, so that no call races with an expiry.
  */
 const AGE_MS = 3_600_000;
-/** Pads a value so that it takes one page of a transfer. Five such values fill the transfer's window. */
+/**
+ * Pads a value so that it fills one frame (a page) of a shard transfer. Five such values fill the transfer's
+ * flow-control window.
+ */
 const PADDING = "x".repeat(120_000);
 
 const pick = (items, index) => items[index % items.length];
 
 /**
- * One generated history of calls and faults. Each step injects only a fault that the manual says the store survives,
- * and is a no-op if the current state does not allow that.
+ * Plays one generated sequence of store calls and faults. A step injects a fault only if the manual says that the store
+ * survives that fault in the current state. Otherwise the step is a no-op.
  */
 class History {
   calls = [];
@@ -38,8 +41,8 @@ class History {
     this.callers = [this.net.caller, this.net.start({ hold: false })];
     this.references = [new StoreReference(KEYS, rules.whenFull === "evict")];
     this.isTight = rules.maxBytes !== undefined;
-    // These large keys fill the first pages of a transfer, so the pages with the tested keys are built only after the
-    // first acknowledgements.
+    // These large values fill the first frames of a shard transfer. The frames with the tested keys are therefore built
+    // only after the first acknowledgements arrive.
     for (let count = 0; count < 4 && !this.isTight && seed % 2 === 0; count += 1)
       this.net.caller.run("set", `z${count}`, { value: PADDING });
   }
@@ -105,8 +108,8 @@ class History {
   }
 
   /**
-   * Moves the shard without notifying the old holder at first, so that it keeps processing the calls in flight for a
-   * few frames.
+   * Moves the shard to a new holder, but notifies the old holder only after up to 19 more frames are delivered. Until
+   * then, the old holder keeps processing the calls in flight.
    */
   takeOver(index) {
     const [old, next] = [this.net.holder, pick(this.net.holdersOn(0), index)];
@@ -166,8 +169,8 @@ class History {
   }
 
   /**
-   * Runs until all pending calls have results, and checks the results against the reference model. Does not wait for
-   * transfers.
+   * Delivers frames until all pending calls have results, and checks the results against the reference model. Does not
+   * wait for shard transfers to finish.
    */
   answer() {
     for (let ticks = 0; this.calls.some(({ call }) => call.result === undefined); ) {
@@ -236,8 +239,8 @@ const ALL = [...PLAIN, "increment", "increment", "increment", "deleteIf", "keys"
 const CONDITIONS = ["none", "none", "absent", "latest"];
 
 test.each([
-  ["has room", {}, stepsOf(ALL, CONDITIONS)],
-  ["refuses when it is full", { maxBytes: 240_500 }, stepsOf(ALL, CONDITIONS)],
+  ["has no size limit", {}, stepsOf(ALL, CONDITIONS)],
+  ["refuses writes when it is full", { maxBytes: 240_500 }, stepsOf(ALL, CONDITIONS)],
   ["evicts", { maxBytes: 240_500, whenFull: "evict" }, stepsOf(PLAIN, ["none"])],
 ])(
   "a store that %s returns the same results as a reference model that never discards tombstones",
@@ -250,7 +253,7 @@ test.each([
   16_000 * RUNS,
 );
 
-test("a member whose copy is merged late is adopted again before it replaces the shard's backup", () => {
+test("a store keeps its invariants if a stalled member's copy of a shard is merged late after a take-over, and that member then replaces the shard's backup", () => {
   const history = new History({ maxBytes: 240_500, whenFull: "evict" }, 821);
   const steps = [
     ["move", 70],

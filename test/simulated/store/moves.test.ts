@@ -5,7 +5,7 @@ import { Simulator } from "../../../src/simulator/index.js";
 import { settle } from "../support/settle.js";
 import { cluster, range, SHARDS } from "./cluster.js";
 
-test("calls do not time out during a slow move of all shards, because only a few shards move at a time", async () => {
+test("store calls do not time out while shards are copied to a new member over a slow network for more than 20 seconds", async () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
   const store = sim.peer(0).peer.store("s", { timeoutMs: 5_000 });
   await settle(
@@ -25,7 +25,7 @@ test("calls do not time out during a slow move of all shards, because only a few
 const fill = (store, count) =>
   Promise.all(range(count).map((key) => store.set(`${key}`, new Uint8Array(20_000))));
 
-test("a session store moves before caches do, so its keys survive a crash in the middle of a leave", async () => {
+test("a leaving member moves a non-evicting store before its evicting stores, so the non-evicting store's keys survive a crash in the middle of the leave", async () => {
   const { sim, store, open, run, sum } = await cluster(2);
   const [leaver, successor] = sim.peers;
   const openCaches = ({ peer }) =>
@@ -46,7 +46,7 @@ test("a session store moves before caches do, so its keys survive a crash in the
   expect(sum("keys")).toBe(300);
 });
 
-test("a leaving member waits past leaveTimeoutMs for its copies to be released while other copies are still being transferred", async () => {
+test("a leaving member that still has store copies keeps running past leaveTimeoutMs while shards are being transferred between other members, and stops later", async () => {
   const { sim, store, open, run } = await cluster(3, { peerOptions: { leaveTimeoutMs: 2_000 } });
   const [stayer, newcomer, leaver] = sim.peers;
   sim.crash(newcomer);
@@ -64,7 +64,7 @@ test("a leaving member waits past leaveTimeoutMs for its copies to be released w
   expect(leaver.isRunning).toBe(false);
 });
 
-test("a leaving member waits past leaveTimeoutMs for a cache whose move is deferred until a session store has moved", async () => {
+test("a leaving member waits past leaveTimeoutMs until both a non-evicting store and an evicting store, which moves second, have backups at the remaining members", async () => {
   const { sim, store, run } = await cluster(3, { peerOptions: { leaveTimeoutMs: 2_000 } });
   const [leaver, ...stayers] = sim.peers;
   const [cache] = sim.peers.map(({ peer }) =>

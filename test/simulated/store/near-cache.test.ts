@@ -5,7 +5,7 @@ import { JSON_MARK } from "../../../src/store/core/copy/operations.js";
 import { OPERATIONS } from "../../../src/store/core/model/operation.js";
 import { StoreNet } from "../../support/store/net.js";
 
-/** A reader that has just cached the key `k`, whose value is 1. */
+/** Returns a store network with a reader that has just put the key `k`, whose value is 1, into its near cache. */
 function cached(rules = {}, options = {}) {
   const net = new StoreNet(3, rules);
   const reader = net.start({ hold: false });
@@ -28,46 +28,58 @@ test("a repeated read is answered from the near cache, unless nearCacheBytes is 
 });
 
 test.each([
-  ["its lease has ended", ({ net }) => net.skip(250)],
-  ["its machine has slept", ({ reader }) => Object.assign(reader, { sleptMs: 1_000 })],
-  ["the shard's claims have changed", ({ net }) => net.moveTo(net.backup, net.holder)],
-  ["its own write is under way", ({ reader }) => reader.call("touch", "k", { ttlMs: 1 })],
-  ["its own clear is under way", ({ reader }) => reader.call("clear", "")],
-])("a reader bypasses its near cache when %s", (_, happen) => {
+  ["the reader's lease has expired", ({ net }) => net.skip(250)],
+  [
+    "the reader's machine has been suspended",
+    ({ reader }) => Object.assign(reader, { sleptMs: 1_000 }),
+  ],
+  ["the shard has moved to another holder", ({ net }) => net.moveTo(net.backup, net.holder)],
+  [
+    "the reader's own write to the key is in flight",
+    ({ reader }) => reader.call("touch", "k", { ttlMs: 1 }),
+  ],
+  ["the reader's own clear() is in flight", ({ reader }) => reader.call("clear", "")],
+])("a store read bypasses the near cache when %s", (_, happen) => {
   const world = cached();
   happen(world);
   expect(world.hit()).toBeUndefined();
 });
 
-test("a read that needs a key's expiry time does not use a cached entry older than its expiryLagMs", () => {
+test("a store read with an expiryLagMs uses a near cache entry only if the entry is younger than expiryLagMs", () => {
   const { net, reader } = cached();
   const isHit = (expiryLagMs) => reader.call("get", "k", { expiryLagMs }).result !== undefined;
   net.skip(20);
   expect([1_000, 20, 0].map(isHit)).toEqual([true, false, false]);
 });
 
-test("a cached entry expires when its key's TTL ends", () => {
+test("a near cache entry expires when its key's TTL ends", () => {
   const { net, hit } = cached({}, { ttlMs: 300 });
   expect(hit()).toBe("1");
   net.skip(170);
   expect(hit()).toBeUndefined();
 });
 
-/** All write operations except `fill`, which needs an absent key and so has a separate test. */
+/**
+ * The names of all write operations except `fill`, which stores the value that `getOrSet` has loaded. `fill` needs an
+ * absent key, and so has a separate test.
+ */
 const WRITES = Object.keys(OPERATIONS).filter(
   (name) => OPERATIONS[name].isWrite && name !== "fill",
 );
 
-test.each(WRITES)("a reader's own %s drops the key from its cache", (name) => {
-  const { reader, hit, deliver } = cached();
-  expect(hit()).toBe("1");
-  const write = reader.call(name, "k", { value: 2, ttlMs: 60_000 });
-  deliver();
-  expect([write.result.outcome, hit()]).toEqual(["done", undefined]);
-});
+test.each(WRITES)(
+  "a member's own %s operation drops the key from that member's near cache",
+  (name) => {
+    const { reader, hit, deliver } = cached();
+    expect(hit()).toBe("1");
+    const write = reader.call(name, "k", { value: 2, ttlMs: 60_000 });
+    deliver();
+    expect([write.result.outcome, hit()]).toEqual(["done", undefined]);
+  },
+);
 
 test.each(["its own", "another member's"])(
-  "a reader's cached miss for a key is invalidated by %s fill of that key",
+  "a member's near cache entry for an absent key is invalidated when %s getOrSet stores a value for that key",
   (whose) => {
     const { net, reader, deliver } = cached();
     const writer = whose === "its own" ? reader : net.caller;
@@ -83,10 +95,10 @@ test.each(["its own", "another member's"])(
 );
 
 test.each([
-  ["shortens a lifetime a little", 60_000, 59_000],
-  ["gives the key a lifetime", 0, 60_000],
-  ["removes a lifetime", 60_000, 0],
-])("a conditional touch that %s invalidates the key in near caches", (_, oldTtlMs, ttlMs) => {
+  ["slightly shortens a key's TTL", 60_000, 59_000],
+  ["sets a TTL on a key that had none", 0, 60_000],
+  ["removes a key's TTL", 60_000, 0],
+])("a touch with ifVersion that %s invalidates the key in near caches", (_, oldTtlMs, ttlMs) => {
   const { net, hit, deliver } = cached({}, { ttlMs: oldTtlMs });
   const ifVersion = net.holder.copy.records.get("k").stamp;
   const write = net.caller.call("touch", "k", { ttlMs, ifVersion });
@@ -95,7 +107,7 @@ test.each([
 });
 
 test.each(WRITES)(
-  "another member's %s waits until the reader has dropped the key from its near cache",
+  "a store's %s operation completes only after another member that has cached the key has dropped it from its near cache",
   (name) => {
     const { net, hit, deliver, avoidsReader } = cached();
     const write = net.caller.call(name, "k", { value: 2, ttlMs: 1 });
@@ -106,7 +118,7 @@ test.each(WRITES)(
   },
 );
 
-test("an unresponsive reader delays only writes to the key that it has cached, until its lease expires, even if its link has broken", () => {
+test("an unresponsive member with a near cache delays a write to a key it has cached until its lease expires, even if its link has broken, but does not delay writes to other keys", () => {
   const { net, reader, deliver, avoidsReader } = cached();
   net.relink(reader);
   const [write, other] = ["k", "other"].map((key) => net.caller.call("set", key, { value: 2 }));
@@ -117,12 +129,12 @@ test("an unresponsive reader delays only writes to the key that it has cached, u
 });
 
 test.each([
-  ["conditional touch that gains a second", "1", "touch", true],
-  ["conditional touch that gains a minute", undefined, "touch", true, 120_000],
-  ["plain touch", undefined, "touch", false],
+  ["touch with ifVersion that extends the TTL by a second", "1", "touch", true],
+  ["touch with ifVersion that extends the TTL by a minute", undefined, "touch", true, 120_000],
+  ["touch without ifVersion", undefined, "touch", false],
   ["delete", undefined, "delete", false],
 ])(
-  "after a %s while the reader's lease had expired, the near cache returns %s under a new lease",
+  "if a key gets a %s while a reader's near cache lease has lapsed, that near cache returns %s for the key after the lease is renewed",
   (_, value, name, isConditional, ttlMs = 60_000) => {
     const { net, reader, hit, deliver } = cached({}, { ttlMs: 60_000 });
     const ifVersion = isConditional ? net.holder.copy.records.get("k").stamp : undefined;
@@ -134,7 +146,7 @@ test.each([
   },
 );
 
-test("a new holder accepts a write only after the lease of a reader that missed the move has expired", () => {
+test("a shard's new holder completes a write only after the near cache of a reader that missed the shard's move has stopped serving the old value", () => {
   const { net, reader, hit, avoidsReader } = cached();
   net.moveTo(net.backup, reader);
   const write = net.caller.call("set", "k", { value: 2 });
@@ -153,7 +165,7 @@ test("near cache hits count as uses of a key, and protect it from eviction", () 
   expect(net.caller.run("get", "k")).toBe("1");
 });
 
-test("a touch is replicated without the value, and resent with the value if the key has expired at the backup", () => {
+test("a store replicates a touch without the key's value, and resends it with the value if the key has already expired at the backup", () => {
   const { net, deliver } = cached({}, { ttlMs: 60_000 });
   const sent = new Set();
   const note = ({ records = [] }) => records.every((record) => sent.add(record));
@@ -171,7 +183,7 @@ test.each([
   [100, true],
   [500, false],
 ])(
-  "a key that is read with an expiryLagMs of 100 is cached only if it is read often enough: every %i ms, cached: %s",
+  "the near cache keeps a key read with an expiryLagMs of 100 only if the reads are frequent enough (read every %i ms, cached: %s)",
   (pauseMs, isCached) => {
     const { net, reader, deliver } = cached();
     const read = () => reader.call("get", "other", { expiryLagMs: 100 });

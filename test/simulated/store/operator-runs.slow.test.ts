@@ -1,5 +1,5 @@
-// Checks that simulated runs of operator actions pass, and that they fail when a bug is injected into the store or the
-// maps.
+// Checks the simulation in which an operator performs random actions on a cluster. It must pass on the real code, and
+// fail when a bug is injected into the store or the maps.
 
 import { afterEach, expect, test, vi } from "vitest";
 import { MapFile } from "../../../src/maps/map-file.js";
@@ -11,29 +11,29 @@ import { playOperatorRun } from "../../../src/verification/workloads/operator-ru
 afterEach(() => void vi.restoreAllMocks());
 
 test.each([6, 48])(
-  "the run of operator actions with seed %i violates no guarantee",
+  "the simulation of random operator actions with seed %i violates no guarantee",
   async (seed) => {
     const { violation, story } = await playOperatorRun(seed);
     expect(violation, story.join("\n")).toBeUndefined();
   },
 );
 
-test("the run of operator actions detects a leave that erases the member's disk", async () => {
+test("the simulation of random operator actions detects an injected bug in which a leave erases the member's store data from disk", async () => {
   vi.spyOn(LocalCopies.prototype, "takesWork", "get").mockReturnValue(true);
   expect((await playOperatorRun(6)).violation?.message).toMatch(/not after a planned stop/);
 });
 
-test("the run of operator actions detects a stop that does not save the maps", async () => {
+test("the simulation of random operator actions detects an injected bug in which a stop does not save the maps", async () => {
   vi.spyOn(MapFile.prototype, "close").mockResolvedValue();
   expect((await playOperatorRun(6)).violation?.message).toMatch(/has lost the map key/);
 });
 
-test("the run of operator actions detects a late write that is overwritten by an older value", async () => {
+test("the simulation of random operator actions detects an injected bug in which an older value overwrites a later write", async () => {
   vi.spyOn(VersionVector.prototype, "firstServedAt").mockReturnValue(Infinity);
   expect((await playOperatorRun(48)).violation?.message).toMatch(/a late write was undone/);
 });
 
-test("the run of operator actions detects a stale value that is served without a report", async () => {
+test("the simulation of random operator actions detects an injected bug in which a store serves a stale value without reporting it", async () => {
   vi.spyOn(Losses.prototype, "report").mockReturnValue();
   expect((await playOperatorRun(6)).violation?.message).toMatch(/nobody has reported/);
 });

@@ -34,9 +34,10 @@ test("a new member gets its share of a large store only after a minute without m
   expect(memberOf(sim.peer(2)).core.holder.shardCount).toBeGreaterThan(3);
 });
 
-test("a holder reuses its placement plan if the inputs have not changed", async () => {
+test("a store's holder reuses its plan for placing shard copies if the plan's inputs have not changed", async () => {
   const { sim, join } = await clusterWithLaterMembers(2, 1);
-  // A released copy stays listed until its member's answer arrives.
+  // Slow this member's network. A holder keeps listing a copy that it has told a member to drop until that member's
+  // answer arrives.
   sim.narrow(sim.peer(1), 2);
   const { planning } = memberOf(sim.peer(0)).core.holder.mover;
   const planAt = planning.planAt.bind(planning);
@@ -51,7 +52,7 @@ test("a holder reuses its placement plan if the inputs have not changed", async 
   expect([...wereKept]).toEqual([true]);
 });
 
-test("while a shard is copied to a new member, it keeps its backup, calls succeed, and `ready` does not fail", async () => {
+test("while a store's shard is copied to a new member, the shard keeps its backup, writes succeed, and ready() resolves", async () => {
   const { sim, store, run, join } = await clusterWithLaterMembers(2, 1, { timeoutMs: 2_000 });
   await run(fill(store, 800, 20_000));
   join(2);
@@ -63,7 +64,7 @@ test("while a shard is copied to a new member, it keeps its backup, calls succee
   while (!memberOf(sim.peer(0)).directory.isAtRest(SHARDS)) await run(fill(store, 30, 1, "small"));
 });
 
-test("a leaving member's copies are transferred once, and each shard has two complete copies throughout", async () => {
+test("when a store's holder leaves, its data is transferred about once, and each shard has at least two complete copies throughout", async () => {
   const { sim, store, run, join, sum } = await clusterWithLaterMembers(2, 1);
   await run(fill(store, 300));
   await run(join(2).ready());
@@ -84,7 +85,7 @@ test("a leaving member's copies are transferred once, and each shard has two com
   expect(sent / 3e6).toBeCloseTo(1, 0);
 });
 
-test("when all old members are cordoned, a holder hands over only after each of its shards has a copy at a new member", async () => {
+test("when all old members of a store are cordoned, a holder starts handing over its shards only after each of them has a complete copy at a new member", async () => {
   const { sim, store, run, join } = await clusterWithLaterMembers(2, 2);
   await run(fill(store, 300));
   await run(Promise.all([join(2).ready(), join(3).ready()]));
@@ -103,7 +104,7 @@ test("when all old members are cordoned, a holder hands over only after each of 
   expect(held.filter(isCopied)).toEqual(held);
 });
 
-test("older members move copies to new members before they would exceed maxBytes", async () => {
+test("a store's original holder stays below maxBytes as the data grows, because it moves copies to recently joined members", async () => {
   const { sim, store, run, join } = await clusterWithLaterMembers(1, 7, { maxBytes: 4 * MIB });
   await run(fill(store, 1_000, 3_000));
   await run(Promise.all(range(7).map((index) => join(1 + index).ready())));
@@ -116,7 +117,7 @@ test("older members move copies to new members before they would exceed maxBytes
 });
 
 test.each(["refuse", "evict"])(
-  "a member that runs short of memory sheds its copies, and gets them back a minute after it recovers (whenFull: %s)",
+  "a member that runs short of memory moves its store copies to other members, and gets copies back a minute after it recovers (whenFull: %s)",
   async (whenFull) => {
     const { sim, store, run, sum } = await cluster(3, { whenFull });
     const container = limitMemory(sim.peer(2).peer, 200 * MIB);
@@ -134,7 +135,7 @@ test.each(["refuse", "evict"])(
   },
 );
 
-test("a holder with low bandwidth copies to few members at a time, so that it does not mistake any of them for silent", async () => {
+test("a store's holder that leaves over a slow network does not mark any of the members that receive its shards as unresponsive", async () => {
   const { sim, store, run, join } = await clusterWithLaterMembers(1, 6);
   await run(fill(store, 300));
   await run(join(1).ready());
@@ -148,7 +149,7 @@ test("a holder with low bandwidth copies to few members at a time, so that it do
   }
 });
 
-test("a leave that is interrupted by stop() reports the shards whose only complete copy the member had", async () => {
+test("if stop() interrupts a leave, the member reports how many store shards had their only complete copy at that member", async () => {
   const { sim, store, run, join, errors } = await clusterWithLaterMembers(1, 1);
   await run(fill(store, 300));
   const { peer } = sim.peer(0);

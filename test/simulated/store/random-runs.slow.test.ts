@@ -17,17 +17,17 @@ test.each([1, 2, 3, 4, 20, 34, 36])(
   },
 );
 
-test("the trace hash of a random run changes if its store run behaves differently", async () => {
+test("the trace hash of a randomized simulation is repeatable, and changes if the store behaves differently", async () => {
   const hashOfRun = async () =>
     (await tryRandom({ seed: 4, peers: 2, faults: [], hasStoreRun: true })).traceHash;
   const hash = await hashOfRun();
   expect(await hashOfRun()).toBe(hash);
-  // Only the store run calls `take`, so this mock affects nothing else.
+  // Only the store workload of the simulation calls `take`, so this mock affects nothing else.
   vi.spyOn(Store.prototype, "take").mockImplementation(Store.prototype.get);
   expect(await hashOfRun()).not.toBe(hash);
 });
 
-test("a random run fails if its store run fails, and its story ends with the store's violation", async () => {
+test("a randomized simulation fails if the store is not linearizable, and its failure report ends with that violation", async () => {
   vi.spyOn(Store.prototype, "take").mockImplementation(Store.prototype.get);
   const failed = await tryRandom({ seed: 4, peers: 2, faults: [], hasStoreRun: true });
   expect(failed.violations).toMatchObject([{ invariant: "store" }]);

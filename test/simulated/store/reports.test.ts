@@ -1,11 +1,11 @@
-// Tests what a store reports to an operator: one log line for each move, and its metrics.
+// Tests what a store reports to an operator: its metrics, and one log line each time shards move to other holders.
 
 import { expect, test } from "vitest";
 import { SILENT_LOGGER } from "../../../src/base/logger.js";
 import { peerMetrics } from "../../../src/metrics/index.js";
 import { cluster, range, SHARDS } from "./cluster.js";
 
-/** Returns three holders with no moves pending, and an array that collects the moves that they log. */
+/** Returns an idle cluster of three holders, and an array that collects their log entries about shard moves. */
 async function clusterWithMoveLog(peerOptions = {}) {
   const moves = [];
   const info = (fields, message) => fields.store && moves.push({ ...fields, message });
@@ -24,7 +24,7 @@ test.each([
   ["leave", "hand-over"],
   ["crash", "failover"],
   ["pause", "failover"],
-])("after a holder's %s, each other member logs one %s", async (fault, kind) => {
+])("after a store holder's %s, each other member logs one %s", async (fault, kind) => {
   const { sim, store, moves, sum } = await clusterWithMoveLog();
   const gone = sim.peer(2);
   const { heldShards: shards } = gone.peer.storeStats()[0].own;
@@ -40,7 +40,7 @@ test.each([
   expect(sum("movedBytes")).toBeGreaterThan(20_000);
 });
 
-test("a crash is logged as a failover even if the member restarts immediately", async () => {
+test("the crash of a store's holder is logged as a failover even if the member restarts immediately", async () => {
   const { sim, moves } = await clusterWithMoveLog();
   sim.crash(sim.peer(2));
   sim.restart(sim.peer(2));
@@ -48,7 +48,7 @@ test("a crash is logged as a failover even if the member restarts immediately", 
   expect(moves.map(({ kind }) => kind)).toEqual(["failover", "failover"]);
 });
 
-test("a caller that opened the store late logs a single failover that spans a period without any holder", async () => {
+test("a member that opened a store with hold: false logs a single failover when the only holder crashes and a new holder appears ten seconds later", async () => {
   const { sim, open, moves } = await clusterWithMoveLog();
   const [holder, caller, successor] = sim.peers;
   for (const peer of [caller, successor]) {
@@ -78,13 +78,13 @@ test("the stale registry entries of a member that resumes from a pause are not c
   sim.resume(paused);
   await sim.runForAsync(30_000);
   const returned = sum("movedShards") - before;
-  // The resumed member gets its copies back first, and its shards only after its quiet period.
+  // The resumed member first receives backup copies. It becomes the holder of shards again only after a delay.
   const counted = seen.reduce((total, [shards]) => total + shards, 0);
   expect(counted, JSON.stringify(moves)).toBeLessThanOrEqual(returned);
   expect(seen.at(-1)).toEqual([heldShards(), heldShards()]);
 });
 
-test("the logged duration of a recovery extends until the last member with a journal has returned", async () => {
+test("after all members of a store crash, the longest logged recovery time lasts until the last member with a journal has returned", async () => {
   const { sim, open, moves } = await clusterWithMoveLog({ dataDir: "disk" });
   for (const peer of sim.peers) sim.crash(peer);
   for (const peer of sim.peers) {
@@ -97,7 +97,7 @@ test("the logged duration of a recovery extends until the last member with a jou
   expect(Math.max(...moves.map(({ durationMs }) => durationMs))).toBeGreaterThan(3_900);
 });
 
-test("the metrics count calls, failures and hits of the near cache", async () => {
+test("a store's metrics count calls, failed calls and near cache hits", async () => {
   const { sim, store, run } = await cluster(2, { maxBytes: 1_000 });
   await expect(run(store.set("large", "x".repeat(2_000)))).rejects.toThrow("is full");
   for (const _ of range(3)) await run(Promise.all(range(10).map((key) => store.get(`${key}`))));

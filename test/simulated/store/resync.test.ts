@@ -1,4 +1,5 @@
-// Tests a single resync, from the holder's copy through the codec into the backup's copy.
+// Tests a single resync, in which a shard's holder brings the backup's copy up to date. The frames pass through the
+// real encoder and decoder.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -60,8 +61,8 @@ class Pair {
   }
 
   /**
-   * Resyncs the backup from the holder. `afterPage` runs after each page is applied, before the holder builds further
-   * pages.
+   * Brings the backup's copy up to date from the holder's copy. `afterPage` runs after the backup applies each frame
+   * (page) of the transfer, before the holder builds further frames.
    */
   resync({ afterPage = () => {}, shiftMs = 0, capabilities = OWN_CAPABILITIES } = {}) {
     const { holder, feed, pages } = this;
@@ -100,7 +101,7 @@ class Pair {
   }
 }
 
-test("only the last page of a resync carries the version vector's entries for earlier terms", () => {
+test("when a holder resyncs a backup, only the last frame carries the version vector's entries for the shard's earlier holders", () => {
   const pair = new Pair(["a"]);
   pair.holder.commit(pair.next("b"));
   pair.resync();
@@ -108,7 +109,7 @@ test("only the last page of a resync carries the version vector's entries for ea
   expect(terms).toEqual([[OPEN_TERM], undefined, [1, OPEN_TERM]]);
 });
 
-test("a returning member receives only the records that it missed, and drops the records that the holder has dropped", () => {
+test("when a holder resyncs a returning backup, it sends only the records that the backup missed, and the backup drops the records that the holder has dropped", () => {
   const pair = new Pair(Array.from({ length: MAX_NAMES + 10 }, (_, index) => `${index}`));
   const { holder, backup } = pair;
   holder.commit(pair.next("new"));
@@ -121,7 +122,7 @@ test("a returning member receives only the records that it missed, and drops the
   expect(pair.sentRecords).toBe(3);
 });
 
-test("a resync does not resend or restore a record that an unacknowledged write has replaced at the backup", () => {
+test("when a holder resyncs a backup, it does not resend or restore a record that a newer, unacknowledged write has replaced at the backup", () => {
   const pair = new Pair(["a", "b"]);
   const pending = pair.next("a");
   pair.feed.onWrite(pending, 0);
@@ -130,11 +131,14 @@ test("a resync does not resend or restore a record that an unacknowledged write 
 });
 
 test.each([
-  ["an undone write has replaced", (pair) => pair.backup.put(pair.next("a", { term: 2 }))],
-  ["its own clock has expired", ({ backup }) => backup.records.expire(IN_AN_HOUR)],
-  ["it has dropped", ({ backup }) => backup.forget(backup.records.get("a"))],
+  [
+    "been replaced by a write that was later undone",
+    (pair) => pair.backup.put(pair.next("a", { term: 2 })),
+  ],
+  ["expired by the backup's own clock", ({ backup }) => backup.records.expire(IN_AN_HOUR)],
+  ["been dropped", ({ backup }) => backup.forget(backup.records.get("a"))],
 ])(
-  "a member falls back to a full resync if %s a record that it had already received",
+  "a resync makes a backup's copy equal to the holder's even if a record that the backup had already received has %s",
   (_, damage) => {
     const pair = new Pair(["a", "b"]);
     damage(pair);
@@ -143,7 +147,7 @@ test.each([
   },
 );
 
-test("a value that expires during a resync does not restart the resync", () => {
+test("if a value has expired at the backup but not at the holder, a resync sends only that record instead of the whole shard", () => {
   const pair = new Pair(["a", "b"]);
   const brief = pair.next("brief", { term: 1, expiresAtMs: clockAt(500) });
   for (const copy of [pair.holder, pair.backup]) copy.commit(brief);
@@ -153,7 +157,7 @@ test("a value that expires during a resync does not restart the resync", () => {
 });
 
 test.each(["onLoaded", "onClockStepped"])(
-  "after %s, a copy adopts the holder's expiry times in a resync and writes them to its journal",
+  "after the event %s, a backup takes over the holder's expiry times in a resync and writes them to its journal",
   (event) => {
     const pair = new Pair(["named"]);
     const journaled = [];
@@ -167,13 +171,13 @@ test.each(["onLoaded", "onClockStepped"])(
   },
 );
 
-test("a resync to a member of release 0.4.0 sends every record, unpacked", () => {
+test("when a holder resyncs a backup that runs release 0.4.0, it sends every record individually instead of in the packed format", () => {
   const pair = new Pair(["a", "b"]);
   pair.resync({ capabilities: OWN_CAPABILITIES & ~CAPABILITIES.storeMoves });
   expect(pair.pages.flatMap(({ records }) => records)).toHaveLength(2);
 });
 
-test("a resync makes the two copies equal, whatever is written before it and between its pages", () => {
+test("a resync makes a backup's copy equal to the holder's, with random writes before the resync and between its frames", () => {
   const twins = ["nxre91l", "389wjc4"];
   expect(hashText(twins[0], 1)).toBe(hashText(twins[1], 1));
   const keys = [...twins, "a", "b", "é", "😀", "k".repeat(512), "k".repeat(513)];
@@ -205,15 +209,21 @@ test("a resync makes the two copies equal, whatever is written before it and bet
 });
 
 test.each([
-  ["no key", (bytes) => bytes.set([0, 0, 2])],
-  ["no value", (bytes) => bytes.set([2, 0, 0])],
-  ["a value beyond the page", (bytes) => bytes.writeUInt32LE(2, 2)],
-  ["no stamp", (bytes) => bytes.writeDoubleLE(0, 6)],
-  ["a stamp above that of its summary", (bytes) => bytes.writeDoubleLE(2 ** 52, 6)],
-  ["such a touch", (bytes) => bytes.writeDoubleLE(2 ** 52, 14)],
-  ["no term", (bytes) => bytes.writeDoubleLE(0, 22)],
-  ["an expiry that is no number", (bytes) => bytes.writeDoubleLE(Number.NaN, 38)],
-])("a packed value with %s is rejected", (_, damage) => {
+  ["an empty key", (bytes) => bytes.set([0, 0, 2])],
+  ["an empty value", (bytes) => bytes.set([2, 0, 0])],
+  ["a value that extends past the end of the frame", (bytes) => bytes.writeUInt32LE(2, 2)],
+  ["a write timestamp of zero", (bytes) => bytes.writeDoubleLE(0, 6)],
+  [
+    "a write timestamp above the highest that the frame declares",
+    (bytes) => bytes.writeDoubleLE(2 ** 52, 6),
+  ],
+  [
+    "a touch timestamp above the highest that the frame declares",
+    (bytes) => bytes.writeDoubleLE(2 ** 52, 14),
+  ],
+  ["a term number of zero", (bytes) => bytes.writeDoubleLE(0, 22)],
+  ["an expiry time of NaN", (bytes) => bytes.writeDoubleLE(Number.NaN, 38)],
+])("the decoder rejects a shard transfer frame whose packed record has %s", (_, damage) => {
   const pair = new Pair();
   pair.holder.commit(pair.next("a"));
   pair.resync();

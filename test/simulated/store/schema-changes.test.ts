@@ -22,7 +22,7 @@ async function cacheWithOldEntry() {
   return { ...made, newer, slowly };
 }
 
-test("concurrent getOrSet calls on all members reload an invalid entry once, even if their near caches hold it", async () => {
+test("concurrent getOrSet calls on all members reload an entry that fails their schema only once, even if their near caches hold that entry", async () => {
   const { stores, newer, slowly, run } = await cacheWithOldEntry();
   for (const _ of range(3)) await run(Promise.all(stores.map((store) => store.get("k"))));
   const load = slowly(NEW);
@@ -35,7 +35,7 @@ test("concurrent getOrSet calls on all members reload an invalid entry once, eve
   });
 });
 
-test("a member reports only the first invalid entry that getOrSet replaces, and get still rejects an invalid entry", async () => {
+test("a member reports only the first schema-violating entry that getOrSet replaces, and get rejects such an entry with INVALID_VALUE", async () => {
   const { store, newer, errors, run } = await cacheWithOldEntry();
   await run(store.set("other", OLD));
   await expect(run(newer[1].get("k"))).rejects.toMatchObject({ code: "INVALID_VALUE" });
@@ -49,7 +49,7 @@ test.each([
   ["set", { name: "coffee" }],
   ["delete", undefined],
 ])(
-  "a %s during the reload of an invalid entry is not overwritten by the loaded value",
+  "a %s() while getOrSet reloads an entry that fails its schema is not overwritten by the loaded value",
   async (method, value) => {
     const { sim, store, newer, slowly, run } = await cacheWithOldEntry();
     const load = slowly(NEW);
@@ -64,10 +64,10 @@ test.each([
 
 test.each([
   ["throws", schema, () => Promise.reject(new Error("busy")), /busy/],
-  ["returns the old shape", schema, () => OLD, /does not match/],
-  ["has an asynchronous schema", v.objectAsync({}), () => NEW, /must be synchronous/],
+  ["returns a value that fails the schema", schema, () => OLD, /does not match/],
+  ["is used with an asynchronous schema", v.objectAsync({}), () => NEW, /must be synchronous/],
 ])(
-  "a loader that %s fails its call, and leaves the invalid entry in place",
+  "a getOrSet loader that %s fails its call, and leaves the stored entry of an older schema in place",
   async (_, own, load, message) => {
     const { sim, store, newer, open, run } = await cacheWithOldEntry();
     const call = open(sim.peer(1), { schema: own }).getOrSet("k", load);
@@ -80,7 +80,7 @@ test.each([
 );
 
 test.each([0, 1])(
-  "callers with two incompatible schemas each get a value that matches their own schema (older schema at member %i)",
+  "concurrent getOrSet calls with two incompatible schemas each get a value that matches their own schema (older schema at member %i)",
   async (member) => {
     const { sim, newer, open, slowly, run } = await cacheWithOldEntry();
     const older = open(sim.peer(member), { schema: v.strictObject({ name: v.string() }) });
@@ -97,7 +97,7 @@ test.each([
   ["evict", "refuse", NEW],
   ["refuse", "evict", "INVALID_VALUE"],
 ])(
-  "the holders' whenFull (%s), not the caller's (%s), decides whether getOrSet replaces an invalid entry",
+  "the holders' whenFull (%s), not the caller's (%s), decides whether getOrSet replaces an entry that fails the caller's schema",
   async (whenFull, own, result) => {
     const { sim, run } = await cluster(2);
     const store = sim.peer(0).peer.store("other", { whenFull });

@@ -1,4 +1,5 @@
-// Tests how the session adapter defers touches, using the calls that express-session makes.
+// Tests how the session adapter defers touches (the calls that extend a session's expiry), using the calls that
+// express-session makes.
 
 import session from "express-session";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -9,7 +10,7 @@ import { settle } from "../support/settle.js";
 const MINUTE_MS = 60_000;
 const dataOf = (maxAge: number | null) => ({ cookie: new session.Cookie({ maxAge }) });
 
-/** Returns two replicas and a session that was saved `idleMs` ago. */
+/** Returns the session stores of two application replicas, which contain sessions that were saved `idleMs` ago. */
 async function replicas({
   maxAge = 2 * MINUTE_MS,
   idleMs = 20_000,
@@ -35,7 +36,10 @@ async function replicas({
   sim.runFor(idleMs);
   const load = async (store = here, id = "id") =>
     store.createSession({ sessionID: id, sessionStore: store }, await run(store.get(id)));
-  /** The session's time to live once all touches have arrived, to the nearest 10 s. */
+  /**
+   * Waits for pending touches to arrive, then returns the session's remaining time to live in seconds, rounded to the
+   * nearest 10.
+   */
   const secondsLeft = async (id = "id") => {
     await sim.runForAsync(1_000);
     const entry = await run(there.store.entry(id));
@@ -52,7 +56,7 @@ function end(loaded): "at once" | "waits" {
 }
 
 test.each([2 * MINUTE_MS, null])(
-  "routine touches of a session with a maxAge of %s do not delay responses, and are batched into one later write",
+  "touches of a session with a maxAge of %s that is far from expiry do not delay responses, and are batched into one later write",
   async (maxAge) => {
     const { here, load, secondsLeft } = await replicas({ maxAge });
     const touch = vi.fn(here.store.touch);
@@ -66,19 +70,22 @@ test.each([2 * MINUTE_MS, null])(
 test.each([
   { maxAge: 20_000, idleMs: 8_000 },
   { maxAge: 120_000, idleMs: 70_000 },
-])("a response waits for the touch if its session is close to expiry: %o", async (options) => {
-  const { load, secondsLeft } = await replicas(options);
-  expect(end(await load())).toBe("waits");
-  expect(await secondsLeft()).toBe(options.maxAge / 1_000);
-});
+])(
+  "the session store delays a response until the touch is written if the session is close to expiry: %o",
+  async (options) => {
+    const { load, secondsLeft } = await replicas(options);
+    expect(end(await load())).toBe("waits");
+    expect(await secondsLeft()).toBe(options.maxAge / 1_000);
+  },
+);
 
 test.each([
   ["save", (store) => store.set("id", dataOf(MINUTE_MS)), 60],
   ["logout", (store) => store.destroy("id"), undefined],
-  ["shorter maxAge", (store) => store.touch("id", dataOf(10_000)), 10],
-  ["longer maxAge", (store) => store.touch("id", dataOf(10 * MINUTE_MS)), 600],
+  ["touch with a shorter maxAge", (store) => store.touch("id", dataOf(10_000)), 10],
+  ["touch with a longer maxAge", (store) => store.touch("id", dataOf(10 * MINUTE_MS)), 600],
 ])(
-  "a deferred touch does not override a later %s at another replica",
+  "a deferred session touch does not override a later %s at another replica",
   async (_, change, seconds) => {
     const { there, run, load, secondsLeft } = await replicas();
     expect(end(await load())).toBe("at once");
@@ -93,7 +100,7 @@ test.each([
   ["there", 2_000, 120],
   ["there", 101_000, 20],
 ])(
-  "saving a previously loaded session keeps the extension made by another request (replica: %s, %i ms later)",
+  "saving a previously loaded session keeps the later expiry that another request has set (saving replica: %s, %i ms later)",
   async (where, delayMs, seconds) => {
     const all = await replicas();
     const held = await all.load(all[where]);
@@ -106,11 +113,15 @@ test.each([
 );
 
 test.each([
-  ["has been extended", true, (held) => held],
-  ["has been extended, and gets a new cookie", true, () => dataOf(MINUTE_MS)],
-  ["has ended, and gets a new cookie", false, () => dataOf(MINUTE_MS)],
+  ["has been extended by another request", true, (held) => held],
+  [
+    "has been extended by another request, and the second save has a new cookie",
+    true,
+    () => dataOf(MINUTE_MS),
+  ],
+  ["has expired, and the second save has a new cookie", false, () => dataOf(MINUTE_MS)],
 ])(
-  "a save with an expired cookie does not override the save that follows it, when the session %s",
+  "a session save with an expired cookie does not override a second save that follows it, when the session %s",
   async (_, isUsed, next) => {
     const { sim, here, run, load } = await replicas({ maxAge: 10_000, idleMs: 5_000 });
     const held = await load();
@@ -123,17 +134,22 @@ test.each([
 );
 
 test.each([
-  ["skips a touch that adds less", 30_000, 20_000, 100],
-  ["sends a touch that adds more", 30_000, 40_000, 120],
-  ["skips no touch after half of the lifetime", Infinity, 70_000, 120],
-])("the touchAfterMs option %s", async (_, touchAfterMs, idleMs, seconds) => {
+  ["skips a touch that would extend the session by less than touchAfterMs", 30_000, 20_000, 100],
+  ["writes a touch that extends the session by more than touchAfterMs", 30_000, 40_000, 120],
+  [
+    "writes a touch regardless once half of the session's lifetime has passed",
+    Infinity,
+    70_000,
+    120,
+  ],
+])("a session store with touchAfterMs %s", async (_, touchAfterMs, idleMs, seconds) => {
   const { load, secondsLeft } = await replicas({ touchAfterMs, idleMs });
   end(await load());
   expect(await secondsLeft()).toBe(seconds);
 });
 
 test.each([10, 110])(
-  "touchAfterMs does not skip a touch that changes maxAge to %i s",
+  "a session store with touchAfterMs does not skip a touch that changes the cookie's maxAge to %i s",
   async (seconds) => {
     const { load, secondsLeft } = await replicas({ touchAfterMs: MINUTE_MS });
     const loaded = await load();
@@ -143,11 +159,14 @@ test.each([10, 110])(
   },
 );
 
-test.each([-1, Number.NaN, "5", null])("a touchAfterMs of %o is refused", (touchAfterMs) => {
-  expect(() => sessionStore(new Promise(() => {}), { touchAfterMs })).toThrow("0 or more");
-});
+test.each([-1, Number.NaN, "5", null])(
+  "sessionStore() rejects a touchAfterMs of %o",
+  (touchAfterMs) => {
+    expect(() => sessionStore(new Promise(() => {}), { touchAfterMs })).toThrow("0 or more");
+  },
+);
 
-test("a save without a touch does not extend a session, and does not undo a logout that follows it", async () => {
+test("saving a session without touching it does not extend the session, and does not undo a logout that follows the save", async () => {
   const { here, run, load, secondsLeft } = await replicas();
   await run(here.set("id", await load()));
   expect(await secondsLeft()).toBe(100);
@@ -155,7 +174,7 @@ test("a save without a touch does not extend a session, and does not undo a logo
   expect(await secondsLeft()).toBeUndefined();
 });
 
-test("a request that has saved its session early still extends it", async () => {
+test("a request that saves its session before it ends still extends the session's expiry when it ends", async () => {
   const { run, load, secondsLeft } = await replicas();
   const loaded = await load();
   loaded.save();
@@ -173,7 +192,7 @@ test("a long request extends its session even if another request saved the sessi
   expect(await secondsLeft()).toBe(120);
 });
 
-test("leave() flushes the deferred touches, and later touches are not deferred", async () => {
+test("peer.leave() flushes the session store's deferred touches, and later touches are not deferred", async () => {
   const ids = [..."abcdefgh"];
   const { peer, here, run, load, secondsLeft } = await replicas({ ids });
   const sessions = [];
@@ -185,7 +204,7 @@ test("leave() flushes the deferred touches, and later touches are not deferred",
   for (const id of ids) expect(await secondsLeft(id)).toBeGreaterThan(100);
 });
 
-test("a deferred touch that fails is reported", async () => {
+test("the session store reports a deferred touch that fails to onError", async () => {
   const { here, load, secondsLeft, onError } = await replicas();
   here.store.touch = () => Promise.reject(new Error("no answer"));
   end(await load());

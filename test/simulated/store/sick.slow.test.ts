@@ -10,7 +10,7 @@ const LIGHT_LOAD = { shards: 5, pages: 0, forMs: 4_000, callEveryMs: 130 };
 const KEYS = range(100).map((index) => `k${index}`);
 
 test.each(Object.entries(SICKNESSES))(
-  "calls of healthy members do not fail when another member has %s",
+  "store calls of healthy members do not fail when another member has %s",
   async (_, sickness) => {
     const { failures } = await callsBeside(sickness, LIGHT_LOAD);
     expect(failures).toEqual([]);
@@ -42,7 +42,7 @@ async function withReader() {
 }
 
 test.each([20, 100])(
-  "a reader that blocks its event loop for %i ms at a time temporarily loses its near cache, so that writes stay fast",
+  "a member that blocks its event loop for %i ms at a time temporarily loses its near cache, so that other members' writes stay fast",
   async (sliceMs) => {
     const { sim, run, writeInTurn, usesCache } = await withReader();
     workInSlices(sliceMs)({ sim, sick: sim.peer(2) });
@@ -53,7 +53,7 @@ test.each([20, 100])(
   },
 );
 
-test("a reader keeps its near cache after a single pause, however many writes waited for it", async () => {
+test("a member keeps its near cache after a single 100 ms pause, even if many writes waited for it during the pause", async () => {
   const { sim, run, writeInTurn, usesCache } = await withReader();
   sim.pause(sim.peer(2));
   sim.after(100, () => sim.resume(sim.peer(2)));
@@ -62,7 +62,7 @@ test("a reader keeps its near cache after a single pause, however many writes wa
   expect(await usesCache()).toBe(true);
 });
 
-test("a holder that was declared failed but still reaches one member does not read a deleted value", async () => {
+test("a store's holder that was declared failed but still reaches one member does not return a value that another member has deleted", async () => {
   const shards = 5;
   const sim = new Simulator({ seed: 2, peers: 5, start: "converged" });
   const stores = sim.peers.map(({ peer }) => peer.runtime.features.stores.open("s", {}, shards));
@@ -96,7 +96,7 @@ test.each([
   ["crash", false],
   ["killHost", true],
 ] as const)(
-  "a take-over waits for the old holder's read lease only if that holder may still be running (fault: %s, waits: %s)",
+  "a shard's new holder delays writes for the old holder's read lease only if the old holder may still be running (fault: %s, waits: %s)",
   async (fault, waits) => {
     const { sim, store, run } = await cluster(3);
     await sim.runForAsync(3_000);

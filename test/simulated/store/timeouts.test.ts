@@ -10,7 +10,10 @@ const callsAt = ({ peer }) => peer.storeStats()[0].calls;
 const failuresAt = (peer) =>
   Object.fromEntries(Object.entries(callsAt(peer).failures).filter(([, count]) => count > 0));
 
-/** Returns two holders. Calls at `own` time out sooner than it can declare `other` failed. */
+/**
+ * Returns two holders, `own` and `other`, and a key held by each. Calls at `own` time out before `own` can declare
+ * `other` failed.
+ */
 async function pair(options = {}) {
   const world = await cluster(2, { timeoutMs: 300, ...options });
   const [own, other] = world.sim.peers;
@@ -22,7 +25,7 @@ async function pair(options = {}) {
   return { ...world, own, other, ownKey: keyAt(own), otherKey: keyAt(other) };
 }
 
-test("a timeout error names the holder that did not answer", async () => {
+test("a store call's timeout error names the holder that did not answer", async () => {
   const { sim, run, store, own, other, otherKey } = await pair();
   sim.pause(other);
   await expect(run(store.get(otherKey))).rejects.toThrow(`waited for its holder ${other.address}`);
@@ -30,14 +33,14 @@ test("a timeout error names the holder that did not answer", async () => {
   expect(callsAt(own).durations.sumMs).toBeCloseTo(300, -1);
 });
 
-test("a timeout error names the backup that did not acknowledge", async () => {
+test("a store write's timeout error names the backup that did not acknowledge the write", async () => {
   const { sim, run, store, own, other, ownKey } = await pair();
   sim.pause(other);
   await expect(run(store.set(ownKey, 1))).rejects.toThrow(`the backup at ${other.address}`);
   expect(failuresAt(own)).toEqual({ "timeout-backup": 1 });
 });
 
-test("a timeout error names minMembers when too few members remain, whether or not the shard has a holder", async () => {
+test("a store call's timeout error names minMembers when too few members remain, whether or not the key's shard has a holder", async () => {
   const { sim, run, store, own, other, ownKey, otherKey } = await pair({
     peerOptions: { minMembers: 2 },
   });
@@ -48,7 +51,7 @@ test("a timeout error names minMembers when too few members remain, whether or n
   expect(failuresAt(own)).toEqual({ "timeout-members": 1, "timeout-holder": 1 });
 });
 
-test("a timeout error names the member whose copy a new holder is waiting for", async () => {
+test("a store call's timeout error names the member from which the shard's new holder is waiting to receive the shard's copy", async () => {
   const { sim, run, store, own, other } = await pair();
   memberOf(other).core.copies.onAdopt = () => {};
   sim.leave(other);
@@ -61,13 +64,13 @@ test("a timeout error names the member whose copy a new holder is waiting for", 
   expect(failuresAt(own)).toEqual({ "timeout-transfer": 1 });
 });
 
-test("a timeout during a burst of writes at a sole member is attributed to its queue, not to another member", async () => {
+test("timeouts during a burst of writes at a store's only member are counted as timeout-queue, and not under any other reason", async () => {
   const { sim, run, store } = await cluster(1, { timeoutMs: 5 });
   await run(Promise.allSettled(range(100).map((key) => store.set(`${key}`, "x".repeat(100_000)))));
   expect(Object.keys(failuresAt(sim.peer(0)))).toEqual(["timeout-queue"]);
 });
 
-test("a full store and a load timeout are counted as failed calls, but invalid input is not", async () => {
+test("a store counts a STORE_FULL error and a getOrSet loader's timeout as failed calls, but does not count invalid input", async () => {
   const { sim, run, store } = await cluster(1, { maxBytes: 1_000 });
   const calls = [
     store.set("large", "x".repeat(2_000)),

@@ -63,7 +63,7 @@ test.each([
   ["nest", {}],
   ["nest", { blockMs: WINDOW_MS }],
 ])(
-  "the %s limiter with %o counts a few hits locally, rejects a flood with almost no writes, and admits hits again after a reset",
+  "the %s rate limiter with a tolerance and the options %o counts a few hits locally, rejects a flood with almost no store writes, and admits hits again after a reset",
   async (host, rule) => {
     const { sim, store, here, there, run, admitted, writes } = await limiters(host, rule);
     expect(await admitted(there, 4)).toBe(4);
@@ -92,7 +92,7 @@ test.each([
   ["fastify", { continueExceeding: true }],
   ["fastify", { exponentialBackoff: true }],
 ])(
-  "the %s limiter ignores the tolerance and writes every hit when configured with %o",
+  "the %s rate limiter ignores its tolerance option and writes every hit to the store when configured with %o",
   async (host, rule) => {
     const { here, admitted, writes } = await limiters(host, rule);
     await admitted(here, 3);
@@ -100,14 +100,14 @@ test.each([
   },
 );
 
-test("a client's hit count restarts from zero after a short block expires", async () => {
+test("the Nest rate limiter restarts a client's hit count from zero after a short block expires", async () => {
   const { sim, here, admitted } = await limiters("nest", { blockMs: 200 });
   await admitted(here, LIMIT + 1);
   await sim.runForAsync(200);
   expect(await admitted(here, LIMIT)).toBe(LIMIT);
 });
 
-test("limiters with the same prefix on one member share one allowance of locally counted hits", async () => {
+test("rate limiters with the same prefix on one member share one allowance of hits that may be counted locally before a store write", async () => {
   const { here, twin, admitted, writes } = await limiters();
   await admitted(here, 4);
   await admitted(twin, 1);
@@ -115,7 +115,7 @@ test("limiters with the same prefix on one member share one allowance of locally
 });
 
 test.each(["resetKey", "resetAll"])(
-  "get, decrement and %s include hits that have only been counted locally",
+  "the Express rate limiter's get, decrement and %s include hits that were counted locally but not yet written to the store",
   async (reset) => {
     const { here, run, admitted } = await limiters();
     await admitted(here, 3);
@@ -126,7 +126,7 @@ test.each(["resetKey", "resetAll"])(
   },
 );
 
-test("a limiter does not count hits locally before its peer has joined or while the peer shuts down", async () => {
+test("a rate limiter with a tolerance writes hits to the store immediately before its peer has joined and while the peer shuts down", async () => {
   const { peer, here, run, writes } = await limiters();
   vi.spyOn(peer.runtime.join, "hasJoined").mockReturnValueOnce(false);
   await run(here());
@@ -136,7 +136,10 @@ test("a limiter does not count hits locally before its peer has joined or while 
   expect(writes.map(([, by]) => by)).toEqual([1, 2]);
 });
 
-test.each([-0.1, 1.1, Number.NaN, "0.1", null])("a tolerance of %o is refused", (tolerance) => {
-  for (const adapter of [expressRateLimitStore, fastifyRateLimitStore, nestThrottlerStorage])
-    expect(() => adapter(new Promise(() => {}), { tolerance })).toThrow("from 0 to 1");
-});
+test.each([-0.1, 1.1, Number.NaN, "0.1", null])(
+  "the rate limiter adapters reject a tolerance of %o",
+  (tolerance) => {
+    for (const adapter of [expressRateLimitStore, fastifyRateLimitStore, nestThrottlerStorage])
+      expect(() => adapter(new Promise(() => {}), { tolerance })).toThrow("from 0 to 1");
+  },
+);

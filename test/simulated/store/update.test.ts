@@ -3,7 +3,7 @@ import { cluster, range } from "./cluster.js";
 
 const add = (count = 0) => count + 1;
 
-test("concurrent updates from three members are each applied once, and consecutive updates are batched into one write", async () => {
+test("concurrent store.update() calls from three members are each applied once, and are batched into far fewer writes", async () => {
   const { stores, store, run, sum } = await cluster(3);
   const results = await run(
     Promise.all(range(300).map((id) => stores[id % 3].update("ids", (ids = []) => [...ids, id]))),
@@ -14,7 +14,7 @@ test("concurrent updates from three members are each applied once, and consecuti
 });
 
 test.each([0, 1])(
-  "holder %i does not starve another member's updates by updating the same key continuously",
+  "store.update() calls from a non-holder succeed while holder %i updates the same key continuously",
   async (index) => {
     const { stores, run } = await cluster(3, { holderCount: 2, timeoutMs: 1_000 });
     let isOver = false;
@@ -27,7 +27,7 @@ test.each([0, 1])(
   },
 );
 
-test("later calls for a key run after a pending update, even if the update conflicts and its member is leaving", async () => {
+test("store calls for a key run in order after a pending update() of that key, even if the update conflicts with another write and its member is leaving", async () => {
   const { sim, stores, store, run } = await cluster(2, { holderCount: 1 });
   const [, caller] = stores;
   const conflicting = (count) => {
@@ -44,7 +44,7 @@ test("later calls for a key run after a pending update, even if the update confl
   expect(await Promise.all(calls)).toEqual([11, 11, true, 1]);
 });
 
-test("an update applies its ttlMs only to an absent key, and does not undo a concurrent touch", async () => {
+test("store.update() applies its ttlMs only to an absent key, and does not undo a concurrent touch", async () => {
   const { sim, stores, store, run } = await cluster(2, { holderCount: 1 });
   await run(store.update("brief", add, { ttlMs: 1_000 }));
   await run(store.update("brief", add, { ttlMs: Infinity }));
@@ -57,7 +57,7 @@ test("an update applies its ttlMs only to an absent key, and does not undo a con
   ]);
 });
 
-test("an update whose function throws or returns an invalid value fails only its own call, and changes nothing", async () => {
+test("a store.update() whose function throws or returns an invalid value fails only its own call, and leaves the value unchanged", async () => {
   const { store, run } = await cluster(1);
   const changes = [
     () => [1],
@@ -81,7 +81,7 @@ test("an update whose function throws or returns an invalid value fails only its
   ]);
 });
 
-test("an update and the calls queued behind it fail within timeoutMs if the holder is unresponsive", async () => {
+test("a store.update() and a call queued behind it both fail after about timeoutMs if the holder is unresponsive", async () => {
   const { sim, stores, run } = await cluster(2, { holderCount: 1, timeoutMs: 1_000 });
   const startMs = sim.nowMs;
   sim.pause(sim.peer(0));
@@ -91,7 +91,7 @@ test("an update and the calls queued behind it fail within timeoutMs if the hold
   expect(sim.nowMs - startMs).toBeLessThan(1_200);
 });
 
-test("an update whose result does not fit in the store fails without failing the updates batched with it", async () => {
+test("a store.update() whose result does not fit in the store fails with STORE_FULL, without failing the updates batched with it", async () => {
   const { store, run } = await cluster(1, { maxBytes: 200_000 });
   const calls = ["a", "x".repeat(500_000), "b"].map((part) =>
     store.update("key", (text = "") => text + part).catch(({ code }) => code),
@@ -99,7 +99,7 @@ test("an update whose result does not fit in the store fails without failing the
   expect(await run(Promise.all(calls))).toEqual(["a", "STORE_FULL", "ab"]);
 });
 
-test("one write batches many small updates, but only a few large updates", async () => {
+test("a store batches 1,000 small update() calls into one write, but splits six 1 MB updates over two writes", async () => {
   const { store, run, sum } = await cluster(1);
   await run(Promise.all(range(1_000).map(() => store.update("small", add))));
   expect(sum("writes")).toBe(1);
@@ -107,7 +107,7 @@ test("one write batches many small updates, but only a few large updates", async
   expect(sum("writes")).toBe(3);
 });
 
-test("the timeout error of an update names its cause: repeated conflicts, or a holder that did not answer", async () => {
+test("the timeout error of store.update() names its cause: repeated conflicts with other writes, or a holder that did not answer", async () => {
   const { sim, stores, store, run } = await cluster(2, { holderCount: 1, timeoutMs: 1_000 });
   const losing = stores[1].update("key", () => store.increment("key") && 0);
   await expect(run(losing)).rejects.toThrow(/lost \d+ of its attempts/);
@@ -117,7 +117,7 @@ test("the timeout error of an update names its cause: repeated conflicts, or a h
   );
 });
 
-test("an update from a member with 300 ms of latency succeeds although the holder keeps updating the key", async () => {
+test("a store.update() from a member with 300 ms of latency succeeds although the holder keeps updating the same key", async () => {
   const network = { latency: { oneWayMs: 300, jitterMs: 0 } };
   const { sim, stores, store, run } = await cluster(2, { holderCount: 1, network });
   const { environment } = sim.peer(0).peer;
@@ -126,7 +126,7 @@ test("an update from a member with 300 ms of latency succeeds although the holde
   expect(await run(stores[1].update("key", add))).toBeGreaterThan(1);
 });
 
-test("an update that times out is counted as one failure, as is a call queued behind it", async () => {
+test("a store's statistics count one failure for an update() that times out, and one for the call queued behind it", async () => {
   const { sim, stores } = await cluster(2, { holderCount: 1, timeoutMs: 1_000 });
   sim.pause(sim.peer(0));
   void stores[1].update("key", add);
@@ -137,7 +137,7 @@ test("an update that times out is counted as one failure, as is a call queued be
   expect(Object.values(failures).reduce((sum, count) => sum + count)).toBe(2);
 });
 
-test("the memory guard counts the bytes of a call queued behind an update only once", async () => {
+test("a store's memory accounting counts the bytes of a write queued behind an update() only once, and releases them afterwards", async () => {
   const { sim, store, run } = await cluster(1);
   const [{ core }] = sim.peer(0).peer.runtime.features.stores.members.values();
   const countCall = vi.spyOn(core.usage.guard, "countCall");
@@ -153,16 +153,19 @@ test("the memory guard counts the bytes of a call queued behind an update only o
 test.each([
   ["changes nothing", () => undefined],
   ["throws", (value) => expect(value).toBe("new")],
-])("an update that %s sees a write that was acknowledged before it began", async (_, change) => {
-  const network = { latency: { oneWayMs: 5, jitterMs: 0 } };
-  const { sim, stores, store, run } = await cluster(2, { holderCount: 1, network });
-  await run(stores[1].set("key", "old"));
-  const first = stores[1].update("key", () => undefined);
-  // By now the holder has answered the first update's read, and the answer is in flight.
-  await sim.runForAsync(7);
-  sim.pause(sim.peer(1));
-  await run(store.set("key", "new"));
-  const second = stores[1].update("key", (value) => void change(value));
-  sim.resume(sim.peer(1));
-  expect(await run(Promise.all([first, second]))).toEqual(["old", "new"]);
-});
+])(
+  "a store.update() whose function %s sees a write that was acknowledged before the update began",
+  async (_, change) => {
+    const network = { latency: { oneWayMs: 5, jitterMs: 0 } };
+    const { sim, stores, store, run } = await cluster(2, { holderCount: 1, network });
+    await run(stores[1].set("key", "old"));
+    const first = stores[1].update("key", () => undefined);
+    // By now the holder has answered the first update's read, and the answer is in flight.
+    await sim.runForAsync(7);
+    sim.pause(sim.peer(1));
+    await run(store.set("key", "new"));
+    const second = stores[1].update("key", (value) => void change(value));
+    sim.resume(sim.peer(1));
+    expect(await run(Promise.all([first, second]))).toEqual(["old", "new"]);
+  },
+);

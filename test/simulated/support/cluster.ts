@@ -10,7 +10,10 @@ export function cluster(seed: number, peers: number): Simulator {
   return sim;
 }
 
-/** Runs until each running peer lists as many members as are running. */
+/**
+ * Runs the simulation until each running peer lists as many members as are running. Fails the test if that takes longer
+ * than `withinMs`.
+ */
 export function expectFullMemberLists(sim: Simulator, withinMs: number): void {
   const isWhole = () => sim.running.every(({ listSize }) => listSize === sim.running.length);
   expect(sim.runUntil(isWhole, { withinMs })).toBeDefined();

@@ -11,12 +11,15 @@ import { wholeRecord } from "../../../src/membership/core/table/own-member.js";
 import { EPOCH_MS, type SimPeer } from "../../../src/simulator/world/sim-peer.js";
 import { olderHello } from "../../support/older-hello.js";
 
-/** The generation of forged members: the start of virtual time, in milliseconds since 2024. */
+/**
+ * The generation (process start time) of scripted members. It is the start of virtual time, in milliseconds since the
+ * start of 2024.
+ */
 export const GENERATION = startGeneration(EPOCH_MS);
 /** `GENERATION` in minutes. */
 const GENERATION_MINUTES = GENERATION / 60_000;
 export const DAY_MINUTES = 1_440;
-/** Longer than any scenario waits for a frame, so forged links never time out. */
+/** Longer than any scenario waits for a frame, so the links of scripted members never time out. */
 const LINK_TIMEOUT_MS = 100_000;
 
 /**
@@ -43,18 +46,24 @@ export function unusedAddressOf(index: number): string {
   return `10.8.${index >> 8}.${index & 255}:7946`;
 }
 
-/** A link on which the forger impersonates one member. */
+/** A link on which the test's scripted process (the `Forger`) impersonates one member. */
 export class ForgedLink {
-  /** The member address that the forger claims on this link. */
+  /** The address of the member that the test impersonates on this link. */
   readonly address: string;
   /** The frames received on this link, in order. */
   readonly received: Frame[] = [];
   isOpen = true;
   /** Whether probes are answered automatically. The answer reports that both member lists are equal. */
   answers = true;
-  /** The result with which indirect probes are answered. If undefined, they get no answer. */
+  /**
+   * The result that this scripted member reports when it is asked for an indirect probe. If undefined, it does not
+   * answer such requests.
+   */
   finds: ProbeResult | undefined;
-  /** The number of late probes of a quality check that is reported in the answer to an indirect probe. */
+  /**
+   * The number of late probes that this scripted member reports in its answer to an indirect probe. The asking peer
+   * uses it to judge the probed member's network quality.
+   */
   late = 0;
   readonly #send: (frame: Frame) => void;
 
@@ -68,8 +77,8 @@ export class ForgedLink {
   }
 
   /**
-   * Sends records as rumors. They count as confirmed by a majority of watchers, unless `more.unconfirmed` marks them as
-   * a failure report.
+   * Sends member records in a `rumors` frame. The receiver treats a failure in them as confirmed by a majority of
+   * watchers. With `more.unconfirmed`, it treats the failure as a report that can still be refuted.
    */
   tells(
     records: readonly MemberRecord[],
@@ -96,7 +105,7 @@ export class ForgedLink {
     );
   }
 
-  /** Returns all records about `address` that were received as rumors. */
+  /** Returns all member records about `address` that arrived on this link in `rumors` frames. */
   heardOf(address: string): SentRecord[] {
     const records = this.got("rumors").flatMap((rumors) => [...rumors.records]);
     return records.filter((record) => record.address === address);
@@ -124,7 +133,7 @@ export class Forger {
     core.updateInfo = () => {};
   }
 
-  /** The links that other peers opened to the forger. */
+  /** The links that other peers have opened to this scripted process. */
   get accepted(): ForgedLink[] {
     return [...this.#links].filter(([id]) => id < 0).map(([, link]) => link);
   }
@@ -143,12 +152,18 @@ export class Forger {
     return this.#registerLink(linkId, address);
   }
 
-  /** Makes the driver collect the queued effects, which it does after any call to `updateInfo`. */
+  /**
+   * Makes the peer's I/O driver send the frames that the test has queued. The driver collects queued effects after any
+   * call to `updateInfo`.
+   */
   #flushEffects(): void {
     this.peer.peer.updateInfo({ name: "forger" });
   }
 
-  /** Opens links to `to` for `count` forged members, each of which announces its own record. */
+  /**
+   * Opens one link to the peer `to` for each of `count` scripted members. Each of them then announces its own member
+   * record.
+   */
   members(to: SimPeer, count: number, from = 0): ForgedLink[] {
     return Array.from({ length: count }, (_, index) => {
       const link = this.links(to, unusedAddressOf(from + index));

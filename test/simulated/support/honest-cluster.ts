@@ -9,10 +9,13 @@ import { HostileMember } from "../../../src/verification/faults/hostile-member.j
 /** The default cluster size, which is too large for a full mesh. */
 export const PEERS = 12;
 const WATCHED_MS = 8_000;
-/** A generous deadline. Without a liar, spreading an update or detecting a crash takes less than a second. */
+/**
+ * A generous deadline. In a cluster where no member lies, spreading an update or detecting a crash takes less than a
+ * second.
+ */
 const WITHIN_MS = 20_000;
 
-/** A cluster in which one member has turned hostile. */
+/** A simulated cluster in which one member, `liar`, sends false information. */
 export interface BetrayedCluster {
   readonly sim: Simulator;
   readonly liar: HostileMember;

@@ -2,14 +2,16 @@
 
 import type { SimPeer, Simulator } from "../../../src/simulator/index.js";
 
-/** The peer named `by` removed the member named `of` from its list, or added it. */
+/**
+ * One change to a member list: the peer named `by` removed the member named `of` from its list, or added that member.
+ */
 export interface ListChange {
   readonly by: string;
   readonly of: string;
   readonly atMs: number;
 }
 
-/** Records the changes to all peers' member lists, from its construction on. */
+/** Records all changes to the member lists of a simulation's peers, starting when this object is created. */
 export class ListWatch {
   readonly removals: ListChange[] = [];
   readonly additions: ListChange[] = [];

@@ -1,4 +1,5 @@
-// Helpers for scenarios with a single real peer, the subject, whose fellow members are all scripted by a forger.
+// Helpers for scenarios with a single real peer, called the subject. All other members are impersonated by a scripted
+// process (a `Forger`).
 
 import type { Limits } from "../../../src/base/core/limits.js";
 import type { NodeEffect } from "../../../src/membership/core/links/node-io.js";
@@ -9,7 +10,7 @@ import { DELIVERY_MS, HOUR_MS, LINKED_MS } from "./durations.js";
 import { type ForgedLink, Forger } from "./forger.js";
 import { type Stage, scenario } from "./stage.js";
 
-/** The real peer under test, and the forger that impersonates all other members. */
+/** The real peer under test (`subject`), and the scripted process (`forger`) that impersonates all other members. */
 export interface Scene {
   readonly stage: Stage;
   readonly subject: SimPeer;
@@ -40,13 +41,18 @@ export function lists(peer: SimPeer, address: string): boolean {
   return peer.peer.members().has(address);
 }
 
-/** Returns the difference in hours between the wall-clock time that a peer's core uses and the peer's system clock. */
+/**
+ * Returns how many hours the wall-clock time that a peer's protocol logic uses differs from the peer's system clock.
+ */
 export function hoursOff(peer: SimPeer): number {
   const peerTimeMs = peer.native?.wallMs(peer.host.monotonicMs()) ?? Number.NaN;
   return Math.abs(peerTimeMs - peer.wallMs) / HOUR_MS;
 }
 
-/** Returns an array that collects all later effects of the given type that a peer's core emits. */
+/**
+ * Returns an array that collects the effects of the given type, such as frames to send, that a peer's protocol logic
+ * emits after this call.
+ */
 export function effectsOf<T extends NodeEffect["type"]>(
   { native }: SimPeer,
   type: T,
@@ -70,14 +76,15 @@ export function nth<T>(items: readonly T[], index: number): T {
   return item;
 }
 
-/** Sends a record as a rumor over `link`, and advances time until the subject has received it. */
+/** Sends a member record as a rumor over `link`, and advances time until the peer under test has received it. */
 export function deliverRumor({ stage }: Scene, link: ForgedLink, record: MemberRecord): void {
   link.tells([record]);
   stage.pass(DELIVERY_MS);
 }
 
 /**
- * Links `count` forged members to the subject, waits `afterMs`, and returns the links of two that are its neighbours.
+ * Links `count` scripted members to the peer under test and waits `afterMs`. Returns the links of two members that the
+ * peer has chosen as neighbours.
  */
 export function twoNeighbours(
   { stage, subject, forger }: Scene,

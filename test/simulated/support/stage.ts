@@ -5,7 +5,10 @@ import { CheckerSet } from "../../../src/simulator/checkers/checker-set.js";
 import { Simulator } from "../../../src/simulator/world/simulator.js";
 import type { SimulatorOptions } from "../../../src/simulator/world/simulator-options.js";
 
-/** Some scenarios assert bounds that are close to the results with this seed, and that do not hold for every seed. */
+/**
+ * The random seed of all scenarios. Some scenarios assert bounds that are close to the results with this seed, and
+ * those bounds do not hold for every seed.
+ */
 const SEED = 1;
 
 /** After this long, a cluster that has just started counts as stable. */
@@ -47,13 +50,16 @@ export class Stage {
     if (isChecked) this.sim.observe(this.checkers);
   }
 
-  /** Advances virtual time. Fails if a checker has found a violation. */
+  /** Advances virtual time. Fails the test if an invariant checker has found a violation. */
   pass(durationMs: number): void {
     this.sim.runFor(durationMs);
     expect(this.checkers.violations).toEqual([]);
   }
 
-  /** Advances virtual time until the condition holds, and returns the duration. */
+  /**
+   * Advances virtual time until `isReached` returns true, and returns the elapsed time. Fails the test if that takes
+   * longer than `withinMs`.
+   */
   until(what: string, isReached: () => boolean, withinMs: number): number {
     const tookMs = this.sim.runUntil(isReached, { withinMs });
     this.check(`${what} within ${withinMs} ms`, tookMs !== undefined);
@@ -61,7 +67,7 @@ export class Stage {
     return tookMs ?? withinMs;
   }
 
-  /** Advances virtual time until all running peers have the same list. */
+  /** Advances virtual time until all running peers have the same member list, and returns the elapsed time. */
   untilAgreed(withinMs: number): number {
     return this.until("all peers agree", () => this.sim.agrees, withinMs);
   }

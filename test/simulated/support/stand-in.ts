@@ -13,7 +13,10 @@ import type { SimPeer } from "../../../src/simulator/world/sim-peer.js";
 import type { IncomingCall, Respond } from "../../../src/transport/transport.js";
 
 const CODEC = new LegacyRecordCache(DEFAULT_LIMITS);
-/** A record version typical of this library's peers. The versions of the original Go program are far lower. */
+/**
+ * A typical version number in the legacy-protocol records of this library's peers. The original Go program uses far
+ * lower version numbers.
+ */
 export const OUR_VERSION = 63_000_000;
 
 /** Builds a legacy peer record, which is live unless `more` overrides that. */
@@ -39,7 +42,7 @@ export function call({ handler }: SimPeer, ...records: readonly PeerRecord[]): P
  */
 export class StandIn {
   readonly address: string;
-  /** Produces the answer to each call. If undefined, calls stay pending until `release` answers them. */
+  /** Produces the answer to each `ShareData` call. If undefined, calls stay pending until `release` answers them. */
   answer: (() => readonly PeerRecord[]) | undefined;
   /** Whether pings are answered. */
   pongs = true;

@@ -86,7 +86,7 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 describe("gossip simulate with a single random run", () => {
-  test("prints its events, and the command that repeats it", async () => {
+  test("gossip simulate prints the result of a single random run, and a replay command that gives the same output", async () => {
     const first = await simulate("--seed", "1");
     expect(first).toMatchObject({ code: 0, stderr: "" });
     expect(first.stdout).toContain("seed 1:");
@@ -99,7 +99,7 @@ describe("gossip simulate with a single random run", () => {
     expect(await simulate("--faults", "all")).toEqual(first);
   });
 
-  test("uses only the given faults and peer count", async () => {
+  test("gossip simulate uses only the faults and the peer count given by --faults and --peers", async () => {
     const { stdout } = await simulate("--seed", "1", "--peers", "3", "--faults", "4,1", "--json");
     expect(printedJson("simulate", stdout)).toMatchObject({ seed: 1, peers: 3, faults: [1, 4] });
     const none = await simulate("--seed", "1", "--faults", "none", "--json");
@@ -112,7 +112,7 @@ describe("gossip simulate with a single random run", () => {
 });
 
 describe("gossip simulate: many random runs", () => {
-  test("sum up how often each kind of fault fired, and output the totals as text, JSON and a plot", async () => {
+  test("sum up how often each kind of fault fired: gossip simulate --runs outputs these totals as text, JSON and a plot", async () => {
     const plot = join(folder, "runs.svg");
     const runs = ["--seed", "3", "--runs", "2"];
     const { code, stdout, stderr } = await simulate(...runs, "--json", "--plot", plot);
@@ -130,7 +130,7 @@ describe("gossip simulate: many random runs", () => {
     expect(asText.stdout).toMatch(new RegExp(`^  crash +${summary.fired["crash"]}$`, "m"));
   });
 
-  test("report their total number of doubtful removals", async () => {
+  test("gossip simulate --runs reports the sum of all runs' doubtfulRemovals counts, as JSON and as text", async () => {
     const simulateDoubtful = (...flags: string[]): Promise<Ended> =>
       simulateWith(
         `import { CheckerSet } from ${built("simulator/index.js")};
@@ -144,7 +144,7 @@ describe("gossip simulate: many random runs", () => {
 });
 
 describe("the worker processes of gossip simulate", () => {
-  test("shrink and report a run that throws, and complete the other runs", async () => {
+  test("gossip simulate with worker processes minimizes and reports a run that throws, and completes the other runs", async () => {
     const { code, stdout, stderr } = await simulateWithInjectedStatement(
       'throw new Error("no such thing")',
       4,
@@ -158,7 +158,7 @@ describe("the worker processes of gossip simulate", () => {
     expect({ code, stderr }).toEqual({ code: 1, stderr: "gossip: 1 of 5 runs failed\n" });
   });
 
-  test("are replaced when they die, and their current run fails", async () => {
+  test("gossip simulate replaces a worker process that dies, and reports that worker's current run as failed", async () => {
     const { code, stdout, stderr } = await simulateWithInjectedStatement(
       'process.kill(process.pid, "SIGKILL")',
       3,
@@ -180,7 +180,7 @@ describe("the worker processes of gossip simulate", () => {
     );
   });
 
-  test("that cannot start are reported with their output", async () => {
+  test("gossip simulate fails and shows a worker process's output if that worker cannot start", async () => {
     const { code, stdout, stderr } = await simulateWith(
       'if (process.send !== undefined) throw new Error("not in here")',
       ...["--runs", "4"],
@@ -207,7 +207,7 @@ describe("the coverage of random runs", () => {
     return coverage;
   }
 
-  test("names uncovered lines by their position in the source", async () => {
+  test("gossip simulate --coverage identifies uncovered lines by their line number in the TypeScript source, with the same result for one worker and for three", async () => {
     const { lines, reached, files } = await coverageBy("1");
     const unreached = files.flatMap((file) => file.unreached.map((line) => ({ ...line, ...file })));
     expect(lines - reached).toBe(unreached.length);
@@ -217,22 +217,23 @@ describe("the coverage of random runs", () => {
       expect(text).not.toMatch(/^(import |\/[/*]|\*[ /]|[^\w"'`]*$)|satisfies never/);
     }
     const byName = new Map(files.map((file) => [file.file, file]));
-    // Check three kinds of file: one with only types is omitted, one that every run uses is almost fully covered, and
-    // one that no run calls is mostly uncovered.
+    // Check three kinds of file. A file with only types is omitted, a file that every run uses is almost fully covered,
+    // and a file that no run calls is mostly uncovered.
     expect(byName.has("src/legacy/core/legacy-io.ts")).toBe(false);
     const partner = byName.get("src/membership/core/exchanges/exchange-partner.ts");
     expect(partner?.unreached.length).toBeLessThan(10);
     const reflection = byName.get("src/transport/services/server-reflection.ts");
     expect(reflection?.unreached.length).toBeGreaterThan(20);
     expect(reflection?.unreached.map(({ functionName }) => functionName)).toContain("writeFailure");
-    // A module that the worker itself imports is also measured from the start of the process.
+    // Coverage is also measured for a module that the worker imports at startup, because measuring begins when the
+    // process starts.
     const thrown = byName.get("src/base/core/thrown.ts");
     expect(thrown?.unreached.map(({ functionName }) => functionName)).toContain("thrownCause");
     // The result is the same when the runs are divided among several workers.
     expect(await coverageBy("3")).toEqual({ lines, reached, files, percent: expect.anything() });
   });
 
-  test("is printed for each file, with its uncovered lines", async () => {
+  test("gossip simulate --coverage prints the total line coverage, and a file's coverage with its uncovered lines", async () => {
     const { code, stdout } = await simulate("--runs", "2", "--peers", "2", "--coverage");
     expect(code).toBe(0);
     expect(stdout).toMatch(
@@ -245,10 +246,13 @@ describe("the coverage of random runs", () => {
 });
 
 describe("failing runs of gossip simulate", () => {
-  /** Flags for a few small runs without applications, because shrinking a failed run takes many more runs. */
+  /**
+   * Flags for a few small simulation runs without application workloads. They are kept small because minimizing a
+   * failed run takes many more runs.
+   */
   const FEW = ["--seed", "2028", "--runs", "3", "--peers", "3"];
 
-  test("are shrunk, and reported in seed order with the commands that repeat them", async () => {
+  test("gossip simulate minimizes failing runs, and reports them in seed order with commands that reproduce them", async () => {
     const ended = await simulateBroken(...FEW, "--workers", "1");
     const { code, stdout, stderr } = ended;
     expect(stdout).toMatch(/^traces: [0-9a-f]{16}$/m);
@@ -265,7 +269,8 @@ describe("failing runs of gossip simulate", () => {
     const replays = found(/replay: gossip simulate (.*)/g);
     expect(replays).toHaveLength(seeds.length);
     const [replay = ""] = replays;
-    // Shrinking leaves a single fault of the plan, because one crash is enough to fail.
+    // The minimized run keeps only one of the planned faults, because a single crash is enough to make the patched
+    // checker fail.
     expect(replay).toMatch(/^--seed \d+ --peers \d+ --faults \d+( --faults-for \d+ms)?$/);
     const again = await simulateBroken(...replay.split(" "));
     expect(again.code).toBe(1);
@@ -277,7 +282,7 @@ describe("failing runs of gossip simulate", () => {
     expect((await simulate(...replay.split(" "))).code).toBe(0);
   });
 
-  test("are reported in JSON too", async () => {
+  test("gossip simulate --json reports a failing run with its replay command", async () => {
     const { code, stdout } = await simulateBroken("--seed", "4", "--runs", "1", "--json");
     expect(code).toBe(1);
     const { failures } = printedJson("simulate", stdout) as { failures: { replay: string }[] };
@@ -286,7 +291,7 @@ describe("failing runs of gossip simulate", () => {
 });
 
 describe("the experiments of gossip simulate", () => {
-  test("are listed with descriptions", async () => {
+  test("gossip simulate --list lists all experiments by name", async () => {
     const { code, stdout } = await simulate("--list");
     expect(code).toBe(0);
     const names = stdout
@@ -312,7 +317,7 @@ describe("the experiments of gossip simulate", () => {
     ]);
   });
 
-  test("output their rows as JSON and as a plot in one command, and mark what did not finish within the budget", async () => {
+  test("gossip simulate --experiment outputs its results as JSON and as a plot in one command, and marks measurements that did not finish within --budget", async () => {
     const plot = join(folder, "join.svg");
     const flags = ["join", "--budget", "1s", "--seed", "5"];
     const { code, stdout, stderr } = await experiment(...flags, "--json", "--plot", plot);
@@ -328,7 +333,7 @@ describe("the experiments of gossip simulate", () => {
     expect(readFileSync(plot, "utf8")).toMatch(/^<svg /);
   });
 
-  test("print a table of published and measured figures", async () => {
+  test("gossip simulate --experiment prints a table that compares reference figures with the measured figures", async () => {
     const { code, stdout } = await experiment("taken-address", "--budget", "1s");
     expect(code).toBe(0);
     for (const text of ["anchor", "ours", "ratio", "two clusters that became one"]) {
@@ -364,14 +369,17 @@ describe("invalid flags of gossip simulate", () => {
     ["--runs 1 --plot no-such-folder/run.svg", "cannot be written"],
   ];
 
-  test.each(CASES)("%s prints one line of error and exits with code 2", async (flags, message) => {
-    const { code, stdout, stderr } = await simulate(...flags.split(" "));
-    expect(stderr).toContain(message);
-    expect(stderr.trimEnd().split("\n")).toHaveLength(1);
-    expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
-  });
+  test.each(CASES)(
+    "gossip simulate %s prints a one-line error and exits with code 2",
+    async (flags, message) => {
+      const { code, stdout, stderr } = await simulate(...flags.split(" "));
+      expect(stderr).toContain(message);
+      expect(stderr.trimEnd().split("\n")).toHaveLength(1);
+      expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
+    },
+  );
 
-  test("an unknown flag exits with code 2 and prints no stack trace", async () => {
+  test("gossip simulate with an unknown flag exits with code 2 and prints no stack trace", async () => {
     const { code, stdout, stderr } = await simulate("--turbo");
     expect(stderr).toContain("unknown option '--turbo'");
     expect(stderr).not.toContain("    at ");

@@ -30,12 +30,12 @@ vi.mock("../../../src/verification/experiments/cluster.js", async (importOrigina
   return { ...original, Cluster: SmallCluster };
 });
 
-/** A budget that is never used up. */
+/** Returns a CPU time budget that never runs out. */
 function endless(): Budget {
   return new Budget(() => 0, 1);
 }
 
-/** A budget that is used up after its clock has been read `count` times. */
+/** Returns a CPU time budget that runs out after its clock has been read `count` times. */
 function budgetOfClockReads(count: number): Budget {
   let looked = 0;
   return new Budget(() => looked++, count);
@@ -46,7 +46,7 @@ function converged(peers: number, options: PeerOptions = {}): Cluster {
 }
 
 describe("the statistics of experiments", () => {
-  test("a quantile is the smallest sample value that the given fraction of the sample does not exceed", () => {
+  test("quantile() returns the smallest sample value that the given fraction of the sample does not exceed", () => {
     const values = Array.from({ length: 1_000 }, (_, index) => 1_000 - index);
     expect(quantile(values, 0.5)).toBe(500);
     expect(quantile(values, 0.999)).toBe(999);
@@ -54,11 +54,11 @@ describe("the statistics of experiments", () => {
     expect(quantile([], 0.5)).toBeUndefined();
   });
 
-  test("a count from a sample of runs is scaled up to the full number of runs", () => {
+  test("scaleCount() scales a count from a sample of an experiment's runs up to the full number of runs", () => {
     expect(scaleCount(6, 36, 4_320)).toBe(720);
   });
 
-  test("a count of zero in a sample is scaled to an upper bound by the rule of three, and stays zero if all runs were done", () => {
+  test("scaleCount() turns a count of zero in a sample of runs into an upper bound by the statistical rule of three, and keeps zero if all runs were done", () => {
     expect(scaleCount(0, 30, 4_320)).toBe(432);
     expect(scaleCount(0, 4_320, 4_320)).toBe(0);
   });
@@ -69,7 +69,7 @@ describe("a sample of an experiment's grid of runs", () => {
     Array.from({ length: 50 }, (_, index) => ({ stratum, index })),
   );
 
-  test("has distinct runs, balanced across strata in every prefix", () => {
+  test("drawPart() samples distinct experiment runs, and prefixes of the sample are balanced across the strata", () => {
     const part = drawPart(strata, 10, 1);
     expect(new Set(part).size).toBe(30);
     for (const beginning of [3, 15, 30]) {
@@ -80,18 +80,18 @@ describe("a sample of an experiment's grid of runs", () => {
     }
   });
 
-  test("is the same for the same seed, and differs between seeds", () => {
+  test("drawPart() returns the same sample of experiment runs for the same seed, and a different sample for another seed", () => {
     expect(drawPart(strata, 10, 1)).toEqual(drawPart(strata, 10, 1));
     expect(drawPart(strata, 10, 1)).not.toEqual(drawPart(strata, 10, 2));
   });
 
-  test("starts with the runs of a smaller sample of the same seed", () => {
+  test("a larger drawPart() sample of experiment runs starts with the runs of a smaller sample with the same seed", () => {
     expect(drawPart(strata, 20, 1).slice(0, 15)).toEqual(drawPart(strata, 5, 1));
   });
 });
 
 describe("false positives", () => {
-  test("do not occur in an idle cluster", () => {
+  test("an experiment counts no false failure detections in an idle cluster", () => {
     const cluster = converged(12);
     cluster.pass(30_000, endless());
     expect(cluster.numbers("rest", true, {})).toMatchObject({
@@ -101,23 +101,23 @@ describe("false positives", () => {
     });
   });
 
-  test("are removals of healthy members, with a separate count for healthy observers", () => {
-    // Use the legacy failure detection. With the native protocol, a peer that hears from no one suspects its own
-    // network first.
+  test("an experiment counts a blocked peer's removals of healthy members as false positives, but not as false positives at healthy observers", () => {
+    // Use the legacy failure detection. With the native protocol, a peer that receives nothing from any member suspects
+    // its own network first.
     const cluster = converged(12, { failureDetection: "immediate" });
     const [blocked] = cluster.draw(1, "blocked");
     if (blocked === undefined) throw new Error("nobody was drawn");
     cluster.anomalous.add(blocked);
     cluster.sim.block(blocked);
     cluster.pass(60_000, endless());
-    // The blocked peer receives nothing and removes the 11 others, which are false positives. Their removals of the
-    // blocked peer are justified.
+    // The blocked peer receives nothing and removes the 11 other peers. These removals are false positives. The other
+    // peers' removals of the blocked peer are justified.
     const { falsePositives, healthyFalsePositives } = cluster;
     expect(falsePositives).toBe(11);
     expect(healthyFalsePositives).toBe(0);
   });
 
-  test("are also counted for healthy observers if the network is partitioned", () => {
+  test("an experiment counts removals across a network partition as false positives at healthy observers", () => {
     const cluster = converged(12);
     const { peers } = cluster.sim;
     cluster.sim.partition(peers.slice(0, 6), peers.slice(6));
@@ -126,7 +126,7 @@ describe("false positives", () => {
     expect(cluster.falsePositives).toBe(72);
   });
 
-  test("exclude members that crashed or left", () => {
+  test("an experiment does not count removals of members that crashed or left as false positives", () => {
     const cluster = converged(12);
     cluster.sim.crash(cluster.sim.peer(3));
     cluster.sim.leave(cluster.sim.peer(4));
@@ -137,7 +137,7 @@ describe("false positives", () => {
 });
 
 describe("measuring failure detection and update spread", () => {
-  test("Removals records when the first and the last observer removed a member, and counts the member's returns", () => {
+  test("the experiments' Removals class records when the first and the last peer removed a crashed member, and counts how often that member is listed again", () => {
     const cluster = converged(8);
     // Use peer 1, which can rejoin through its seed. Peer 0 has no seed.
     const first = cluster.sim.peer(1);
@@ -160,7 +160,7 @@ describe("measuring failure detection and update spread", () => {
     expect(removals.doneMs).toBe(allMs);
   });
 
-  test("Spread is done when every other peer has received the update", () => {
+  test("the experiments' Spread class reports that it is done when every other peer has received a member's name change", () => {
     const cluster = converged(8);
     const spread = new Spread(cluster, cluster.sim.peer(2), "new");
     expect(spread.share).toBe(0);
@@ -174,7 +174,7 @@ describe("measuring failure detection and update spread", () => {
 });
 
 describe("budgets", () => {
-  test("end a wait when virtual time or CPU time runs out, and report which limit was hit", () => {
+  test("an experiment's wait() ends when its virtual time or its CPU time budget runs out, and reports which limit was hit", () => {
     const cluster = converged(5);
     const virtual = cluster.wait(() => false, { withinMs: 500, budget: endless() });
     expect(virtual).toEqual({ isReached: false, tookMs: 500, cut: "virtual time" });
@@ -183,7 +183,7 @@ describe("budgets", () => {
     expect(real.tookMs).toBeLessThan(500_000);
   });
 
-  test("runLadder tries ever smaller sizes until one finishes, and returns every attempt", () => {
+  test("runLadder() tries an experiment with ever smaller sizes until one finishes, and returns every attempt", () => {
     const tried = runLadder([1_000, 100, 10, 5], endless(), (size) => ({
       size,
       isFinished: size <= 10,
@@ -202,7 +202,7 @@ describe("the rows of an experiment's report", () => {
     note: "from 3 runs",
   };
 
-  test("show the reference figure, our figure, their ratio and the goal in readable units", () => {
+  test("a row of an experiment's report shows the reference figure, the measured figure, their ratio and the goal in readable units", () => {
     expect(formatRow(row)).toEqual({
       what: "something",
       anchor: "12.45 s",
@@ -215,7 +215,7 @@ describe("the rows of an experiment's report", () => {
     expect(formatRow({ ...row, ours: 3_201 }).isMet).toBe("no");
   });
 
-  test("show an unfinished run as such, and fail its goal only if its lower bound already exceeds the goal", () => {
+  test("a row of an experiment's report marks an unfinished measurement, and counts its goal as missed only if the lower bound already exceeds the goal", () => {
     expect(formatRow({ ...row, ours: undefined })).toMatchObject({
       ours: "not finished",
       ratio: "–",
@@ -226,7 +226,7 @@ describe("the rows of an experiment's report", () => {
     expect(formatRow({ ...reached, atLeast: 5 }).isMet).toBe("open");
   });
 
-  test("can have a goal that is a minimum instead of a maximum", () => {
+  test("a row of an experiment's report can have a goal that is a minimum instead of a maximum", () => {
     const least = { ...row, unit: "share", goal: { atLeast: 1 } } as const;
     expect(formatRow({ ...least, ours: 1 })).toMatchObject({ ours: "100 %", isMet: "yes" });
     expect(formatRow({ ...least, ours: 0.99 }).isMet).toBe("no");
@@ -235,7 +235,7 @@ describe("the rows of an experiment's report", () => {
 
 describe("each experiment", () => {
   test.each(EXPERIMENTS.map((experiment) => [experiment.name, experiment] as const))(
-    "%s stops at its budget, and gives each row an outcome",
+    "%s stops at its budget of CPU time when it is run as a simulator experiment, and each row of its report has a figure or an explanation",
     async (_name, experiment) => {
       const context = { seed: 3, scale: "part", onProgress: () => {} } as const;
       const budget = budgetOfClockReads(120);

@@ -1,4 +1,4 @@
-// Plays enough random runs that every kind of fault occurs at least once.
+// Runs enough randomized simulations that every kind of fault occurs at least once.
 
 import { describe, expect, test } from "vitest";
 import { drawFaultPlan, PLANNED_KINDS } from "../../../src/verification/faults/fault-plan.js";
@@ -11,7 +11,7 @@ const LAST_SEED = 40;
 describe("random runs", () => {
   const fired = randomRuns(6, LAST_SEED);
 
-  test("keep all invariants under each kind of fault that those seeds lack, using later seeds for the kinds that seeds 6 to 40 never fire", async () => {
+  test("keep all invariants under each kind of fault that those seeds lack: for the fault kinds that seeds 6 to 40 never trigger, randomized simulations with later seeds violate no invariant", async () => {
     const missing = new Set(PLANNED_KINDS.filter((kind) => !fired.has(kind)));
     for (let seed = LAST_SEED + 1; missing.size > 0 && seed <= 1_000; seed += 1) {
       const { faultsEndMs: endMs, hasLiar, isCrowded } = drawShape({ seed });

@@ -11,7 +11,7 @@ describe("random runs", () => {
 });
 
 describe("the replay command of a random run", () => {
-  test("reproduces the run exactly", async () => {
+  test("a randomized simulation's replay command names its seed, peer count and faults, and these reproduce the run exactly", async () => {
     for (const seed of [3, 4, 5]) {
       const result = await runRandom({ seed });
       const { peers, faults } = result;
@@ -22,7 +22,7 @@ describe("the replay command of a random run", () => {
     }
   });
 
-  test("uses --faults none for a run without faults", async () => {
+  test("the replay command of a randomized simulation without faults ends with --faults none", async () => {
     const result = await runRandom({ seed: 3, faults: [] });
     expect(result.fired).toEqual([]);
     expect(replayCommand(result)).toMatch(/ --faults none$/);

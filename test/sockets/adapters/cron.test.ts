@@ -11,7 +11,7 @@ import { startCluster } from "../../support/peers.js";
 
 const EACH_SECOND = "* * * * * *";
 
-test("node-cron runs a job only at the owner of the job's name, and at the next owner after the first is cordoned", async () => {
+test("node-cron runs a job only at the member that owns the job's name as a key, and at the new owner after that member is cordoned", async () => {
   const peers = await startCluster(3);
   const ran: Peer[] = [];
   for (const peer of peers) {
@@ -27,13 +27,13 @@ test("node-cron runs a job only at the owner of the job's name, and at the next 
   expect(ran.at(-1)?.isOwner("report")).toBe(true);
 });
 
-test("a job runs exactly once even if two members briefly both consider themselves its owner", async () => {
+test("a cron job runs exactly once even if two members briefly both consider themselves its owner", async () => {
   const [twoOwners, ranTwice, didNotRun] = (await cronRows(12, 0)).map(({ ours }) => ours);
   expect(twoOwners).toBeGreaterThan(0);
   expect([ranTwice, didNotRun]).toEqual([0, 0]);
 });
 
-test("with the where option, all jobs are assigned to the members that match it", async () => {
+test("runCoordinator with the where option assigns all cron jobs to the one member that matches the filter", async () => {
   const [peer] = await startCluster(3);
   const { shouldRun } = runCoordinator(peer, { where: "name=peer0" });
   for (const job of "abcdefghij")

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { eventually } from "../../support/eventually.js";
 import { startCluster, startPeer } from "../../support/peers.js";
 
-test("a key that one member invalidates is dropped from all members' caches, and other keys stay", async () => {
+test("a key that one member drops with invalidator() is dropped from all members' LRU caches, and other keys stay", async () => {
   const peers = (await startCluster(3)) as [Peer, Peer, Peer];
   const caches = peers.map(() => new LRUCache<string, string>({ max: 10 }));
   const [drop] = peers.map((peer, index) =>
@@ -29,7 +29,7 @@ test("invalidator throws if its topic would exceed limits.maxTopics", async () =
   expect(() => invalidator(peer, "prices", new Map())).toThrow("limits.maxTopics");
 });
 
-test("a cache whose delete throws or rejects still receives later invalidations, and the failures are counted", async () => {
+test("invalidator() keeps delivering invalidations to a cache whose delete() throws or rejects, and counts the failures", async () => {
   const [here, there] = (await startCluster(2)) as [Peer, Peer];
   const asked: string[] = [];
   const failing = {

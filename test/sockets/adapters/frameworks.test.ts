@@ -24,7 +24,7 @@ async function portOf(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-test("Nest's microservice client calls the Connect servers of all members over HTTP/2", async () => {
+test("Nest's gRPC client with a gossip:// target calls the Connect servers of all members", async () => {
   const peers = await startCluster(2);
   for (const [index, peer] of peers.entries()) {
     const adapter = connectNodeAdapter({
@@ -51,7 +51,7 @@ test("Nest's microservice client calls the Connect servers of all members over H
   });
 });
 
-test("Express and Fastify serve /readyz alongside their own routes", async () => {
+test("Express and Fastify serve healthHandler's /readyz alongside their own routes", async () => {
   const peer = await startPeer();
   const health = healthHandler(peer);
   const byExpress = express()

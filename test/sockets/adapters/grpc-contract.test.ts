@@ -51,7 +51,7 @@ describe.each(["a static list", "the gossip resolver"])("a gRPC client with %s",
   }
   const answerIndex = (_, done, index) => done(null, Buffer.from(`${index}`));
 
-  test("alternates between two servers, continues when one stops, and fails when both have stopped", async () => {
+  test("a gRPC client alternates between two servers, continues when one stops, and fails when both have stopped", async () => {
     const { call, servers } = await setUp(answerIndex);
     await eventually(async () => expect([await call(), await call()].sort()).toEqual(["0", "1"]));
     servers[0].forceShutdown();
@@ -60,7 +60,7 @@ describe.each(["a static list", "the gossip resolver"])("a gRPC client with %s",
     await eventually(() => expect(call()).rejects.toMatchObject({ code: status.UNAVAILABLE }));
   });
 
-  test("sends metadata to the server, and receives the server's status", async () => {
+  test("a gRPC client sends metadata to the server, and receives the server's status", async () => {
     const { call } = await setUp(({ metadata }, done) =>
       done({ code: status.NOT_FOUND, details: `${metadata.get("key")}` }),
     );
@@ -72,14 +72,14 @@ describe.each(["a static list", "the gossip resolver"])("a gRPC client with %s",
     });
   });
 
-  test("fails a call when its deadline passes", async () => {
+  test("a gRPC client fails a call with DEADLINE_EXCEEDED when its deadline passes", async () => {
     const { call } = await setUp(() => {});
     await expect(call({ deadline: Date.now() + 50 })).rejects.toMatchObject({
       code: status.DEADLINE_EXCEEDED,
     });
   });
 
-  test("retries a call according to the retry policy", async () => {
+  test("a gRPC client retries a failed call according to its retry policy", async () => {
     let count = 0;
     const retryPolicy = {
       maxAttempts: 3,
@@ -95,7 +95,7 @@ describe.each(["a static list", "the gossip resolver"])("a gRPC client with %s",
     expect(await call()).toBe("third");
   });
 
-  test("sends and receives on a bidirectional stream", async () => {
+  test("a gRPC client sends and receives on a bidirectional stream", async () => {
     const { client } = await setUp((stream) => stream.pipe(stream), { type: "bidi" });
     const stream = client.makeBidiStreamRequest("/t.T/Do", Buffer.from, String);
     stream.write("a");

@@ -74,7 +74,7 @@ async function namesBy(client: Client): Promise<Set<string>> {
   return names;
 }
 
-test("a channel balances calls across all serving members, skips a cordoned member, and prefers its own zone with near", async () => {
+test("a gRPC channel with the gossip resolver balances calls across all members, skips a cordoned member, and prefers its own zone with near=zone", async () => {
   const peers = (await startCluster(3)) as [Peer, Peer, Peer];
   await serveNames(peers);
   registerGossipResolver(peers[0]);
@@ -89,7 +89,7 @@ test("a channel balances calls across all serving members, skips a cordoned memb
   expect(await namesBy(clientOf("gossip:///?port=grpc&near=zone"))).toEqual(new Set(["peer0"]));
 });
 
-test("calls fail with an explanation if no member matches, and the channel does not re-resolve for every call", async () => {
+test("calls on a gRPC channel with the gossip resolver fail with an explanation if no member matches, and do not each re-read the member list", async () => {
   const [peer] = await startCluster(2);
   let looks = 0;
   const members = peer.members.bind(peer);
@@ -109,7 +109,7 @@ test("calls fail with an explanation if no member matches, and the channel does 
   await expect(nameBy(client)).rejects.toThrow("none of 2 members");
 });
 
-test("a channel ignores the http_proxy environment variable, and tries all addresses of a member's host name", async () => {
+test("a gRPC channel with the gossip resolver ignores the http_proxy environment variable, and falls back to the second IP address of a member's host name", async () => {
   const proxied = vi.fn();
   const proxy = createServer((socket) => {
     proxied();
@@ -128,7 +128,7 @@ test("a channel ignores the http_proxy environment variable, and tries all addre
   expect(proxied).not.toHaveBeenCalled();
 });
 
-test("a member that answers with errors is avoided, and gets calls again after it recovers", async () => {
+test("a gRPC channel with the gossip resolver avoids a member that answers with errors, and calls it again after it recovers", async () => {
   const peers = (await startCluster(3)) as [Peer, Peer, Peer];
   await serveNames(peers);
   const calls = peers.slice(0, 2).map((peer) => {
@@ -139,7 +139,7 @@ test("a member that answers with errors is avoided, and gets calls again after i
   await expectAvoidedThenRestored(peers, calls);
 });
 
-test("a hundred channels can share one peer, and a new channel fails with an explanation after the peer has stopped", async () => {
+test("a hundred gRPC channels can resolve through one peer, and a new channel fails with an explanation after that peer has stopped", async () => {
   const peer = await startPeer({ name: "one" });
   await serveNames([peer]);
   registerGossipResolver(peer, { scheme: "many" });
@@ -150,7 +150,7 @@ test("a hundred channels can share one peer, and a new channel fails with an exp
 });
 
 test.each([undefined, "pick_first", "round_robin", "gossip_round_robin"])(
-  "with the balancer %s, the only matching member gets no calls after it is cordoned, changes its role or leaves",
+  "with the gRPC load balancer %s, calls fail with UNAVAILABLE after the only matching member is cordoned, changes its role or leaves",
   async (balancer) => {
     const [caller, member] = (await startCluster(2)) as [Peer, Peer];
     await serveNames([member]);
@@ -175,7 +175,7 @@ test.each([undefined, "pick_first", "round_robin", "gossip_round_robin"])(
   },
 );
 
-test("cordoning and uncordoning one member does not close the connections to other members", async () => {
+test("cordoning and uncordoning one member does not make a gRPC channel reconnect to another member", async () => {
   const peers = (await startCluster(2)) as [Peer, Peer];
   await serveNames(peers);
   registerGossipResolver(peers[0], { scheme: "kept" });
@@ -190,7 +190,7 @@ test("cordoning and uncordoning one member does not close the connections to oth
   expect(client.getChannel().getTarget()).toBe("kept:///?port=grpc");
 });
 
-test("a request that the caller cannot serialize is not reported as a failure of the member", async () => {
+test("a gRPC request that the client cannot serialize is not reported as a failure of the target member", async () => {
   const peer = await startPeer();
   await serveNames([peer]);
   registerGossipResolver(peer, { scheme: "unsent" });

@@ -19,7 +19,7 @@ async function serve(handler: ReturnType<typeof healthHandler>): Promise<string>
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-test("/livez answers 200 even for a cordoned peer, and /readyz answers 200 only while the peer takes work", async () => {
+test("/livez answers 200 even for a cordoned peer, and /readyz answers 503 once the peer is cordoned or stopped", async () => {
   const peer = await startPeer();
   const url = await serve(healthHandler(peer));
   const ask = async (path: string) => {
@@ -72,7 +72,7 @@ const HANGING = `
   console.log("started");
 `;
 
-test("a second signal ends the process immediately, even if the shutdown for the first signal hangs", async () => {
+test("with shutDownOnSignal, a second SIGTERM ends the process even if the shutdown for the first SIGTERM hangs", async () => {
   needsPosix("signals");
   const argv = ["--no-warnings", "--input-type=module", "--eval", HANGING];
   await using child = startNode(argv, { cwd: PACKAGE });
@@ -84,15 +84,35 @@ test("a second signal ends the process immediately, even if the shutdown for the
 });
 
 test.each([
-  ["one repeat is ignored", "repeat()", "down\n"],
-  ["a repeat after a clean-up is ignored", "pause(1).then(repeat)", "down\n"],
-  ["a repeat from a short timer is ignored", "setTimeout(repeat, 1)", "down\n"],
-  ["a watchdog's timer ends the process", "setTimeout(repeat, 2_000)", ""],
-  ["a sender that still listens ends the process", 'process.on("SIGTERM", listener); repeat()', ""],
-  ["a second repeat ends the process", "repeat(); repeat()", ""],
-  ["a signal from outside ends the process", 'execSync("kill " + process.pid)', ""],
+  ["finishes the shutdown if the signal is re-sent once, synchronously", "repeat()", "down\n"],
+  [
+    "finishes the shutdown if the signal is re-sent after an asynchronous clean-up",
+    "pause(1).then(repeat)",
+    "down\n",
+  ],
+  [
+    "finishes the shutdown if the signal is re-sent from a 1 ms timer",
+    "setTimeout(repeat, 1)",
+    "down\n",
+  ],
+  [
+    "ends the process early if the signal is re-sent from a 2 s watchdog timer",
+    "setTimeout(repeat, 2_000)",
+    "",
+  ],
+  [
+    "ends the process early if that listener is still registered",
+    'process.on("SIGTERM", listener); repeat()',
+    "",
+  ],
+  ["ends the process early if the signal is re-sent twice", "repeat(); repeat()", ""],
+  [
+    "ends the process early if the signal is re-sent through an external kill command",
+    'execSync("kill " + process.pid)',
+    "",
+  ],
 ])(
-  "when a framework's listener re-sends SIGTERM during shutdown, %s",
+  "when a framework's own SIGTERM listener re-sends the signal, shutDownOnSignal %s",
   async (_, listener, stdout) => {
     needsPosix("signals");
     const program = `
@@ -123,7 +143,7 @@ test("shutDown waits for the peer to start, cordons it, closes the servers, call
   await expect(starting.then((peer) => peer.store("a"))).rejects.toMatchObject({ code: "STOPPED" });
 });
 
-test("a process whose peer is starting is not ready", async () => {
+test("healthHandler answers /readyz with 503 while the peer is still starting", async () => {
   const url = await serve(healthHandler(new Promise(() => {})));
   expect((await fetch(`${url}/readyz`)).status).toBe(503);
 });
@@ -139,7 +159,7 @@ const TWO_PEERS = `
   process.kill(process.pid, "SIGTERM");
 `;
 
-test("a process with two peers exits only after the shutdowns of both have finished", async () => {
+test("a process that calls shutDownOnSignal for two peers exits only after both shutdowns have finished", async () => {
   needsPosix("signals");
   const argv = ["--no-warnings", "--input-type=module", "--eval", TWO_PEERS];
   await using child = startNode(argv, { cwd: PACKAGE });
@@ -150,7 +170,7 @@ test.each([
   ["nobody", "", "down\n"],
   ["the program", `process.once("SIGINT", () => process.kill(process.pid, "SIGINT"))`, ""],
 ])(
-  "SIGINT during ready() ends the process without error output when %s also listens for the signal",
+  "with shutDownOnSignal, SIGINT during peer.ready() ends the process without error output (other SIGINT listener: %s)",
   async (_, own, stdout) => {
     needsPosix("signals");
     const program = `
@@ -189,7 +209,7 @@ test.each([
   ["ordinary", { code: null, signal: "SIGTERM" }],
   ["first", { code: 143, signal: null }],
 ])(
-  "the %s process of a system exits after shutdown, despite another SIGTERM listener and an idle WebSocket",
+  "with shutDownOnSignal, the %s process of a system exits after shutdown, despite another SIGTERM listener and an idle WebSocket",
   async (kind, end) => {
     needsPosix("signals");
     const argv = ["--no-warnings", "--input-type=module", "--eval", STAYING, kind];
@@ -223,7 +243,7 @@ const SERVER = `
   shutDownOnSignal(peer, { servers: [server], noticeMs: 100, onShutdown: () => console.log("the end") });
 `;
 
-test("on SIGTERM a process cordons itself, finishes its running requests, leaves the cluster, and exits by that signal", async () => {
+test("on SIGTERM, shutDownOnSignal cordons the peer, finishes running requests, leaves the cluster, and ends the process with that signal", async () => {
   needsPosix("signals");
   const other = await startPeer();
   const argv = ["--no-warnings", "--input-type=module", "--eval", SERVER, other.address];
@@ -275,7 +295,7 @@ const HIDDEN_SERVER = `
   shutDownOnSignal(peer, { noticeMs: 1, timeoutMs: 600_000 });
 `;
 
-test("without the servers option, shutdown lets a running HTTP request finish, and hands over shards without waiting for it", async () => {
+test("without the servers option, shutDownOnSignal lets a running HTTP request finish, and hands over the store's shards without waiting for that request", async () => {
   needsPosix("signals");
   const other = await startPeer();
   other.store("orders", { whenFull: "refuse" });
@@ -297,7 +317,7 @@ test("without the servers option, shutdown lets a running HTTP request finish, a
   await expect(stream.text()).rejects.toThrow();
 });
 
-test("without the servers option, an HTTP request that never ends does not prevent the last holder from handing its keys to an heir", async () => {
+test("without the servers option, shutDownOnSignal hands the last holder's store keys to another member even if an HTTP request never ends", async () => {
   needsPosix("signals");
   const heir = await startPeer();
   const argv = ["--input-type=module", "--eval", HIDDEN_SERVER, heir.address];
@@ -329,11 +349,11 @@ test("repeated shutDownOnSignal calls share one listener per signal, and the onS
 });
 
 test.each([
-  ["a shared peer in development", "true", "await", "2\n"],
-  ["the promise of such a peer", "true", "", "2\n"],
-  ["a shared peer in production", "false", "await", "2\n1\n0\n"],
+  ["the shared peer in development mode", "true", "await", "2\n"],
+  ["a promise of the shared peer in development mode", "true", "", "2\n"],
+  ["the shared peer in production mode", "false", "await", "2\n1\n0\n"],
 ])(
-  "a repeated shutDownOnSignal call replaces the earlier call only in development: %s",
+  "a repeated shutDownOnSignal call for a sharedPeer() replaces the earlier call only in development mode (argument: %s)",
   async (_, dev, wait, stdout) => {
     needsPosix("signals");
     const program = `

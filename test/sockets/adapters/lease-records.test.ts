@@ -1,4 +1,5 @@
-// Tests what the lease stores send to their servers, which are mocked here. test/engines uses real servers.
+// Tests what the Kubernetes and PostgreSQL lease adapters send to their servers, which are mocked here. test/engines
+// uses real servers.
 
 import { EventEmitter } from "node:events";
 import { kubernetesLease } from "gossip/kubernetes";
@@ -18,7 +19,7 @@ function kubernetes(stored: object | undefined) {
   return { lease, writes: () => call.mock.calls.flat().filter(({ body }) => body !== undefined) };
 }
 
-test("a write to a Kubernetes Lease keeps its labels, annotations and other fields", async () => {
+test("kubernetesLease keeps the existing labels, annotations and other fields of a Lease object when it writes", async () => {
   const metadata = { resourceVersion: "1", labels: { app: "shop" }, annotations: { team: "a" } };
   const { lease, writes } = kubernetes({ metadata, spec: { strategy: "own" } });
   await lease.write("job", RECORD, "1", signal);
@@ -29,12 +30,15 @@ test("a write to a Kubernetes Lease keeps its labels, annotations and other fiel
 test.each([
   ["deleted", undefined],
   ["replaced", { metadata: { resourceVersion: "2" } }],
-])("a write fails if the Kubernetes Lease was %s since it was read", async (_, stored) => {
-  const { lease, writes } = kubernetes(stored);
-  expect([await lease.write("job", RECORD, "1", signal), writes()]).toEqual([undefined, []]);
-});
+])(
+  "kubernetesLease does not write if the Lease object was %s since it was read",
+  async (_, stored) => {
+    const { lease, writes } = kubernetes(stored);
+    expect([await lease.write("job", RECORD, "1", signal), writes()]).toEqual([undefined, []]);
+  },
+);
 
-test("reading a Kubernetes Lease returns the duration that its holder wrote", async () => {
+test("kubernetesLease reads back the lease duration that is stored in the Lease object", async () => {
   const stored = { metadata: { resourceVersion: "1" }, spec: { leaseDurationSeconds: 40 } };
   const { lease, writes } = kubernetes(stored);
   expect(await lease.read("job", signal)).toMatchObject({ durationMs: 40_000 });
@@ -67,11 +71,11 @@ function postgres() {
   return { database, pool, lease, write };
 }
 
-test("reading a PostgreSQL lease returns the duration that its holder wrote", async () => {
+test("postgresLease reads the lease duration that is stored in the database row, not its own durationMs", async () => {
   expect(await postgres().lease.read("job", signal)).toMatchObject({ durationMs: 40_000 });
 });
 
-test("a PostgreSQL lease creates its table, keeps using the first schema that it saw, and sets a lock timeout", async () => {
+test("postgresLease creates its table, keeps using the first database schema that it saw, and sets a lock timeout", async () => {
   const { database, write } = postgres();
   await write();
   database.schema = "second";
@@ -81,7 +85,7 @@ test("a PostgreSQL lease creates its table, keeps using the first schema that it
 });
 
 test.each(["busy", "in a transaction"])(
-  "a PostgreSQL lease opens a separate connection if the pool's only connection is %s",
+  "postgresLease opens a separate connection if the pool's only connection is %s",
   async (state) => {
     const { database, pool, write } = postgres();
     database.hasTable = true;

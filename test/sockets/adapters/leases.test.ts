@@ -1,4 +1,5 @@
-// Tests the option validation of the lease stores. test/engines runs the stores against real servers.
+// Tests the option validation of the Kubernetes and PostgreSQL lease adapters. test/engines runs the adapters against
+// real servers.
 
 import { kubernetesLease } from "gossip/kubernetes";
 import { postgresLease } from "gossip/postgres";
@@ -11,7 +12,7 @@ const pool = { connect: () => Promise.reject(new Error("unused")) };
 test.each([
   [{ table: 'x"; drop table y' }, "table must be"],
   [{ durationMs: 5 }, "durationMs is 5"],
-])("postgresLease refuses %j", (options, message) => {
+])("postgresLease rejects the options %j", (options, message) => {
   expect(() => postgresLease(pool, options)).toThrow(message);
 });
 
@@ -21,14 +22,14 @@ test.each([
   [{ server: "http://127.0.0.1:1" }, "server must be"],
   [{ durationMs: 1.5 }, "durationMs is 1.5"],
   [{ server: undefined }, "not in a pod"],
-])("kubernetesLease refuses %j", (options, message) => {
+])("kubernetesLease rejects the options %j", (options, message) => {
   vi.stubEnv("KUBERNETES_SERVICE_HOST", "");
   onTestFinished(() => void vi.unstubAllEnvs());
   const own = { server: "https://127.0.0.1:1", serviceAccountDir: testFolder() };
   expect(() => kubernetesLease({ ...own, ...options })).toThrow(message);
 });
 
-test("kubernetesLease points to automountServiceAccountToken if the pod has no token", async () => {
+test("kubernetesLease fails with an error that mentions automountServiceAccountToken if the pod has no token", async () => {
   const server = `https://${await unusedAddress()}`;
   const lease = kubernetesLease({ server, serviceAccountDir: testFolder() });
   await expect(lease.read("job", new AbortController().signal)).rejects.toThrow(

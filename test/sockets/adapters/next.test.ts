@@ -46,7 +46,7 @@ function cacheOf(peer, changes: Record<string, string> = {}) {
   return new (nextCacheHandler(peer))({ serverDistDir: join(project(changes), ".next/server") });
 }
 
-test("builds with the same build ID share cached pages only if their code is identical", async () => {
+test("two Next.js builds with the same build ID share cached pages only if their code is identical", async () => {
   const peer = await startPeer();
   await cacheOf(peer).set("/", { html: "page" }, {});
   const same = cacheOf(peer, { ".next/server/app/later.html": "" });
@@ -55,7 +55,7 @@ test("builds with the same build ID share cached pages only if their code is ide
   expect(await other.get("/", {})).toBe("from disk");
 });
 
-test("the cache handler passes Next.js the cache lifetime of a page that another server has rendered", async () => {
+test("the Next.js cache handler tells Next.js the cache lifetime of a page that another server has rendered", async () => {
   const peer = await startPeer();
   const cacheControl = { revalidate: 60 };
   await cacheOf(peer).set("/index", {}, { cacheControl });
@@ -83,7 +83,7 @@ test.each([
   ["tag manifest", TAGS, "from disk"],
   ["default cache handler", DISK, null],
 ])(
-  "a missing %s causes a warning that names the Next.js version, and fails no request",
+  "if Next.js's internal %s is missing, the cache handler logs a warning with the Next.js version and still answers reads",
   async (name, file, entry) => {
     const warn = vi.fn();
     const peer = await startPeer({ logger: { debug() {}, info() {}, warn, error() {} } });
@@ -93,16 +93,21 @@ test.each([
 );
 
 test.each([
-  ["code 0", "const cleanup = () => process.exit(0)", "down\n", /^$/],
-  ["the signal's code", "const cleanup = (signal) => process.exit(143)", "down\n", /^$/],
+  ["exits with code 0", "const cleanup = () => process.exit(0)", "down\n", /^$/],
   [
-    "an unknown listener",
+    "exits with the signal's exit code",
+    "const cleanup = (signal) => process.exit(143)",
+    "down\n",
+    /^$/,
+  ],
+  [
+    "is not recognised",
     "const other = () => process.exit(), cleanup = other",
     "",
     /listener of Next.js 16.99.0/,
   ],
 ])(
-  "when the Next.js server exits on a signal with %s, its peer is shut down first or a warning is printed",
+  "on SIGTERM, nextPeer shuts its peer down before Next.js exits, or else prints a warning, when the signal listener of Next.js %s",
   async (_, listener, stdout, stderr) => {
     const program = `
     import { nextPeer } from "gossip/next";

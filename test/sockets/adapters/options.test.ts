@@ -20,9 +20,15 @@ test.each(
     [gossipDispatcher, { port: 80, origin: "http://api/v1" }, "origin is invalid"],
     [(peer, cache) => invalidator(peer, "a", cache), {}, "cache is invalid"],
   ].map(([adapter, options, message]) => ({ adapter, options, message })),
-)("$options is refused: $message", async ({ adapter, options, message }) => {
-  const peer = await startPeer();
-  expect(() => adapter(peer, options)).toThrow(
-    expect.objectContaining({ code: "INVALID_OPTION", message: expect.stringContaining(message) }),
-  );
-});
+)(
+  "an adapter rejects the options $options with INVALID_OPTION and the message: $message",
+  async ({ adapter, options, message }) => {
+    const peer = await startPeer();
+    expect(() => adapter(peer, options)).toThrow(
+      expect.objectContaining({
+        code: "INVALID_OPTION",
+        message: expect.stringContaining(message),
+      }),
+    );
+  },
+);

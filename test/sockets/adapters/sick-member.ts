@@ -1,4 +1,4 @@
-// Shared checks for how the routing adapters handle a member that answers with errors.
+// Shared checks for how the gRPC and HTTP load-balancing adapters handle a member that answers with errors.
 
 import type { Peer } from "gossip";
 import { expect } from "vitest";
@@ -18,7 +18,8 @@ export async function expectAvoidedThenRestored(
   [first, , sick]: readonly [Peer, Peer, Peer],
   calls: readonly (() => Promise<string>)[],
 ): Promise<void> {
-  // The calls of a round start at the same time, so at most one per caller is a trial call to the degraded member.
+  // All calls of one batch start at the same time. Each caller therefore sends at most one of them to the degraded
+  // member, as a trial to see whether it has recovered.
   const round = () =>
     Promise.all(calls.flatMap((call) => Array.from({ length: 9 }, () => call().catch(() => ""))));
   const health = () => first.members().get(sick.address)?.health;
@@ -28,7 +29,7 @@ export async function expectAvoidedThenRestored(
     expect(health()).toBe("degraded");
     expect(failed.length).toBeLessThanOrEqual(calls.length);
   });
-  // The degraded member still receives trial calls.
+  // The degraded member still receives occasional trial calls, which test whether it has recovered.
   await eventually(async () =>
     expect([health(), (await round()).includes("")]).toEqual(["degraded", true]),
   );

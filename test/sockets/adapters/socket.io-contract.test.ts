@@ -8,7 +8,10 @@ import { startCluster } from "../../support/peers.js";
 import { connectTo, dataUntilEnd, heardBy, startServer } from "./socket-servers.js";
 
 describe.each(["one server in memory", "two servers by gossip"])("socket.io with %s", (kind) => {
-  /** `near` is a client of `io`, and `far` of `other`. */
+  /**
+   * Starts the servers `io` and `other`, which are the same server in the in-memory case. `near` is a client of `io`,
+   * and `far` is a client of `other`.
+   */
   async function setUp(options = {}) {
     const adapters =
       kind === "one server in memory"
@@ -27,7 +30,7 @@ describe.each(["one server in memory", "two servers by gossip"])("socket.io with
     return { io, other, near, far, received };
   }
 
-  test("clients receive binary and JSON values exactly as socket.io's parser encodes them", async () => {
+  test("socket.io clients receive broadcast binary and JSON values exactly as socket.io's parser encodes them", async () => {
     const { io, received } = await setUp();
     const bytes = Uint8Array.of(1, 2, 3, 4);
     const pairs = [
@@ -48,7 +51,7 @@ describe.each(["one server in memory", "two servers by gossip"])("socket.io with
     ]);
   });
 
-  test("a burst larger than the publish queue, including one message of 5 MB, arrives in order", async () => {
+  test("a burst of socket.io broadcasts that is larger than the publish queue, including one message of 5 MB, arrives in order", async () => {
     const { io, received } = await setUp();
     const numbers = Array.from({ length: 2_000 }, (_, index) => index);
     const [small, large] = ["x".repeat(18_000), Buffer.alloc(5_000_000)];
@@ -57,7 +60,7 @@ describe.each(["one server in memory", "two servers by gossip"])("socket.io with
     expect(await received(emit)).toEqual([numbers, numbers]);
   });
 
-  test("joins, leaves, broadcasts and direct emits take effect in the order of the calls", async () => {
+  test("socket.io room joins, room leaves, broadcasts and direct emits take effect in the order of the calls", async () => {
     const { io, near, far, received } = await setUp();
     const emit = () => {
       io.socketsJoin("room");
@@ -73,7 +76,7 @@ describe.each(["one server in memory", "two servers by gossip"])("socket.io with
     ]);
   });
 
-  test("thousands of concurrent broadcasts receive all their acknowledgements", async () => {
+  test("thousands of concurrent socket.io broadcasts receive all their acknowledgements", async () => {
     const { io, near, far } = await setUp();
     for (const { client } of [near, far]) client.on("double", (number, ack) => ack(2 * number));
     const numbers = Array.from({ length: 3_000 }, (_, index) => index);
@@ -81,13 +84,13 @@ describe.each(["one server in memory", "two servers by gossip"])("socket.io with
     expect(await Promise.all(answers)).toEqual(numbers.map((number) => [2 * number, 2 * number]));
   });
 
-  test("a client that does not acknowledge makes the broadcast time out", async () => {
+  test("a socket.io broadcast with acknowledgements times out if one client does not acknowledge", async () => {
     const { io, near } = await setUp();
     near.client.on("ask", (ack) => ack("near"));
     await expect(io.timeout(100).emitWithAck("ask")).rejects.toThrow("timed out");
   });
 
-  test("fetchSockets returns every socket, even to many concurrent callers", async () => {
+  test("socket.io's fetchSockets returns every socket, even to many concurrent callers", async () => {
     const { io, far } = await setUp();
     far.socket.data = { user: "ada" };
     const lists = await Promise.all(
@@ -101,7 +104,7 @@ describe.each(["one server in memory", "two servers by gossip"])("socket.io with
     await gone;
   });
 
-  test("a client that reconnects to its server recovers its rooms and the events that it missed", async () => {
+  test("a socket.io client that reconnects to its server recovers its rooms and the events that it missed", async () => {
     const { io, far, received } = await setUp({ connectionStateRecovery: {} });
     far.socket.join("room");
     await received(() => {});

@@ -39,7 +39,7 @@ beforeEach(async () => {
   await eventually(async () => expect(await servers[0]?.of("/").adapter.serverCount()).toBe(3));
 });
 
-test("malformed messages on the adapter's topic are ignored", async () => {
+test("the socket.io adapter ignores malformed messages on its topic", async () => {
   const topic = peers[0]?.topic("socket.io");
   for (const text of ["", "null", '{"uid":"x","nsp":"/","type":3}'])
     topic?.publish(Buffer.from(text));
@@ -48,7 +48,7 @@ test("malformed messages on the adapter's topic are ignored", async () => {
   expect(await heard).toEqual([]);
 });
 
-test("a forged message on the adapter's topic cannot trigger a server's connection event", async () => {
+test("a forged message on the socket.io adapter's topic cannot trigger a server's connection event", async () => {
   const connections: unknown[] = [];
   servers[2]?.on("connection", (socket) => connections.push(socket));
   const heard = new Promise((resolve) => servers[2]?.on("news", resolve));
@@ -62,7 +62,7 @@ test("a forged message on the adapter's topic cannot trigger a server's connecti
   expect(connections).toEqual([]);
 });
 
-test("fetchSockets does not wait for a server whose peer has stopped without leaving", async () => {
+test("socket.io's fetchSockets returns the remaining servers' sockets after one server's peer has stopped without leaving", async () => {
   await peers[2]?.stop();
   const found = await servers[0]?.fetchSockets();
   expect(found?.map(({ id }) => id).sort()).toEqual(
@@ -74,7 +74,7 @@ test("fetchSockets does not wait for a server whose peer has stopped without lea
 });
 
 test.each(["leaves", "crashes", "closes"])(
-  "serverSideEmitWithAck does not wait for a server that %s before it answers",
+  "socket.io's serverSideEmitWithAck resolves with the remaining answers if a server %s before it answers",
   async (how) => {
     servers[1]?.on("count", (reply) => reply(1));
     const ends = {
@@ -87,19 +87,19 @@ test.each(["leaves", "crashes", "closes"])(
   },
 );
 
-test("a broadcast with acknowledgements does not wait for the clients of a server that has crashed", async () => {
+test("a socket.io broadcast with acknowledgements resolves without the answers from the clients of a crashed server", async () => {
   for (const client of clients) client.on("who", (reply) => reply("me"));
   const stopped = peers[2]?.stop();
   expect(await servers[0]?.timeout(20_000).emitWithAck("who")).toEqual(["me", "me"]);
   await stopped;
 });
 
-test("fetchSockets rejects if a running server cannot answer", async () => {
+test("socket.io's fetchSockets times out if a running server cannot serialize its answer", async () => {
   Object.assign(sockets[2]?.data, { unsendable: 1n });
   await expect(servers[0]?.timeout(100).fetchSockets()).rejects.toThrow("timeout reached");
 });
 
-test("a member without a socket.io server receives no requests or messages from the adapter", async () => {
+test("a member without a socket.io server receives no requests or messages from the socket.io adapter", async () => {
   const bystander = await startPeer({ seeds: [peers[0]?.address] });
   await peers[0]?.waitFor((members) => members.size === 4);
   const asked = vi.fn();
@@ -108,7 +108,7 @@ test("a member without a socket.io server receives no requests or messages from 
   expect([asked.mock.calls, bystander.topic("socket.io").inspect().publishers]).toEqual([[], []]);
 });
 
-test("a new server can fetch all sockets immediately, and its first client misses no broadcast", async () => {
+test("a newly started socket.io server can fetch all sockets immediately, and its first client receives a broadcast sent as it connects", async () => {
   const peer = await startPeer({ seeds: [peers[0]?.address] });
   const server = await startServer({ adapter: createAdapter(peer) });
   server.on("connection", () => servers[1]?.emit("news", "first"));
@@ -120,7 +120,7 @@ test("a new server can fetch all sockets immediately, and its first client misse
   expect((await found).length).toBeGreaterThanOrEqual(3);
 });
 
-test("calls with the local flag affect only their own server, and allRooms covers all servers", async () => {
+test("socket.io calls with the local flag affect only their own server, and allRooms covers all servers", async () => {
   expect(await servers[0]?.local.fetchSockets()).toHaveLength(1);
   clients[0]?.on("who", (reply) => reply(0));
   expect(await servers[0]?.local.timeout(20_000).emitWithAck("who")).toEqual([0]);
@@ -129,7 +129,7 @@ test("calls with the local flag affect only their own server, and allRooms cover
   );
 });
 
-test("clients may open any number of namespaces, with names of any length", async () => {
+test("the socket.io adapter supports 1,100 dynamic namespaces, and a namespace with a very long name", async () => {
   servers[0]?.of(/^\/room-/);
   const { port } = (servers[0] as Server).httpServer.address() as AddressInfo;
   const names = ["€".repeat(200), ...Array.from({ length: 1_100 }, (_, index) => `${index}`)];
@@ -141,7 +141,7 @@ test("clients may open any number of namespaces, with names of any length", asyn
   expect(await servers[0]?.of(`/room-${names[0]}`).adapter.serverCount()).toBe(1);
 });
 
-test("a server whose peer has left keeps serving its own clients", async () => {
+test("a socket.io server whose peer has left the cluster keeps serving its own clients", async () => {
   await peers[0]?.leave();
   expect(await servers[0]?.serverSideEmitWithAck("count")).toEqual([]);
   const heard = heardBy(clients[0], "news");
@@ -149,7 +149,7 @@ test("a server whose peer has left keeps serving its own clients", async () => {
   expect(await heard).toEqual([1]);
 });
 
-test("a peer accepts a second adapter only after its first server has closed", async () => {
+test("createAdapter accepts a peer for a second socket.io server only after the peer's first server has closed", async () => {
   const [peer] = peers;
   if (peer === undefined) throw new Error("there are three peers");
   expect(() => createAdapter(peer)).toThrow(expect.objectContaining({ code: "INVALID_OPTION" }));
@@ -164,12 +164,12 @@ test("a peer accepts a second adapter only after its first server has closed", a
   expect(await heard).toEqual([1]);
 });
 
-test("createAdapter rejects a peer that uses the legacy protocol, before any client connects", async () => {
+test("socket.io's createAdapter throws INVALID_OPTION for a peer that uses the legacy protocol", async () => {
   const peer = await startPeer({ failureDetection: "immediate" });
   expect(() => createAdapter(peer)).toThrow(expect.objectContaining({ code: "INVALID_OPTION" }));
 });
 
-test("broadcasts and answers larger than the payload limit arrive intact", async () => {
+test("socket.io broadcasts and fetchSockets answers that exceed the peer's payload limit arrive intact", async () => {
   const text = "x".repeat(300_000);
   const heard = heardBy(clients[2], "news");
   servers[0]?.emit("news", text);

@@ -19,7 +19,7 @@ async function portOf(server) {
   return server.address().port;
 }
 
-test("the suite uses the version of undici that test/packed/hosts.test.ts selects, if any", () => {
+test("the undici contract tests load undici from UNDICI_PATH if that variable is set", () => {
   expect(Agent).toBe(createRequire(import.meta.url)(process.env["UNDICI_PATH"] ?? "undici").Agent);
 });
 
@@ -45,7 +45,7 @@ describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
       return await fetch(url, { dispatcher: wrapped, ...options });
     }
 
-    test("receives repeated headers as separate values, after an early hints response", async () => {
+    test("fetch through the dispatcher receives repeated headers as separate values, after an early hints response", async () => {
       const response = await fetchFrom((_, answer) => {
         answer.writeEarlyHints({ link: "</a.css>; rel=preload" });
         answer.setHeader("set-cookie", ["a=1, x", "b=2"]).end("page");
@@ -56,7 +56,7 @@ describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
       ]);
     });
 
-    test("follows a redirect to another origin", async () => {
+    test("fetch through the dispatcher follows a redirect to another origin", async () => {
       const store = await portOf(createServer((_, answer) => answer.end("file")));
       const response = await fetchFrom((_, answer) =>
         answer.writeHead(302, { location: `http://127.0.0.1:${store}/` }).end(),
@@ -64,7 +64,7 @@ describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
       expect(await response.text()).toBe("file");
     });
 
-    test("uploads and downloads megabytes", async () => {
+    test("fetch through the dispatcher uploads and downloads a 3 MB body intact", async () => {
       const body = Buffer.alloc(3_000_000, "abc");
       const echo = async (asked, answer) => answer.end(await buffer(asked));
       const response = await fetchFrom(echo, { method: "POST", body });
@@ -72,7 +72,7 @@ describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
     });
   });
 
-  test("request() receives 1xx responses, headers and trailers", async () => {
+  test("undici's request() through the dispatcher receives 1xx responses, headers and trailers", async () => {
     const { url, dispatcher } = await setUp((_, answer) => {
       answer.writeProcessing();
       answer.writeEarlyHints({ link: "</a.css>; rel=preload" });
@@ -107,24 +107,27 @@ describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
         })(),
       undefined,
     ],
-  ])("uploads %s", async (_, bodyOf, length) => {
-    const { url, dispatcher } = await setUp(async (asked, answer) =>
-      answer.end(`${await text(asked)} ${asked.headers["content-length"]}`),
-    );
-    const body = bodyOf();
-    if (body.fill) for (const chunk of ["ab", null]) body.push(chunk);
-    const response = await request(url, { dispatcher, method: "PUT", body });
-    expect(await response.body.text()).toBe(`ab ${length}`);
-  });
+  ])(
+    "undici's request() through the dispatcher uploads a body that is %s",
+    async (_, bodyOf, length) => {
+      const { url, dispatcher } = await setUp(async (asked, answer) =>
+        answer.end(`${await text(asked)} ${asked.headers["content-length"]}`),
+      );
+      const body = bodyOf();
+      if (body.fill) for (const chunk of ["ab", null]) body.push(chunk);
+      const response = await request(url, { dispatcher, method: "PUT", body });
+      expect(await response.body.text()).toBe(`ab ${length}`);
+    },
+  );
 
-  test("a request rejects with the error of its body stream", async () => {
+  test("undici's request() through the dispatcher rejects with the error of its body stream", async () => {
     const body = new PassThrough();
     const { url, dispatcher } = await setUp(() => body.destroy(new Error("broke")));
     body.write("a");
     await expect(request(url, { dispatcher, method: "PUT", body })).rejects.toThrow("broke");
   });
 
-  test("upgrades a connection", async () => {
+  test("undici's upgrade() through the dispatcher returns the upgraded socket", async () => {
     const { url, dispatcher, server } = await setUp();
     server.on("upgrade", (_, socket) =>
       socket.end("HTTP/1.1 101 OK\r\nconnection: upgrade\r\nupgrade: echo\r\n\r\nhello"),
@@ -133,7 +136,7 @@ describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
     expect(await text(socket)).toBe("hello");
   });
 
-  test("supports interceptors through compose()", async () => {
+  test("the undici dispatcher supports interceptors through compose()", async () => {
     let count = 0;
     const { url, dispatcher } = await setUp((_, answer) =>
       answer.writeHead(++count < 2 ? 503 : 200).end(),
@@ -142,13 +145,13 @@ describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
     expect((await request(url, { dispatcher: retrying })).statusCode).toBe(200);
   });
 
-  test("the dispatcher rejects requests after it is closed", async () => {
+  test("the undici dispatcher rejects requests after it is closed", async () => {
     const { url, dispatcher } = await setUp();
     await dispatcher.close();
     await expect(request(url, { dispatcher })).rejects.toMatchObject({ code: "UND_ERR_DESTROYED" });
   });
 
-  test("applies the agent's options", async () => {
+  test("the undici dispatcher applies Agent options such as maxResponseSize", async () => {
     const { url, dispatcher } = await setUp((_, answer) => answer.end("too long"), {
       maxResponseSize: 3,
     });
@@ -159,7 +162,7 @@ describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
     });
   });
 
-  test("applies connectTimeout", async () => {
+  test("the undici dispatcher applies the Agent option connectTimeout", async () => {
     const silent = createTcpServer((socket) => socket.on("error", () => {}).resume());
     const agent = { connectTimeout: 50 };
     const port = await portOf(silent);

@@ -47,7 +47,7 @@ async function ask9(dispatcher: Dispatcher): Promise<string[]> {
   return names;
 }
 
-test("requests are balanced across all members, or across those that match where, and skip a cordoned member", async () => {
+test("gossipDispatcher balances HTTP requests across all members, or across those that match its where option, and skips a cordoned member", async () => {
   const peers = (await startCluster(3)) as [Peer, Peer, Peer];
   await serveNames(peers);
   const dispatcher = dispatcherOf(peers[1]);
@@ -58,7 +58,7 @@ test("requests are balanced across all members, or across those that match where
   expect(new Set(await ask9(dispatcher))).toEqual(new Set(["peer0", "peer1"]));
 });
 
-test("an unreachable member is skipped, and a request fails with CALL_UNREACHABLE if no member matches", async () => {
+test("gossipDispatcher skips an unreachable member, and fails a request with CALL_UNREACHABLE if no member matches its where option", async () => {
   const peers = (await startCluster(2)) as [Peer, Peer];
   const servers = await serveNames(peers);
   const dispatcher = dispatcherOf(peers[0]);
@@ -72,7 +72,7 @@ test("an unreachable member is skipped, and a request fails with CALL_UNREACHABL
   });
 });
 
-test("members' host names are resolved with the peer's lookup option", async () => {
+test("gossipDispatcher resolves members' host names with the peer's lookup option", async () => {
   const lookup = async (): Promise<string[]> => ["127.0.0.1"];
   const peer = await startPeer({
     address: "127.0.0.1:0",
@@ -83,7 +83,7 @@ test("members' host names are resolved with the peer's lookup option", async () 
   expect(await ask(dispatcherOf(peer))).toBe(peer.info.name);
 });
 
-test("a POST that a member has already received is not retried at another member", async () => {
+test("gossipDispatcher does not retry a failed POST at another member if the first member has already received it", async () => {
   const peers = (await startCluster(2)) as [Peer, Peer];
   let asked = 0;
   for (const peer of peers) {
@@ -101,7 +101,7 @@ test("a POST that a member has already received is not retried at another member
   expect(asked).toBe(1);
 });
 
-test("a fetch with a body is retried at the next member if the first is unreachable", async () => {
+test("gossipDispatcher retries a fetch with a body at the next member if the first member is unreachable", async () => {
   const peers = (await startCluster(2)) as [Peer, Peer];
   const [server] = await serveNames(peers);
   const dispatcher = dispatcherOf(peers[1]);
@@ -114,7 +114,7 @@ test("a fetch with a body is retried at the next member if the first is unreacha
   }
 });
 
-test("a dispatcher rejects requests with STOPPED after its peer has stopped", async () => {
+test("gossipDispatcher rejects requests with STOPPED after its peer has stopped", async () => {
   const peer = await startPeer();
   await serveNames([peer]);
   const dispatcher = dispatcherOf(peer);
@@ -122,7 +122,7 @@ test("a dispatcher rejects requests with STOPPED after its peer has stopped", as
   await expect(ask(dispatcher)).rejects.toMatchObject({ code: "STOPPED" });
 });
 
-test("a member that answers with errors is avoided, and gets requests again after it recovers", async () => {
+test("gossipDispatcher avoids a member that answers with HTTP 500, and sends it requests again after it recovers", async () => {
   const peers = (await startCluster(3)) as [Peer, Peer, Peer];
   await serveNames(peers);
   const dispatchers = peers.slice(0, 2).map((peer) => dispatcherOf(peer));
@@ -136,7 +136,7 @@ test.each([
   ["AbortError", 0],
   ["TimeoutError", 1],
 ])(
-  "a request that its caller aborts with %s counts as %i failure(s) of the member",
+  "gossipDispatcher counts a request that its caller aborts with %s as %i failure(s) of the target member",
   async (name, failed) => {
     const [caller, member] = (await startCluster(2)) as [Peer, Peer];
     const [server] = await serveNames([member]);
@@ -151,7 +151,7 @@ test.each([
   },
 );
 
-test("a response that breaks after its headers is reported once, as a failure", async () => {
+test("gossipDispatcher reports a response that breaks off after its headers to the peer once, as a failed call", async () => {
   const peer = await startPeer();
   const [server] = await serveNames([peer]);
   server?.removeAllListeners("request").on("request", (_request, response) => response.write("a"));
@@ -163,16 +163,16 @@ test("a response that breaks after its headers is reported once, as a failure", 
 });
 
 test.each([
-  ["its source fails", (body) => body.destroy(new Error("broke")), 0],
+  ["the caller's body stream fails", (body) => body.destroy(new Error("broke")), 0],
   [
-    "its source is reset",
+    "the caller's body stream fails with ECONNRESET",
     (body) => body.destroy(Object.assign(new Error("aborted"), { code: "ECONNRESET" })),
     0,
   ],
-  ["its source closes early", (body) => body.destroy(), 0],
-  ["the member hangs up", (_, incoming) => incoming.socket.resetAndDestroy(), 1],
+  ["the caller's body stream closes early", (body) => body.destroy(), 0],
+  ["the member resets the connection", (_, incoming) => incoming.socket.resetAndDestroy(), 1],
 ])(
-  "an upload that fails because %s counts as the member's failure only if the member caused it",
+  "gossipDispatcher counts a failed upload against the target member only if that member caused the failure: %s",
   async (_, end, failed) => {
     const [caller, member] = (await startCluster(2)) as [Peer, Peer];
     const [server] = await serveNames([member]);
@@ -186,7 +186,7 @@ test.each([
   },
 );
 
-test("a request with a stream body is retried at the next member if the first is unreachable", async () => {
+test("gossipDispatcher retries a request with a stream body at the next member if the first member is unreachable", async () => {
   const peers = (await startCluster(2)) as [Peer, Peer];
   const [gone, server] = await serveNames(peers);
   gone?.close();
@@ -199,7 +199,7 @@ test("a request with a stream body is retried at the next member if the first is
   }
 });
 
-test("a request to another origin is sent directly, and its outcome is not reported to the peer", async () => {
+test("gossipDispatcher sends a request for a URL outside its configured origin directly, and does not report the outcome to the peer", async () => {
   const peer = await startPeer();
   await serveNames([peer]);
   const report = vi.spyOn(peer, "report");

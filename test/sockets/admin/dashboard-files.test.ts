@@ -22,14 +22,14 @@ test("the dashboard page is served with its content type, no-cache, and a strict
   }
 });
 
-test("assets with a hash in their name are served as immutable", async () => {
+test("dashboard assets with a hash in their name are served as immutable", async () => {
   const url = await servePage();
   const response = await fetch(`${url}/assets/index-abc.js`);
   expect(response.headers.get("content-type")).toBe("text/javascript; charset=utf-8");
   expect(response.headers.get("cache-control")).toBe("public, max-age=31536000, immutable");
 });
 
-test("a request with a matching If-None-Match header gets 304 and no body", async () => {
+test("a dashboard request with a matching If-None-Match header gets 304 and no body", async () => {
   const url = await servePage();
   const etag = (await fetch(url)).headers.get("etag") ?? "";
   const again = await fetch(url, { headers: { "If-None-Match": `"other", ${etag}` } });
@@ -51,7 +51,7 @@ test.each([
   "/index.html/",
   "/%00",
   "/%",
-])("%s is not served", async (path) => {
+])("the dashboard's file server answers the path %s with 404", async (path) => {
   const url = await servePage();
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     // Use `request`, because fetch would normalize the path.
@@ -61,7 +61,7 @@ test.each([
   expect(response.statusCode).toBe(404);
 });
 
-test("if the dashboard is not built, the page explains how to build it", async () => {
+test("if the dashboard is not built, its URL serves a page that explains how to build it", async () => {
   const url = await serve(new DashboardFiles(join(tmpdir(), "gossip-no-such-page")));
   const response = await fetch(url);
   expect(response.headers.get("content-type")).toBe("text/html; charset=utf-8");

@@ -40,7 +40,7 @@ describe.each([
   ["the admin port", ["gossip.admin.v1.AdminService"], addressOfAdmin],
 ] as const)("standard gRPC services on %s", (_where, ownServices, start) => {
   describe.each(REFLECTIONS)("reflection with %s", (version) => {
-    test("lists all services, including those without a package", async () => {
+    test("gRPC reflection lists all services of the port, including those without a package", async () => {
       const [response] = await ask(await start({}), version, [
         { messageRequest: { case: "listServices", value: "" } },
       ]);
@@ -50,7 +50,7 @@ describe.each([
       expect(names).toEqual([...ownServices, ...TOOLS].sort());
     });
 
-    test("describes each service with all the files needed to call it", async () => {
+    test("gRPC reflection describes each service with all the proto files needed to call it", async () => {
       const address = await start({});
       for (const service of [...ownServices, ...TOOLS]) {
         const files = await filesOf(address, version, service);
@@ -58,7 +58,7 @@ describe.each([
       }
     });
 
-    test("finds a file by its name and by a method name, and returns errors for unknown names and empty requests", async () => {
+    test("gRPC reflection finds a proto file by its name and by a method name, and returns errors for unknown names and empty requests", async () => {
       const address = await start({});
       const [service = ""] = ownServices;
       const [file] = await filesOf(address, version, service);
@@ -84,7 +84,7 @@ describe.each([
     });
   });
 
-  test("the health check reports SERVING for the server and for a known service, and NOT_FOUND for an unknown service", async () => {
+  test("the gRPC health check reports SERVING for the server and for a known service, and NOT_FOUND for an unknown service", async () => {
     const address = await start({});
     const check = healthClient(address);
     expect(await check("")).toEqual({ status: "SERVING" });
@@ -92,7 +92,7 @@ describe.each([
     expect(await check("no.such.Service")).toMatchObject({ code: status.NOT_FOUND });
   });
 
-  test("the health status is NOT_SERVING until one of the peer's seeds answers", async () => {
+  test("the gRPC health status is NOT_SERVING until one of the peer's seeds answers", async () => {
     const seed = await startPeer();
     const address = await start({ seeds: ["127.0.0.1:1"] }, (peer) => {
       void eventually(() => expect(told).toEqual(["NOT_SERVING"])).then(() =>
@@ -105,7 +105,7 @@ describe.each([
     await eventually(() => expect(told).toEqual(["NOT_SERVING", "SERVING"]));
   });
 
-  test("a health watch of an unknown service receives SERVICE_UNKNOWN", async () => {
+  test("a gRPC health watch of an unknown service receives SERVICE_UNKNOWN", async () => {
     const address = await start({});
     const told: string[] = [];
     watchHealth(address, "no.such.Service", (next) => told.push(next));
@@ -114,7 +114,7 @@ describe.each([
 });
 
 test.each(["main", "worker"] as const)(
-  "a health watcher receives NOT_SERVING before a leaving peer closes its port, with the detector in the %s thread",
+  "a gRPC health watch receives NOT_SERVING when the peer leaves, with the failure detector in the %s thread",
   async (detector) => {
     const peer = await startPeer({ detector });
     const told: string[] = [];
@@ -125,7 +125,7 @@ test.each(["main", "worker"] as const)(
   },
 );
 
-test("a health watcher receives NOT_SERVING when a graceful shutdown begins, while the peer still runs", async () => {
+test("a gRPC health watch receives NOT_SERVING when a graceful shutdown begins, while the peer is still a member", async () => {
   const peer = await startPeer();
   const told: string[] = [];
   watchHealth(peer.address, "", (next) => told.push(next));
@@ -135,7 +135,7 @@ test("a health watcher receives NOT_SERVING when a graceful shutdown begins, whi
   expect(peer.health().isJoined).toBe(true);
 });
 
-test("a client can call an admin method using only the descriptors from reflection", async () => {
+test("a gRPC client can call an admin service method using only the descriptors from reflection", async () => {
   const address = await addressOfAdmin({ name: "described" });
   const files = await filesOf(address, "grpc.reflection.v1", "gossip.admin.v1.AdminService");
   const service = registryOf(files).getService("gossip.admin.v1.AdminService") ?? expect.fail();
@@ -145,7 +145,7 @@ test("a client can call an admin method using only the descriptors from reflecti
   expect(info).toMatchObject({ message: { name: "described" } });
 });
 
-test("a malformed reflection request fails only its own call, with INVALID_ARGUMENT", async () => {
+test("a malformed gRPC reflection request fails with INVALID_ARGUMENT, and the server keeps serving", async () => {
   const address = await addressOfPeer({});
   const error = await new Promise<ServiceError>((resolve) => {
     const stream = open(address).makeBidiStreamRequest(
@@ -220,7 +220,7 @@ async function filesOf(
   );
 }
 
-/** Builds a registry from a file descriptor and its imports. Throws if an import is missing. */
+/** Builds a protobuf type registry from a file descriptor and its imports. Throws if an import is missing. */
 function registryOf([file, ...imported]: readonly FileDescriptorProto[]): FileRegistry {
   return createFileRegistry(file ?? expect.fail(), (name) =>
     imported.find((other) => other.name === name),

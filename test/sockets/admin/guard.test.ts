@@ -16,7 +16,7 @@ test.each([
   "127.0.0.1:7980",
   "127.8.8.8",
   "[::1]:7980",
-])("the Host header %s is accepted as naming this machine", async (host) => {
+])("the admin service accepts the Host header %s, which names the local machine", async (host) => {
   const { admin } = await startAgent();
   expect(await statusOf(admin, { host })).toBe(200);
 });
@@ -29,19 +29,19 @@ test.each([
   "10.1.2.3:7980",
   "[::2]:7980",
   "a b",
-])("the Host header %j is refused", async (host) => {
+])("the admin service refuses the Host header %j with 403", async (host) => {
   const { admin } = await startAgent();
   expect(await statusOf(admin, { host })).toBe(403);
 });
 
-test("a host in allowedHosts is accepted with any port", async () => {
+test("the admin service accepts a Host header that is listed in allowedHosts, with any port", async () => {
   const { admin } = await startAgent({}, { allowedHosts: ["Gossip.Example", "[fd00::7]"] });
   expect(await statusOf(admin, { host: "gossip.example:8443" })).toBe(200);
   expect(await statusOf(admin, { host: "[fd00::7]:7980" })).toBe(200);
   expect(await statusOf(admin, { host: "other.example" })).toBe(403);
 });
 
-test("a same-origin request is accepted, and a request with any other Origin is refused", async () => {
+test("the admin service accepts a same-origin request, and refuses a request with another Origin", async () => {
   const { admin } = await startAgent();
   const host = admin.address;
   expect(await statusOf(admin, { host, origin: `http://${host}` })).toBe(200);
@@ -55,7 +55,7 @@ test("a same-origin request is accepted, and a request with any other Origin is 
   }
 });
 
-test("requests for an image or iframe on another site's page are refused, but navigation by a link is accepted", async () => {
+test("the admin service refuses requests for an image or iframe on another site's page, but accepts navigation by a link", async () => {
   const { admin } = await startAgent();
   const host = admin.address;
   const from = (site: string, dest: string) =>
@@ -67,7 +67,7 @@ test("requests for an image or iframe on another site's page are refused, but na
   expect(await from("none", "document")).toBe(200);
 });
 
-test("the host and origin checks also apply to HTTP/2", async () => {
+test("the admin service also checks the host and the Origin of HTTP/2 requests", async () => {
   const { admin } = await startAgent();
   const session = connectHttp2(admin.url);
   onTestFinished(() => session.destroy());
@@ -82,7 +82,7 @@ test("the host and origin checks also apply to HTTP/2", async () => {
   expect(await statusBy({ origin: "http://gossip.example" })).toBe(403);
 });
 
-test("a cross-origin POST of an action is refused and has no effect", async () => {
+test("the admin service refuses a cross-origin POST to SetInfo, and the peer's info stays unchanged", async () => {
   const { peer, admin } = await startAgent({ name: "a" });
   const response = await fetch(`${admin.url}/gossip.admin.v1.AdminService/SetInfo`, {
     method: "POST",

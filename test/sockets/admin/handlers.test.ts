@@ -53,13 +53,13 @@ function askSelf(peer: Peer, signal?: AbortSignal): Promise<unknown> {
   return peer.request(peer.address, "job", 1, { signal }).catch((error: unknown) => error);
 }
 
-/** Throws if a handler is registered for `name`. */
+/** Throws if the peer already has a request handler for `name`. */
 function expectFree(peer: Peer, name = "job"): void {
   peer.handle(name, {}, () => 0)();
 }
 
 describe("a handler that is registered over a stream", () => {
-  test("answers another member's requests in any order, with a value or an error", async () => {
+  test("an admin client on a Handle stream can answer another member's requests in any order, with a value or an error", async () => {
     const [peer, other = expect.fail()] = await startCluster(2);
     const stream = await registered(await serve(peer));
     const asked = Promise.allSettled([1, 2].map((n) => other.request(peer.address, "job", { n })));
@@ -74,7 +74,7 @@ describe("a handler that is registered over a stream", () => {
     ]);
   });
 
-  test("is notified when the requester cancels a request", async () => {
+  test("an admin client on a Handle stream is notified when the requester cancels a request", async () => {
     const { peer, admin } = await startAgent();
     const stream = await registered(admin);
     const abort = new AbortController();
@@ -85,7 +85,7 @@ describe("a handler that is registered over a stream", () => {
   });
 
   test.each(["end", "abort"] as const)(
-    "has its pending requests failed and its name released at the stream's %s",
+    "on the %s of an admin client's Handle stream, its pending requests fail with HANDLER_GONE and its handler is unregistered",
     async (how) => {
       const { peer, admin } = await startAgent();
       const stream = await registered(admin);
@@ -97,7 +97,7 @@ describe("a handler that is registered over a stream", () => {
     },
   );
 
-  test("keeps its stream open beyond requestTimeoutMs, while a stream that has not registered is cancelled", async () => {
+  test("an admin Handle stream that has registered a handler stays open beyond requestTimeoutMs, while a stream that has not registered is cancelled", async () => {
     const { peer, admin } = await startAgent({}, { limits: { requestTimeoutMs: 1_000 } });
     const stream = await registered(admin);
     await expect(openStream(admin).next()).rejects.toMatchObject({ code: Code.Canceled });
@@ -106,7 +106,7 @@ describe("a handler that is registered over a stream", () => {
     expect(await asked).toBe(2);
   });
 
-  test("cannot register a name that already has a handler, or register twice on one stream", async () => {
+  test("an admin Handle stream cannot register a name that already has a handler, and cannot register twice", async () => {
     const { peer, admin } = await startAgent();
     const first = await registered(admin);
     await expect(registered(admin)).rejects.toMatchObject({ code: Code.InvalidArgument });
@@ -116,8 +116,8 @@ describe("a handler that is registered over a stream", () => {
   });
 });
 
-describe("polls for requests", () => {
-  test("receive each request once, and no more requests at a time than the concurrency allows", async () => {
+describe("the admin method PollRequests", () => {
+  test("the admin method PollRequests delivers each request once, and no more requests at a time than its concurrency allows", async () => {
     const { peer, admin } = await startAgent();
     const client = clientOf(admin, "connect-json");
     await client.pollRequests({ ...AT_ONCE, concurrency: 1 });
@@ -131,7 +131,7 @@ describe("polls for requests", () => {
     expect(await asked).toEqual(["a", "b"]);
   });
 
-  test("keep their handler registered beyond handlerLeaseMs only while a request awaits its answer", async () => {
+  test("a handler registered by the admin method PollRequests outlives handlerLeaseMs only while a request awaits its answer", async () => {
     const { peer, admin } = await startAgent({}, { limits: { handlerLeaseMs: 20 } });
     const client = clientOf(admin, "connect-json");
     const poll = client.pollRequests({ name: "job" });
@@ -145,14 +145,14 @@ describe("polls for requests", () => {
     await eventually(() => expectFree(peer));
   });
 
-  test("return empty after maxPollWaitMs, even if they ask for a longer wait", async () => {
+  test("the admin methods PollRequests and PollMessages return empty after maxPollWaitMs, even if the client asks for a longer wait", async () => {
     const { admin } = await startAgent({}, { limits: { maxPollWaitMs: 10 } });
     const wait = { seconds: 3_600n };
     expect((await clientOf(admin).pollRequests({ name: "job", wait })).request).toBeUndefined();
     expect((await clientOf(admin).pollMessages({ topic: "t", wait })).events).toEqual([]);
   });
 
-  test("leave no handler behind when the service closes", async () => {
+  test("closing the admin service unregisters a handler that PollRequests has registered", async () => {
     const { peer, admin } = await startAgent();
     await clientOf(admin).pollRequests(AT_ONCE);
     await admin.close();
@@ -164,7 +164,7 @@ test.each([
   [{ token: "a-token-that-is-long-enough" }, Code.Unauthenticated],
   [{ isReadOnly: true }, Code.PermissionDenied],
 ])(
-  "an agent with %o refuses to let an unauthorized client send or handle requests",
+  "an admin service with the options %o refuses to let an unauthorized client send or handle requests",
   async (options, code) => {
     const { admin } = await startAgent({}, options);
     const client = clientOf(admin, "connect-json");

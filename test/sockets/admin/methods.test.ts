@@ -1,4 +1,5 @@
-// Tests the methods of the admin service. One read, one action and one stream are tested with every protocol.
+// Tests the methods of the admin service. One read-only method, one mutating method and one streaming method are tested
+// over every protocol that the service supports.
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { describe, expect, test } from "vitest";
@@ -13,7 +14,7 @@ import { startCluster } from "../../support/peers.js";
 import { clientOf, firstOf, PROTOCOLS, serve, startAgent } from "./clients.js";
 
 describe.each(PROTOCOLS)("the admin service over %s", (protocol) => {
-  test("SetInfo changes individual metadata keys, and GetInfo returns the result", async () => {
+  test("the admin method SetInfo changes the name and individual metadata keys, and GetInfo returns the result", async () => {
     const { peer, admin } = await startAgent({ info: { name: "a", metadata: { x: "1", y: "2" } } });
     const client = clientOf(admin, protocol);
     const data = Uint8Array.of(0, 255);
@@ -31,7 +32,7 @@ describe.each(PROTOCOLS)("the admin service over %s", (protocol) => {
     expect(info?.metadata["z"]?.kind).toEqual({ case: "data", value: data });
   });
 
-  test("WatchEvents returns a recent update event, and ends after the past events with pastOnly", async () => {
+  test("the admin method WatchEvents returns a recent update event, and with pastOnly ends after the past events", async () => {
     const { peer, admin } = await startAgent({ name: "a" });
     const client = clientOf(admin, protocol);
     peer.updateInfo({ name: "b" });
@@ -45,7 +46,7 @@ describe.each(PROTOCOLS)("the admin service over %s", (protocol) => {
   });
 });
 
-test("ListMembers lists all members, starting with the peer itself", async () => {
+test("the admin method ListMembers lists all members, starting with the peer itself", async () => {
   const [first, second] = await startCluster(2);
   const client = clientOf(await serve(first));
   const { members, counts } = await client.listMembers({});
@@ -56,7 +57,7 @@ test("ListMembers lists all members, starting with the peer itself", async () =>
   expect(counts).toMatchObject({ live: 2, suspected: 0, failed: 0, left: 0 });
 });
 
-test("Join adds seeds, and reports for each whether it answered", async () => {
+test("the admin method Join adds seeds, and reports for each whether it answered", async () => {
   const [other] = await startCluster(1);
   const { peer, admin } = await startAgent();
   const client = clientOf(admin);
@@ -69,7 +70,7 @@ test("Join adds seeds, and reports for each whether it answered", async () => {
   await eventually(() => expect(peer.members().has(other.address)).toBe(true));
 });
 
-test("Leave makes the peer leave the cluster", async () => {
+test("the admin method Leave makes the peer leave the cluster", async () => {
   const [first, second] = await startCluster(2);
   const admin = await serve(first);
   await clientOf(admin).leave({});
@@ -77,7 +78,7 @@ test("Leave makes the peer leave the cluster", async () => {
   await eventually(() => expect(second?.members().has(first.address)).toBe(false));
 });
 
-test("Request returns a member's answer, or the reason why the request failed", async () => {
+test("the admin method Request returns a member's answer, or the reason why the request failed", async () => {
   const [first, second] = await startCluster(2);
   second?.handle("double", {}, (task) => 2 * Number(Buffer.from(task).toString()));
   const client = clientOf(await serve(first));
@@ -120,7 +121,7 @@ test("JSON and binary values published through one agent reach a subscriber at a
   }
 });
 
-test("Ask queries all members or those that match a filter, and preserves binary values", async () => {
+test("the admin method Ask queries all members or those that match a filter, and preserves binary values", async () => {
   const peers = await startCluster(3);
   for (const peer of peers) peer.handle("echo", {}, (task) => task);
   peers[0].updateInfo({ name: "peer0", metadata: { role: "api" } });
@@ -143,7 +144,7 @@ test("Ask queries all members or those that match a filter, and preserves binary
   expect(unreadable).toMatchObject({ code: Code.InvalidArgument });
 });
 
-test("Explain shows that a member has left, and Forget removes it, but refuses a live member", async () => {
+test("the admin method Explain shows that a member has left, and Forget removes such a member but refuses a live member", async () => {
   const [first, second] = await startCluster(2);
   const client = clientOf(await serve(first));
   const address = second?.address ?? "";
@@ -159,7 +160,7 @@ test("Explain shows that a member has left, and Forget removes it, but refuses a
   expect((await client.listMembers({})).members).toHaveLength(1);
 });
 
-test("ListLinks returns the links of another member, and NotFound for an unknown address", async () => {
+test("the admin method ListLinks returns the links of another member, and NotFound for an unknown address", async () => {
   const [first, second] = await startCluster(2);
   const client = clientOf(await serve(first));
   const { address, links } = await client.listLinks({ address: second?.address ?? "" });
@@ -171,7 +172,7 @@ test("ListLinks returns the links of another member, and NotFound for an unknown
   expect(unknown).toMatchObject({ code: Code.NotFound });
 });
 
-test("MeasureRoundTrip returns the round-trip time to a member, and NotFound for an unknown address", async () => {
+test("the admin method MeasureRoundTrip returns the round-trip time to a member, and NotFound for an unknown address", async () => {
   const [first, second] = await startCluster(2);
   const client = clientOf(await serve(first));
   const { roundTrip } = await client.measureRoundTrip({ address: second?.address ?? "" });
@@ -180,7 +181,7 @@ test("MeasureRoundTrip returns the round-trip time to a member, and NotFound for
   expect(await unknown.then(String, ConnectError.from)).toMatchObject({ code: Code.NotFound });
 });
 
-test("WatchReach reports, for each member, which members it can reach", async () => {
+test("the admin method WatchReach reports, for each member, which other members it can reach", async () => {
   const [first, second] = await startCluster(2);
   const client = clientOf(await serve(first));
   const seen = new Map<string, readonly string[]>();
@@ -198,7 +199,7 @@ test("WatchReach reports, for each member, which members it can reach", async ()
   expect(seen.get(second?.address ?? "")).toEqual([first.address]);
 });
 
-test("WatchReach marks a member that does not answer as unanswered", async () => {
+test("the admin method WatchReach reports answered: false for an address that does not answer", async () => {
   const { peer, admin } = await startAgent();
   const client = clientOf(admin);
   const addresses = [peer.address, "127.0.0.1:1"];
@@ -209,7 +210,7 @@ test("WatchReach marks a member that does not answer as unanswered", async () =>
   expect(reach).toMatchObject({ address: "127.0.0.1:1", answered: false, reached: [] });
 });
 
-test("a read-only admin service refuses actions and allows reads", async () => {
+test("a read-only admin service refuses SetInfo, Join, Leave and Forget, and allows reads", async () => {
   const { peer, admin } = await startAgent({ name: "a" }, { isReadOnly: true });
   const client = clientOf(admin);
   const actions = [

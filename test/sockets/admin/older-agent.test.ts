@@ -13,10 +13,13 @@ const HEALTH = toBinary(
 );
 
 test.each([
-  ["a call", (flags) => ask(flags, (client) => client.getStoreKeyPage({}))],
-  ["a stream", (flags) => download(flags, (client) => client.measureStoreUsage({})).next()],
+  ["a unary method", (flags) => ask(flags, (client) => client.getStoreKeyPage({}))],
+  [
+    "a streaming method",
+    (flags) => download(flags, (client) => client.measureStoreUsage({})).next(),
+  ],
 ])(
-  "the error for %s that the agent does not implement names the agent's version",
+  "when the CLI calls %s that an older agent does not implement, the error names the agent's version",
   async (_, call) => {
     await using server = createServer((request, response) => {
       if (!request.url.endsWith("/GetHealth")) return response.writeHead(404).end();

@@ -23,7 +23,7 @@ async function startNonReadingClient(limits: Partial<AdminLimits>): Promise<{
   return { url: admin.url, session };
 }
 
-/** Starts `count` calls, and returns a live count of the calls that have closed. */
+/** Starts `count` calls. Returns an object whose `ended` field counts the calls that have closed so far. */
 function ask(session: ClientHttp2Session, count: number): { readonly ended: number } {
   const calls = { ended: 0 };
   for (let call = 0; call < count; call += 1) {
@@ -37,14 +37,14 @@ function ask(session: ClientHttp2Session, count: number): { readonly ended: numb
   return calls;
 }
 
-test("a call whose response is not read is closed after answerTimeoutMs", async () => {
+test("the admin service closes a call after answerTimeoutMs if the client does not read the response", async () => {
   const { url, session } = await startNonReadingClient({ answerTimeoutMs: 50 });
   const calls = ask(session, 3);
   await eventually(() => expect(calls.ended).toBe(3));
   expect((await fetch(`${url}/v1/info`)).status).toBe(200);
 });
 
-test("at maxCalls, a call whose response is not read is closed to admit a new call", async () => {
+test("at maxCalls, the admin service admits a new call by closing a call whose client does not read the response", async () => {
   const { url, session } = await startNonReadingClient({ maxCalls: 3 });
   const calls = ask(session, 3);
   await eventually(async () => {

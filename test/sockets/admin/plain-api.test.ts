@@ -1,5 +1,5 @@
-// Tests the plain HTTP API that curl can use: JSON responses, and streams as newline-delimited JSON or server-sent
-// events.
+// Tests the admin service's HTTP API for clients such as curl: JSON responses, and streams as newline-delimited JSON or
+// server-sent events.
 
 import type { Admin } from "gossip/admin";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -9,8 +9,8 @@ import { serve, startAgent } from "./clients.js";
 
 const SERVICE = "gossip.admin.v1.AdminService";
 
-describe("the plain JSON API", () => {
-  test("an action cannot be called by GET", async () => {
+describe("the admin service's JSON API over HTTP", () => {
+  test("the admin service answers a GET of a mutating method, such as Leave, with 405", async () => {
     const { admin } = await startAgent();
     const query = new URLSearchParams({ encoding: "json", message: "{}" });
     const response = await fetch(`${admin.url}/${SERVICE}/Leave?${query}`);
@@ -24,15 +24,18 @@ describe("the plain JSON API", () => {
     ["stats/history", ["samples", "cursor"]],
     ["links", ["address"]],
     ["health", ["joined", "startedAt", "version", "runtime", "counts"]],
-  ])("GET /v1/%s returns JSON with the expected fields", async (path, keys) => {
-    const { admin } = await startAgent({ name: "a" });
-    const response = await fetch(`${admin.url}/v1/${path}`);
-    expect(response.status).toBe(200);
-    expect(response.headers.get("content-type")).toBe("application/json");
-    expect(Object.keys((await response.json()) as object)).toEqual(expect.arrayContaining(keys));
-  });
+  ])(
+    "the admin service answers GET /v1/%s with JSON that has the expected fields",
+    async (path, keys) => {
+      const { admin } = await startAgent({ name: "a" });
+      const response = await fetch(`${admin.url}/v1/${path}`);
+      expect(response.status).toBe(200);
+      expect(response.headers.get("content-type")).toBe("application/json");
+      expect(Object.keys((await response.json()) as object)).toEqual(expect.arrayContaining(keys));
+    },
+  );
 
-  test("query parameters set the fields of the request", async () => {
+  test("the admin service filters and limits /v1/members by its query parameters", async () => {
     const [first] = await startCluster(3);
     const admin = await serve(first);
     const named = await getJson(admin, "/v1/members?contains=peer1&statuses=live&statuses=LEFT");
@@ -46,32 +49,35 @@ describe("the plain JSON API", () => {
     ["/v1/members?limit=many", /the query cannot be read/],
     ["/v1/members?statuses=asleep", /the query cannot be read/],
     ["/v1/info?x=1", /it takes none/],
-  ])("GET %s is refused with status 400 and an explanation", async (path, reason) => {
-    const { admin } = await startAgent();
-    const response = await fetch(admin.url + path);
-    expect(response.status).toBe(400);
-    expect(await response.json()).toMatchObject({
-      code: "invalid_argument",
-      message: expect.stringMatching(reason),
-    });
-  });
+  ])(
+    "the admin service refuses GET %s with status 400 and an explanation",
+    async (path, reason) => {
+      const { admin } = await startAgent();
+      const response = await fetch(admin.url + path);
+      expect(response.status).toBe(400);
+      expect(await response.json()).toMatchObject({
+        code: "invalid_argument",
+        message: expect.stringMatching(reason),
+      });
+    },
+  );
 
-  test("/v1/health returns 503 for a peer whose seeds do not answer", async () => {
+  test("the admin service's /v1/health returns 503 for a peer whose seeds do not answer", async () => {
     const { admin } = await startAgent({ seeds: ["127.0.0.1:1"] });
     const response = await fetch(`${admin.url}/v1/health`);
     expect(response.status).toBe(503);
     expect(await response.json()).toMatchObject({ joined: false });
   });
 
-  test("the /v1 paths include no actions, and refuse POST", async () => {
+  test("the admin service has no /v1/leave path, and refuses a POST to /v1/members", async () => {
     const { admin } = await startAgent();
     expect((await fetch(`${admin.url}/v1/leave`)).status).toBe(404);
     expect((await fetch(`${admin.url}/v1/members`, { method: "POST" })).status).toBe(405);
   });
 });
 
-describe("the streams of the plain API", () => {
-  test("events are streamed as lines of JSON, and can be resumed from a cursor", async () => {
+describe("the admin service's streams over HTTP", () => {
+  test("the admin service streams /v1/events as lines of JSON, and a client can resume from a cursor", async () => {
     const { peer, admin } = await startAgent({ name: "a" });
     const stream = await follow(admin, "/v1/events");
     expect(stream.contentType).toBe("application/x-ndjson");
@@ -87,7 +93,7 @@ describe("the streams of the plain API", () => {
     });
   });
 
-  test("member changes are streamed as server-sent events, and can be resumed with Last-Event-ID", async () => {
+  test("the admin service streams member changes as server-sent events, and a client can resume with Last-Event-ID", async () => {
     const { peer, admin } = await startAgent({ name: "a" });
     const accept = { Accept: "text/event-stream" };
     const stream = await follow(admin, "/v1/members/watch", accept);
@@ -103,7 +109,7 @@ describe("the streams of the plain API", () => {
     });
   });
 
-  test("a stream ends when the admin service closes", async () => {
+  test("an open /v1/events stream ends when the admin service closes", async () => {
     const { admin } = await startAgent();
     const stream = await follow(admin, "/v1/events");
     await admin.close();

@@ -12,14 +12,14 @@ import { clientOf, serve, startAgent } from "./clients.js";
 const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const REQUEST = "GET /v1/info HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
 
-test("an HTTP/1.1 request that arrives byte by byte is answered", async () => {
+test("the admin port answers an HTTP/1.1 request that arrives byte by byte", async () => {
   const { admin } = await startAgent({ name: "slow" });
   const client = open(admin);
   for (const byte of REQUEST) await client.send(byte);
   expect(await client.ended).toMatch(/^HTTP\/1\.1 200 OK\r\n.*"name":"slow"/s);
 });
 
-test("a request that starts like the HTTP/2 preface and then diverges is treated as HTTP/1.1", async () => {
+test("the admin port treats a request that starts like the HTTP/2 preface and then diverges as HTTP/1.1", async () => {
   const { admin } = await startAgent();
   const client = open(admin);
   await client.send("PRI");
@@ -27,7 +27,7 @@ test("a request that starts like the HTTP/2 preface and then diverges is treated
   expect(await client.ended).toMatch(/^HTTP\/1\.1 400 Bad Request/);
 });
 
-test("an HTTP/2 request that arrives byte by byte is answered", async () => {
+test("the admin port answers an HTTP/2 request that arrives byte by byte", async () => {
   const { admin } = await startAgent({ name: "two" });
   const session = connectHttp2(`http://localhost:${await startByteByByteProxy(admin)}`);
   onTestFinished(() => session.destroy());
@@ -37,7 +37,7 @@ test("an HTTP/2 request that arrives byte by byte is answered", async () => {
   expect(JSON.parse(text)).toMatchObject({ info: { name: "two" } });
 });
 
-test("a request without a Host is refused", async () => {
+test("the admin port refuses a request without a Host header with 403", async () => {
   const { admin } = await startAgent();
   const client = open(admin);
   await client.send("GET /v1/info HTTP/1.0\r\n\r\n");
@@ -46,22 +46,25 @@ test("a request without a Host is refused", async () => {
 
 test.each([
   ["nothing at all", ""],
-  ["half a preface", PREFACE.slice(0, 12)],
-])("a client that sends %s is disconnected after firstBytesTimeoutMs", async (_what, bytes) => {
-  const { admin } = await startAgent({}, { limits: { firstBytesTimeoutMs: 50 } });
-  const client = open(admin);
-  await client.send(bytes);
-  expect(await client.ended).toBe("");
-});
+  ["half of the HTTP/2 preface", PREFACE.slice(0, 12)],
+])(
+  "the admin port disconnects a client that sends %s after firstBytesTimeoutMs",
+  async (_what, bytes) => {
+    const { admin } = await startAgent({}, { limits: { firstBytesTimeoutMs: 50 } });
+    const client = open(admin);
+    await client.send(bytes);
+    expect(await client.ended).toBe("");
+  },
+);
 
-test("a client that does not finish its headers gets 408 after headersTimeoutMs", async () => {
+test("the admin port answers 408 after headersTimeoutMs if a client does not finish its headers", async () => {
   const { admin } = await startAgent({}, { limits: { headersTimeoutMs: 50 } });
   const client = open(admin);
   await client.send("GET /v1/info HTTP/1.1\r\nHost: local");
   expect(await client.ended).toMatch(/^HTTP\/1\.1 408 Request Timeout/);
 });
 
-test("requestTimeoutMs also limits the time for the headers if it is shorter than headersTimeoutMs", async () => {
+test("the admin port's requestTimeoutMs also limits the time for the headers if it is shorter than headersTimeoutMs", async () => {
   const limits = { headersTimeoutMs: 3_600_000, requestTimeoutMs: 50 };
   const { admin } = await startAgent({}, { limits });
   const client = open(admin);
@@ -69,7 +72,7 @@ test("requestTimeoutMs also limits the time for the headers if it is shorter tha
   expect(await client.ended).toMatch(/^HTTP\/1\.1 408 Request Timeout/);
 });
 
-test("a client that sends only half of a body gets 408 after requestTimeoutMs", async () => {
+test("the admin port answers 408 after requestTimeoutMs if a client sends only half of a body", async () => {
   const { admin } = await startAgent({}, { limits: { requestTimeoutMs: 50 } });
   const client = open(admin);
   const path = "/gossip.admin.v1.AdminService/SetInfo";
@@ -78,7 +81,7 @@ test("a client that sends only half of a body gets 408 after requestTimeoutMs", 
   expect(await client.ended).toMatch(/^HTTP\/1\.1 408 Request Timeout/);
 });
 
-test("an HTTP/2 call that sends only half of a body is cancelled after requestTimeoutMs", async () => {
+test("the admin port cancels an HTTP/2 call after requestTimeoutMs if the client sends only half of a body", async () => {
   const { admin } = await startAgent({}, { limits: { requestTimeoutMs: 50 } });
   const session = connectHttp2(admin.url);
   onTestFinished(() => session.destroy());
@@ -93,7 +96,7 @@ test("an HTTP/2 call that sends only half of a body is cancelled after requestTi
   expect(call.rstCode).toBe(constants.NGHTTP2_CANCEL);
 });
 
-test("an idle HTTP/2 client is disconnected after idleTimeoutMs, but a client with an open watch is not", async () => {
+test("the admin port disconnects an idle HTTP/2 client after idleTimeoutMs, but not a client with an open WatchEvents stream", async () => {
   const { peer, admin } = await startAgent({}, { limits: { idleTimeoutMs: 2_000 } });
   const watching = clientOf(admin).watchEvents({})[Symbol.asyncIterator]();
   const event = watching.next();
@@ -107,17 +110,20 @@ test("an idle HTTP/2 client is disconnected after idleTimeoutMs, but a client wi
 
 test.each([
   ["garbage", `${"\u0000\u00ff".repeat(40)}\r\n\r\n`],
-  ["a preface and garbage", PREFACE + "x".repeat(100)],
+  ["the HTTP/2 preface followed by garbage", PREFACE + "x".repeat(100)],
   ["a TLS hello", "\u0016\u0003\u0001\u0002\u0000\u0001\u0000\u0001\u00fc\u0003\u0003"],
-])("sending %s closes only the sender's connection", async (_what, bytes) => {
-  const { admin } = await startAgent({}, { limits: { headersTimeoutMs: 1_000 } });
-  const client = open(admin);
-  await client.send(bytes);
-  await client.ended;
-  expect((await fetch(`${admin.url}/v1/health`)).status).toBe(200);
-});
+])(
+  "the admin port closes a connection that sends %s, and keeps serving other clients",
+  async (_what, bytes) => {
+    const { admin } = await startAgent({}, { limits: { headersTimeoutMs: 1_000 } });
+    const client = open(admin);
+    await client.send(bytes);
+    await client.ended;
+    expect((await fetch(`${admin.url}/v1/health`)).status).toBe(200);
+  },
+);
 
-test("a connection beyond maxConnections is closed immediately if the existing connections have open calls", async () => {
+test("the admin port closes a new connection beyond maxConnections if the existing connections have open calls", async () => {
   const { admin } = await startAgent({}, { limits: { maxConnections: 1 } });
   const first = open(admin);
   first.socket.write("GET /v1/events HTTP/1.1\r\nHost: localhost\r\n\r\n");
@@ -127,7 +133,7 @@ test("a connection beyond maxConnections is closed immediately if the existing c
   expect(first.socket.destroyed).toBe(false);
 });
 
-test("at maxConnections, a connection without a call is closed to admit a new connection", async () => {
+test("at maxConnections, the admin port closes a connection without a call to admit a new connection", async () => {
   const { admin } = await startAgent({}, { limits: { maxConnections: 1 } });
   const first = open(admin);
   await once(first.socket, "connect");
@@ -135,7 +141,7 @@ test("at maxConnections, a connection without a call is closed to admit a new co
   expect(await first.ended).toBe("");
 });
 
-test("closing the service disconnects a client that has sent half of a request", async () => {
+test("closing the admin service disconnects a client that has sent half of a request", async () => {
   const { admin } = await startAgent();
   const client = open(admin);
   await client.send("GET /v1/info HTTP/1.1\r\nHost: local");
@@ -143,7 +149,7 @@ test("closing the service disconnects a client that has sent half of a request",
   expect(await client.ended).toBe("");
 });
 
-test("starting the service on an address that is in use fails with ADDRESS_IN_USE", async () => {
+test("starting the admin service on an address that is in use fails with ADDRESS_IN_USE", async () => {
   const { peer, admin } = await startAgent();
   const error = await errorOf(serve(peer, { address: admin.address }));
   expect(error.code).toBe("ADDRESS_IN_USE");

@@ -10,7 +10,7 @@ import { clientOf, firstOf, serve, startAgent } from "./clients.js";
 const topic = "deploys";
 
 test.each([0, 2])(
-  "polls that start after %i messages receive each later message once, in batches of limited size",
+  "PollMessages calls that start after %i messages on a topic receive each later message once, in batches of limited size",
   async (before) => {
     const { peer, admin } = await startAgent();
     const client = clientOf(admin, "connect-json");
@@ -28,7 +28,7 @@ test.each([0, 2])(
   },
 );
 
-test("a long-polling GET counts against maxWatchers, and returns the next message", async () => {
+test("a long-polling GET of the admin service's /v1/messages counts against maxWatchers, and returns the topic's next message", async () => {
   const { peer, admin } = await startAgent({}, { limits: { maxWatchers: 1 } });
   const opened = vi.spyOn(peer, "topic");
   const waiting = fetch(`${admin.url}/v1/messages?topic=${topic}&wait=20s`);
@@ -42,7 +42,7 @@ test("a long-polling GET counts against maxWatchers, and returns the next messag
   await another();
 });
 
-test("a cursor with very many publishers is truncated to the most recent ones, and can still be used to resume", async () => {
+test("the admin service truncates a topic cursor with very many publishers to 512 KiB, and the cursor can still be used to resume", async () => {
   const { peer, admin } = await startAgent();
   const client = clientOf(admin);
   const many = Array.from({ length: 7_000 }, (_, n) => `${"host.".repeat(16)}n${n}:1@1~2`).join();
@@ -57,7 +57,7 @@ test("a cursor with very many publishers is truncated to the most recent ones, a
   expect(next).toMatchObject({ cursor: "", event: { value: { id } } });
 });
 
-test("an agent without a subscriber shows a topic's publishers and latest messages", async () => {
+test("the admin method GetTopic shows a topic's publishers and latest messages even if the peer has no subscriber", async () => {
   const [peer, other = expect.fail()] = await startCluster(2);
   const client = clientOf(await serve(peer));
   for (let n = 0; n < 24; n += 1) other.topic(topic).publish(Uint8Array.of(255));
@@ -75,14 +75,14 @@ test("an agent without a subscriber shows a topic's publishers and latest messag
   ]);
 });
 
-test("AskAll returns the replies that fit in one response, and counts the omitted replies", async () => {
+test("the admin method AskAll returns the replies that fit in one response, and counts the omitted replies", async () => {
   const peers = await startCluster(4, { limits: { maxPayloadBytes: 1_048_576 } });
   for (const peer of peers) peer.handle("dump", {}, () => new Uint8Array(1_000_000));
   const { replies, omitted } = await clientOf(await serve(peers[0])).askAll({ name: "dump" });
   expect([replies.length, omitted]).toEqual([3, 1]);
 });
 
-test("GetOwners returns all owners, and omits the member info that does not fit in the response", async () => {
+test("the admin method GetOwners returns all requested owners of a key, and omits the member info that does not fit in the response", async () => {
   const { peer, admin } = await startAgent();
   peer.updateInfo({ name: "large", metadata: { blob: "x".repeat(60_000) } });
   await peer.ready();
@@ -92,7 +92,7 @@ test("GetOwners returns all owners, and omits the member info that does not fit 
   expect(owners.filter(({ info }) => info !== undefined)).toHaveLength(17);
 });
 
-test("GetKeySpread reflects a change of the members' weights", async () => {
+test("the admin method GetKeySpread returns the keys' new owners after a member's weight changes", async () => {
   const [peer] = await startCluster(2);
   const client = clientOf(await serve(peer));
   await eventually(async () =>

@@ -1,5 +1,5 @@
-// Tests admin clients that watch a stream and are slow, disconnected, too many, or reconnecting. None may cost the peer
-// more than its watcher slot.
+// Tests admin clients that watch a stream and are slow, disconnected, too many, or reconnecting. Such a client may
+// occupy one of the `maxWatchers` slots, but must cost the peer nothing more.
 
 import { randomBytes } from "node:crypto";
 import { defaultMaxListeners } from "node:events";
@@ -17,13 +17,13 @@ import { eventually } from "../../support/eventually.js";
 import { clientOf, firstOf, rename, startAgent } from "./clients.js";
 
 /**
- * Makes each update so large that the operating system's buffers hold at most a few hundred updates. It is random, so
- * that it stays large when the service compresses its responses.
+ * Metadata that makes each info update so large that the operating system's socket buffers hold at most a few hundred
+ * updates. The text is random, so that it stays large when the service compresses its responses.
  */
 const FILLER = randomBytes(45_000).toString("base64");
 const UPDATES = 500;
 
-test("a member watcher that stops reading later receives the latest state, not every intermediate state", async () => {
+test("an admin client that pauses reading /v1/members/watch later receives the latest state, not every intermediate state", async () => {
   const { peer, admin } = await startAgent();
   const watcher = await openWithoutReading(admin, "/v1/members/watch");
   await update(peer);
@@ -32,7 +32,7 @@ test("a member watcher that stops reading later receives the latest state, not e
   expect(lines.length).toBeLessThan(UPDATES / 2);
 });
 
-test("an event watcher that stops reading later receives the number of events that it missed", async () => {
+test("an admin client that pauses reading /v1/events later receives the number of events that it missed", async () => {
   const { peer, admin } = await startAgent({}, { limits: { maxLoggedEvents: 10 } });
   const watcher = await openWithoutReading(admin, "/v1/events");
   await update(peer);
@@ -45,7 +45,7 @@ test("an event watcher that stops reading later receives the number of events th
   expect(dropped + told).toBe(UPDATES);
 });
 
-test("a gRPC member watcher that stops reading also skips intermediate states", async () => {
+test("an admin client that pauses reading WatchMembers over gRPC skips intermediate states when it resumes", async () => {
   const { peer, admin } = await startAgent();
   const stream = clientOf(admin).watchMembers({})[Symbol.asyncIterator]();
   await stream.next();
@@ -59,7 +59,7 @@ test("a gRPC member watcher that stops reading also skips intermediate states", 
   await stream.return?.();
 });
 
-test("a watcher that disconnects frees its slot, even if it had stopped reading", async () => {
+test("an admin client that disconnects from a stream frees its slot under maxWatchers, even if it had stopped reading", async () => {
   const { peer, admin } = await startAgent({}, { limits: { maxWatchers: 1 } });
   const gone = await openWithoutReading(admin, "/v1/members/watch");
   await update(peer);
@@ -74,7 +74,7 @@ test("a watcher that disconnects frees its slot, even if it had stopped reading"
 });
 
 test.each(["", "nonsense", "abc.1", "9".repeat(100)])(
-  "a member watcher with the empty or unknown cursor %j receives a full snapshot",
+  "the admin method WatchMembers starts with a full snapshot for the empty or unknown cursor %j",
   async (cursor) => {
     const { admin } = await startAgent();
     const first = await firstOf((options) => clientOf(admin).watchMembers({ cursor }, options));
@@ -82,7 +82,7 @@ test.each(["", "nonsense", "abc.1", "9".repeat(100)])(
   },
 );
 
-test("an event watcher that resumes from a cursor receives the missed events, or a count of those that were dropped", async () => {
+test("the admin method WatchEvents, resumed from a cursor, sends the missed events or a count of those that were dropped", async () => {
   const { peer, admin } = await startAgent({}, { limits: { maxLoggedEvents: 2 } });
   const client = clientOf(admin);
   await rename(peer, admin, "a");
@@ -98,7 +98,7 @@ test("an event watcher that resumes from a cursor receives the missed events, or
   expect(foreign.event).toMatchObject({ type: EventType.DROPPED, dropped: 0 });
 });
 
-test("many concurrent watchers do not trigger Node's warning about a listener leak", async () => {
+test("many concurrent WatchMembers streams do not trigger Node's warning about a listener leak", async () => {
   const warnings: string[] = [];
   const onWarning = (warning: Error): void => void warnings.push(warning.message);
   process.on("warning", onWarning);

@@ -15,7 +15,7 @@ import { startPeer } from "../../support/peers.js";
 /** Two frames: one of an unknown type (field 500), and one of a known type that lacks a required field. */
 const LATER = [Buffer.from("a21f020801", "hex"), Buffer.from("4a00", "hex")];
 
-test("a frame of a later version does not end the link", async () => {
+test("a peer drops and counts a frame of an unknown type and a malformed frame, and keeps the link open", async () => {
   const peer: Peer = await startPeer();
   const transport = new GrpcTransport(DEFAULT_LIMITS);
   onTestFinished(() => transport.close());

@@ -33,7 +33,7 @@ const badMessages: readonly [string, RejectionReason, Buffer][] = [
 ];
 
 forEachFailureDetection(() => {
-  test("a forged version for a newcomer that answers only pings is not forwarded", async () => {
+  test("a peer does not forward a forged, very high record version for a new member that answers only pings", async () => {
     const victim = await Victim.start({ exchangeTimeoutMs: 100 });
     const busy = await startRawServer((call) => call.on("error", () => {}));
     await victim.attacker.share([{ addr: busy, version: 2 ** 31 - 1, name: "forged" }]);
@@ -44,7 +44,7 @@ forEachFailureDetection(() => {
     for (const record of records) expect(record.version).toBeLessThanOrEqual(2 ** 30);
   });
 
-  test("malformed records do not prevent a valid record in the same call from being processed", async () => {
+  test("malformed member records in a legacy ShareData call are counted and dropped, and a valid record in the same call is still processed", async () => {
     const victim = await Victim.start();
     const newcomer = await startPeer({ name: "newcomer" });
     const messages = [
@@ -62,7 +62,7 @@ forEachFailureDetection(() => {
     victim.expectRejected(counts);
   });
 
-  test("malformed records in the answer to a peer's own exchange are dropped too", async () => {
+  test("a peer drops and logs malformed member records in a seed's answer to its legacy ShareData call", async () => {
     const victim = await Victim.start();
     const hostile = await startRawServer(answerWith(badMessages.map(([, , message]) => message)));
     await victim.peer.addSeed(hostile);

@@ -1,5 +1,5 @@
-// Tests every limit of the admin service, at the limit and one beyond it. The file does not compile if a limit has no
-// row here. The row of a limit that is tested elsewhere names that test file.
+// Tests every limit of the admin service, at the limit and one beyond it. The file does not compile if a limit is
+// missing from the `LIMITS` table. For a limit that is tested elsewhere, the table names the test file.
 
 import { once } from "node:events";
 import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
@@ -105,7 +105,7 @@ const LIMITS = {
   }, 100),
   maxBodyBytes: few(async (bytes, maxBodyBytes) => {
     const { admin } = await startLimited({ maxBodyBytes });
-    // A request that has been answered does not count towards the limit.
+    // The body of a request that has already been answered does not count towards `maxBodyBytes`.
     expect(await isTaken(admin, 50)).toBe(true);
     return isTaken(admin, bytes);
   }, 100),
@@ -150,7 +150,7 @@ const LIMITS = {
   refreshPeriodMs: elsewhere("src/agent/admin/cluster/member-feed.test.ts"),
 } satisfies Readonly<Record<keyof AdminLimits, Row>>;
 
-test("every admin limit has a row in this file's table of tests", () => {
+test("every limit of the admin service has an entry in the table of limit tests", () => {
   expect(Object.keys(LIMITS)).toEqual(Object.keys(DEFAULT_ADMIN_LIMITS));
 });
 

@@ -1,5 +1,5 @@
 // Tests the limits and durations that cannot be configured, each at its bound and one beyond it. Fixed bounds that are
-// missing here are tested next to their source.
+// missing here are tested in the unit tests next to their source files.
 
 import { EventEmitter } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -79,7 +79,10 @@ function padded(text: string, bytes: number): string {
   return text.padEnd(bytes, "#");
 }
 
-/** Returns how many lines are logged when an event occurs `count` times at the same instant. */
+/**
+ * Returns how many lines are logged when an event occurs `count` times at the same instant. `happens` receives the
+ * logger, and returns a function that triggers the event once.
+ */
 function linesOf(count: number, happens: (logger: RecordingLogger) => () => void): number {
   vi.spyOn(platformTimers, "monotonicMs").mockReturnValue(5_000);
   const logger = new RecordingLogger();
@@ -88,7 +91,10 @@ function linesOf(count: number, happens: (logger: RecordingLogger) => () => void
   return logger.lines.length;
 }
 
-/** Returns whether a link that this side has closed tolerates `count` more frames without cutting its connection. */
+/**
+ * Returns whether an inbound link that this peer has closed tolerates `count` more frames without destroying its
+ * connection.
+ */
 function toleratesLateFrames(count: number): boolean {
   let isCut = false;
   const connection = {
@@ -110,7 +116,10 @@ function toleratesLateFrames(count: number): boolean {
   return !isCut;
 }
 
-/** Returns whether a refused call tolerates `count` more chunks of data without cutting its connection. */
+/**
+ * Returns whether a gRPC call that the server has refused tolerates `count` more chunks of data without destroying its
+ * connection.
+ */
 function toleratesLateChunks(count: number): boolean {
   let isCut = false;
   const connection = {
@@ -141,7 +150,8 @@ function toleratesLateChunks(count: number): boolean {
 }
 
 /**
- * Returns whether `count` health watch calls can stay open at the same time. The newest call is served in either case.
+ * Returns whether `count` gRPC health watch calls can stay open at the same time. Above the limit, the server evicts an
+ * older call and still serves the newest.
  */
 async function keepsHealthWatches(count: number): Promise<boolean> {
   const { address } = await startPeer();
@@ -161,7 +171,10 @@ async function keepsHealthWatches(count: number): Promise<boolean> {
   return ended.length === 0;
 }
 
-/** Returns whether a reflection call accepts `count` requests that arrive together and all wait for their answers. */
+/**
+ * Returns whether one gRPC reflection call accepts `count` requests that arrive together, so that all of them are
+ * queued at once.
+ */
 async function answersTogether(count: number): Promise<boolean> {
   const { address } = await startPeer();
   const call = new Http2Caller(address).begin({ ":path": REFLECTION }).read();
@@ -191,7 +204,10 @@ function varint(value: number): Buffer {
   return Buffer.of((value & 0x7f) | 0x80, value >>> 7);
 }
 
-/** Returns whether a peer dials all `count` legacy peers that another peer lists in its hello. */
+/**
+ * Returns whether a peer dials all `count` legacy peers (instances of the original Go program) that another peer lists
+ * in its hello frame.
+ */
 async function dialsOriginals(count: number): Promise<boolean> {
   const options = resolveOptions({ address: ADDRESS });
   const environment = realEnvironment(UNREACHABLE_TRANSPORT);
@@ -234,8 +250,8 @@ function opensLinksForAskLinks(count: number): boolean {
 }
 
 /**
- * Records `count` failure declarations, each from a different reporter, and returns whether the first is still
- * remembered when it is refuted.
+ * Records `count` declarations that a member has failed, each from a different peer. Returns whether the first
+ * declaration is still remembered when its member refutes it.
  */
 function remembersDeclarations(count: number): boolean {
   const trust = new ReporterTrust(1, TRUST_TIMING);
@@ -247,12 +263,13 @@ function remembersDeclarations(count: number): boolean {
 }
 
 /**
- * Refutes one declaration from each of `count` reporters, and returns whether the first reporter is still remembered as
- * wrong.
+ * Records a failure declaration from each of `count` peers, and refutes each declaration. Returns whether the first of
+ * these peers is still remembered as having been wrong.
  */
 function remembersReporters(count: number): boolean {
   const trust = new ReporterTrust(1, TRUST_TIMING);
-  // After a missed probe, a refuted declaration uses one entry instead of two.
+  // Record a missed probe first. After that, each refuted declaration uses one entry of the bounded table instead of
+  // two.
   trust.onMissed(0);
   for (let index = 0; index < count; index += 1) {
     trust.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`, 0);
@@ -268,7 +285,10 @@ function isCorrected(leadMs: number): boolean {
   return wallClock.compare([told, told, told], false);
 }
 
-/** Returns whether a peer warns when another member reports a generation for it that lies `leadMs` in the future. */
+/**
+ * Returns whether a peer warns when another member sends a record of that peer whose generation (start time) lies
+ * `leadMs` in the future.
+ */
 function warnsOfFutureGeneration(leadMs: number): boolean {
   const lone = new LoneNode();
   const reporter = lone.meets("10.0.0.9:7946");
@@ -276,7 +296,9 @@ function warnsOfFutureGeneration(leadMs: number): boolean {
   return lone.core.warnings(lone.now).length > 0;
 }
 
-/** Returns whether a record with these fields passes the plausibility checks against forged records. */
+/**
+ * Returns whether a member record with these fields passes the plausibility checks that guard against forged records.
+ */
 function isBelieved(different: Partial<MemberRecord>): boolean {
   const { metadata: _, ...numbers } = different;
   const wallClock = new WallClock(OWN.generation, OWN.generation, 1_000, 0);
@@ -299,7 +321,8 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Characters of the token of the admin service": [
     fixed(1_024, (length) => isTaken(() => resolveAdminOptions({ token: "t".repeat(length) }))),
-    // Tests the minimum length of 16: the amount is the number of characters that are missing.
+    // Tests the token's minimum length of 16. The tested amount is the number of characters by which the token is too
+    // short.
     fixed(0, (missing) => isTaken(() => resolveAdminOptions({ token: "t".repeat(16 - missing) }))),
   ],
   "Bytes of a file that a command reads: settings, a certificate, a key, a token": [

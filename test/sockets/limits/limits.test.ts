@@ -1,5 +1,5 @@
-// Tests every configurable limit, at the limit and one beyond it. The file does not compile if a limit has no row here.
-// The row of a limit that is tested elsewhere names that test file.
+// Tests every configurable limit, at the limit and one beyond it. The file does not compile if a limit is missing from
+// the `LIMITS` table. For a limit that is tested elsewhere, the table names the test file.
 
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS, type Limits } from "../../../src/base/core/limits.js";
@@ -67,7 +67,7 @@ function isServed(limits: Partial<Limits>, requests: readonly Request[]): boolea
   return effects.every(({ type }) => type === "serve");
 }
 
-/** Returns whether all topic messages in `runs` are accepted under the given limits. */
+/** Returns whether a peer with the given limits accepts all the batches of topic messages in `runs`. */
 function isHeld(limits: Partial<Limits>, runs: readonly TopicRun[]): boolean {
   const lone = new LoneMessagesCore(limits);
   lone.link();
@@ -131,7 +131,7 @@ const LIMITS = {
   maxVersionLead: few((lead, maxVersionLead) => {
     const limits = limited({ maxVersionLead });
     const own = new OwnRecord(addressOf(1), { name: "" }, VERSION, limits, NOW_MS);
-    // Each call raises the version by two.
+    // Each call of `onUnlisted` raises the version of the peer's own record by two.
     for (let raised = 0; raised < lead; raised += 2) {
       own.onUnlisted(`10.0.0.2:${raised + 1}`, own.record.version, NOW_MS);
     }
@@ -247,7 +247,8 @@ const LIMITS = {
   ),
   maxMetadataOfAllBytes: few((bytes, maxMetadataOfAllBytes) => {
     const lone = new LoneNode({ limits: { maxMetadataOfAllBytes } });
-    // Half of the limit is available to members on a first-come, first-served basis.
+    // Members share half of `maxMetadataOfAllBytes` on a first-come, first-served basis, so size this key to fill that
+    // half.
     const key = "k".repeat(
       Math.ceil(bytes / 2) - KEY_COST_BYTES - hashOf(lone.core.own).payloadBytes,
     );
@@ -299,7 +300,7 @@ const LIMITS = {
   maxTopics: few((count, maxTopics) => {
     const topics = Array.from({ length: count }, (_, index) => `t${index}`);
     const lone = new LoneMessagesCore({ maxTopics });
-    // The same limit applies to the topics that the local application uses.
+    // `maxTopics` also limits the topics that the local application uses.
     const isAdmitted = (topic: string) =>
       lone.core.topics.admits(topic, lone.now) && lone.subscribe(topic, "now");
     expect(topics.every(isAdmitted)).toBe(count <= maxTopics);
@@ -316,7 +317,8 @@ const LIMITS = {
   ),
   maxRetainedBytes: few((count, most) =>
     isHeld(
-      // The fixed overhead of the topic logs may use half of the limit.
+      // The fixed overhead of the per-publisher message logs may use half of `maxRetainedBytes`, so this value allows
+      // `most` logs.
       { maxRetainedBytes: 2 * most * (LOG_BYTES + "t".length) },
       addresses(count).map((origin) => runOf({ origin })),
     ),
@@ -333,7 +335,7 @@ const LIMITS = {
   maxMapBytes: elsewhere("test/sockets/maps.test.ts"),
 } satisfies Readonly<Record<keyof Limits, Row>>;
 
-test("every limit has a row in this file's table of tests", () => {
+test("every limit of a peer has an entry in the table of limit tests", () => {
   expect(Object.keys(LIMITS)).toEqual(Object.keys(DEFAULT_LIMITS));
 });
 

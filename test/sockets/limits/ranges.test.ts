@@ -20,8 +20,8 @@ const LEAST: Partial<Limits> = {
 };
 const MOST: Partial<Limits> = { maxVersion: 2 ** 31 - 2, maxPayloadBytes: 1_048_576 };
 /**
- * Values for related limits, chosen so that their constraints on each other do not narrow the range of the limit under
- * test.
+ * Values for the limits that constrain each other. They are chosen so that those constraints do not narrow the range of
+ * the limit under test.
  */
 const RELATED_LIMITS = { maxExchanges: 1, maxDials: 1, maxConnections: Number.MAX_SAFE_INTEGER };
 
@@ -45,20 +45,26 @@ function expectRefused(name: string, resolve: () => unknown): void {
   );
 }
 
-/** Returns values that are not integers from `least` to `most`. */
+/** Returns values that are invalid for an integer option with the range `least` to `most`. */
 function beyond(least: number, most: number): readonly unknown[] {
   return [least - 1, most + 1, least + 0.5, Number.NaN, Number.POSITIVE_INFINITY, "100", null];
 }
 
 describe.each(Object.entries(DURATIONS))("%s", (name, [least, most]) => {
-  test.each([least, most])("accepts %d", (value) => {
-    const { timing, probeTimeoutMs } = resolveOptions({ address: ADDRESS, [name]: value });
-    expect({ ...timing, probeTimeoutMs }).toMatchObject({ [name]: value });
-  });
+  test.each([least, most])(
+    "resolveOptions accepts %d ms, an end of the allowed range, for a duration option",
+    (value) => {
+      const { timing, probeTimeoutMs } = resolveOptions({ address: ADDRESS, [name]: value });
+      expect({ ...timing, probeTimeoutMs }).toMatchObject({ [name]: value });
+    },
+  );
 
-  test.each(beyond(least, most))("rejects %s", (value) => {
-    expectRefused(name, () => resolveOptions({ address: ADDRESS, [name]: value }));
-  });
+  test.each(beyond(least, most))(
+    "resolveOptions rejects the invalid value %s for a duration option",
+    (value) => {
+      expectRefused(name, () => resolveOptions({ address: ADDRESS, [name]: value }));
+    },
+  );
 });
 
 describe.each(Object.keys(DEFAULT_LIMITS) as (keyof Limits)[])("the limit %s", (name) => {
@@ -69,13 +75,19 @@ describe.each(Object.keys(DEFAULT_LIMITS) as (keyof Limits)[])("the limit %s", (
     resolveOptions({ address: ADDRESS, limits: { ...RELATED_LIMITS, [name]: value } });
 
   // Do not test the largest safe integer, because raising some limits requires raising others with them.
-  test.each([least, Math.min(most, MOST_TIMER_MS - 1)])("accepts %d", (value) => {
-    expect(resolve(value).limits[name]).toBe(value);
-  });
+  test.each([least, Math.min(most, MOST_TIMER_MS - 1)])(
+    "resolveOptions accepts the in-range value %d for a peer limit",
+    (value) => {
+      expect(resolve(value).limits[name]).toBe(value);
+    },
+  );
 
-  test.each(beyond(least, most))("rejects %s", (value) => {
-    expectRefused(name, () => resolve(value));
-  });
+  test.each(beyond(least, most))(
+    "resolveOptions rejects the invalid value %s for a peer limit",
+    (value) => {
+      expectRefused(name, () => resolve(value));
+    },
+  );
 });
 
 describe.each(Object.keys(DEFAULT_ADMIN_LIMITS) as (keyof AdminLimits)[])(
@@ -83,26 +95,32 @@ describe.each(Object.keys(DEFAULT_ADMIN_LIMITS) as (keyof AdminLimits)[])(
   (name) => {
     const resolve = (value: unknown) => resolveAdminOptions({ limits: { [name]: value } });
 
-    test.each([1, MOST_TIMER_MS])("accepts %d", (value) => {
-      expect(resolve(value).limits[name]).toBe(value);
-    });
+    test.each([1, MOST_TIMER_MS])(
+      "resolveAdminOptions accepts %d, an end of the allowed range, for an admin limit",
+      (value) => {
+        expect(resolve(value).limits[name]).toBe(value);
+      },
+    );
 
-    test.each(beyond(1, MOST_TIMER_MS))("rejects %s", (value) => {
-      expectRefused(name, () => resolve(value));
-    });
+    test.each(beyond(1, MOST_TIMER_MS))(
+      "resolveAdminOptions rejects the invalid value %s for an admin limit",
+      (value) => {
+        expectRefused(name, () => resolve(value));
+      },
+    );
   },
 );
 
 describe("the timeoutMs option of askLinks", () => {
-  test.each([1, 600_000])("accepts %d", (timeoutMs) => {
+  test.each([1, 600_000])("askLinks accepts a timeoutMs of %d", (timeoutMs) => {
     expect(checkAskTimeout({ timeoutMs })).toBe(timeoutMs);
   });
 
-  test.each([0, 600_001, Number.NaN])("rejects %d", (timeoutMs) => {
+  test.each([0, 600_001, Number.NaN])("askLinks rejects a timeoutMs of %d", (timeoutMs) => {
     expectRefused("timeoutMs", () => checkAskTimeout({ timeoutMs }));
   });
 
-  test("defaults to 5 s", () => {
+  test("the timeoutMs of askLinks defaults to 5 s", () => {
     expect(checkAskTimeout({})).toBe(5_000);
   });
 });

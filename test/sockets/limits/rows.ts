@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 
 const ROOT = new URL("../../../", import.meta.url);
-/** The default limit for a probe, small enough to be reached quickly. */
+/** The value to which a test sets a configurable limit by default. It is small, so that the test reaches it quickly. */
 const FEW = 4;
 
 /** Tests a configurable limit. `fits` returns whether `amount` is accepted when the limit is set to `limit`. */
@@ -22,13 +22,13 @@ interface FixedProbe {
   fits(amount: number): boolean | Promise<boolean>;
 }
 
-/** Names the file that tests a limit, either next to the source or among the tests with sockets. */
+/** Marks a limit that is tested in another file: either a unit test next to the source, or a test in test/sockets. */
 interface Elsewhere {
   readonly type: "elsewhere";
   readonly file: string;
 }
 
-/** How a limit is tested. */
+/** One entry in a table of limits, which says how that limit is tested. */
 export type Row = Probe | FixedProbe | Elsewhere;
 
 export function few(fits: Probe["fits"], limit = FEW): Probe {
@@ -43,7 +43,7 @@ export function elsewhere(file: string): Elsewhere {
   return { type: "elsewhere", file };
 }
 
-/** Declares the tests of all rows. */
+/** Declares the tests for every limit in the table `rows`. */
 export function testRows(rows: Readonly<Record<string, Row>>): void {
   describe.each(Object.entries(rows))("%s", (name, row) => testRow(name, row));
 }
@@ -62,23 +62,25 @@ function testRow(name: string, row: Row): void {
 }
 
 function testProbe({ limit, fits }: Probe): void {
-  test("accepts an amount equal to the limit", async () =>
+  test("a configurable limit accepts an amount equal to the limit", async () =>
     expect(await fits(limit, limit)).toBe(true));
-  test("refuses one more than the limit", async () =>
+  test("a configurable limit refuses an amount that exceeds it by one", async () =>
     expect(await fits(limit + 1, limit)).toBe(false));
-  // Proves that the refusal above is caused by this limit and by nothing else.
-  test("accepts the refused amount when the limit is raised", async () => {
+  // Proves that the refusal in the previous test is caused by this limit and by nothing else.
+  test("a configurable limit accepts a previously refused amount after the limit is raised", async () => {
     expect(await fits(limit + 1, limit + 2)).toBe(true);
   });
 }
 
 function testFixed({ bound, fits }: FixedProbe): void {
-  test("accepts an amount equal to the bound", async () => expect(await fits(bound)).toBe(true));
-  test("refuses one more than the bound", async () => expect(await fits(bound + 1)).toBe(false));
+  test("a fixed bound accepts an amount equal to the bound", async () =>
+    expect(await fits(bound)).toBe(true));
+  test("a fixed bound refuses an amount that exceeds it by one", async () =>
+    expect(await fits(bound + 1)).toBe(false));
 }
 
 function testElsewhere(name: string, { file }: Elsewhere): void {
-  test(`is tested in ${file}`, () => {
+  test(`a limit that is tested elsewhere is mentioned by name in ${file}`, () => {
     expect(readFileSync(new URL(file, ROOT), "utf8")).toContain(name);
   });
 }
