@@ -1,5 +1,5 @@
-// A test harness for clusters that mix our peers with legacy peers. It monitors the records sent to legacy peers, and
-// which members each peer removes.
+// A test harness for clusters that mix this library's peers ("ours") with legacy peers ("originals"). It monitors the
+// records sent to legacy peers, and which members each peer removes.
 
 import type { Peer } from "gossip";
 import { expect, onTestFinished } from "vitest";
@@ -15,7 +15,10 @@ import {
 } from "./original-peer.js";
 
 const PING_PERIOD_MS = 50;
-/** A lower bound for our peers' versions. Legacy peers count from 0, and ours start far higher. */
+/**
+ * A lower bound for the record versions of this library's peers. Legacy peers count their versions from 0, and never
+ * get this high.
+ */
 const LOWEST_OF_OURS = 2 ** 24;
 const BOUND_MS = 15_000;
 /** The time limit for hundreds of exchanges, which are slow on a busy machine. */
@@ -23,11 +26,11 @@ const LONG_BOUND_MS = 100_000;
 
 type AnyPeer = Peer | OriginalPeer;
 
-/** The running peers, legacy and ours, that a test has started. */
+/** The running peers that a test has started: legacy peers (`originals`) and this library's peers (`ours`). */
 export class MixedCluster {
   /**
-   * Describes each violation so far: a harmful record or keepalive sent to a legacy peer, or a legacy peer that deleted
-   * a live peer.
+   * Describes each violation so far: a harmful record (see `expectNoHarm`) or an HTTP/2 keepalive ping sent to a legacy
+   * peer, or a legacy peer that deleted a live peer.
    */
   readonly #harm: string[] = [];
   readonly #ours = new Map<Peer, EventLog>();
@@ -41,8 +44,8 @@ export class MixedCluster {
   #onExchange: (original: OriginalPeer) => void = () => {};
 
   /**
-   * Starts the given numbers of legacy peers and our peers, alternating between the kinds. Each peer uses the previous
-   * peer as its seed. Waits until every peer lists all peers.
+   * Starts the given numbers of legacy peers (`originals`) and non-legacy peers (`ours`), alternating between the
+   * kinds. Each peer uses the previous peer as its seed. Waits until every peer lists all peers.
    */
   static async start(counts: {
     readonly originals: number;
@@ -79,7 +82,7 @@ export class MixedCluster {
     return peer;
   }
 
-  /** Adds one of our peers that the test started itself. */
+  /** Adds a non-legacy peer that the test started without `startOurs`. */
   add(peer: Peer): void {
     this.#kinds.set(peer.address, "ours");
     this.#ours.set(peer, new EventLog(peer));
@@ -92,7 +95,8 @@ export class MixedCluster {
       ...options,
       observe: (observation) => {
         options.observe?.(observation);
-        // `original` is initialized by then, because nothing is observed before `start` has resolved.
+        // `original` is already initialized when this callback runs, because the peer reports nothing before `start`
+        // has resolved.
         this.#onObservation(original, observation);
       },
     });
@@ -114,7 +118,7 @@ export class MixedCluster {
     return [...this.ours, ...this.originals];
   }
 
-  /** Returns our peer with this index, or fails the test if there is none. */
+  /** Returns the non-legacy peer with this index, or fails the test if there is none. */
   our(index: number): Peer {
     return this.ours[index] ?? expect.fail(`no peer of ours ${index}`);
   }
@@ -124,10 +128,11 @@ export class MixedCluster {
   }
 
   /**
-   * Stops a peer without announcing a leave, and removes it from the expected members.
+   * Stops `peer` without announcing a leave, and removes it from the expected members.
    *
-   * First waits until every peer has its latest record and every legacy peer dials it. Otherwise a legacy peer could
-   * list it forever, either because a newer record arrives after the deletion, or because its first ping fails.
+   * First waits until all peers have the latest record of `peer`, and all legacy peers have it on their dial lists.
+   * Otherwise a legacy peer could list `peer` forever, either because a newer record arrives after the deletion, or
+   * because the legacy peer's first ping to `peer` fails.
    */
   async kill(peer: AnyPeer): Promise<void> {
     await this.#untilAllHold(peer);
@@ -155,7 +160,7 @@ export class MixedCluster {
     }, boundMs);
   }
 
-  /** Like {@link untilAllSeeAll}, but checks only the lists of our peers. */
+  /** Like {@link untilAllSeeAll}, but checks only the member lists of the non-legacy peers. */
   untilOursSeeAll(boundMs?: number): Promise<void> {
     return this.untilAllSeeAll(() => this.ours, boundMs);
   }
@@ -230,8 +235,8 @@ export class MixedCluster {
 
   /**
    * Asserts that no peer removed a member that was running, and that no legacy peer was sent a harmful record. A record
-   * is harmful if its address never answered, if it is about the receiver but not written by the receiver, or if it
-   * marks a legacy peer as deleted.
+   * is harmful if no peer ever ran at its address, if it is about the receiver but not written by the receiver, or if
+   * it marks a legacy peer as deleted.
    */
   expectNoHarm(): void {
     const events = [...this.#ours.values()].flatMap((log) => log.events);
@@ -244,7 +249,7 @@ export class MixedCluster {
     expect(this.#harm).toEqual([]);
   }
 
-  /** Returns the events that our peers emitted about the member at `address`. */
+  /** Returns the events that the non-legacy peers emitted about the member at `address`. */
   eventsAbout(address: string): string[] {
     return [...this.#ours.values()].flatMap((log) => log.about(address));
   }
@@ -277,14 +282,17 @@ export class MixedCluster {
     }
   }
 
-  /** Records a violation if a record that one of our peers sent to a legacy peer is false or harmful. */
+  /**
+   * Checks a record that a non-legacy peer sent to the legacy peer `to`, and logs a violation if the record is false or
+   * could disrupt a legacy peer.
+   */
   #checkSent(to: OriginalPeer, record: OriginalRecord): void {
     const { addr, version, deleted, name } = record;
     const what = `${nameOf(to)} was sent ${JSON.stringify({ addr, version, deleted, name })}`;
     const kind = this.#kinds.get(addr);
     if (kind === undefined) this.#harm.push(`${what}, which never answered`);
-    // A deletion with a version that no legacy peer reaches is about one of our peers that had this address before, so
-    // it is allowed.
+    // A deletion with a version of at least `LOWEST_OF_OURS` is allowed. It refers to a non-legacy peer that previously
+    // had this address, not to the legacy peer.
     if (kind === "original" && deleted && version < LOWEST_OF_OURS)
       this.#harm.push(`${what}, though an original cannot refute`);
     const isItsOwn = to.written.some(
@@ -308,7 +316,7 @@ export function addressOf(peer: AnyPeer): string {
   return peer instanceof OriginalPeer ? peer.addr : peer.address;
 }
 
-/** Returns a peer's member list as names by address, for a legacy peer or one of ours. */
+/** Returns a peer's member list as names by address. Works for legacy and non-legacy peers. */
 export function namesListedBy(peer: AnyPeer): Record<string, string> {
   return peer instanceof OriginalPeer ? Object.fromEntries(peer.getMembers()) : namesSeenBy(peer);
 }

@@ -1,5 +1,5 @@
 // Checks that the test double of a legacy peer has the behaviour that the mixed-cluster tests rely on. A double that
-// behaved better than the real program would hide harm that our peers do.
+// was more tolerant than the real Go program would hide problems that this library's peers cause.
 
 import { once } from "node:events";
 import { connect } from "node:http2";
@@ -43,7 +43,7 @@ test("a legacy peer starts its own record at version 0, and increments the versi
   ]);
 });
 
-test("a legacy peer accepts a newer record even about itself, and continues from that version", async () => {
+test("a legacy peer accepts a higher-versioned record even about itself, and continues counting from that version", async () => {
   const original = await start({ name: "true" });
   const caller = new RawClient(original.addr);
   await caller.share([{ addr: original.addr, version: 1, name: "no newer" }]);
@@ -55,7 +55,7 @@ test("a legacy peer accepts a newer record even about itself, and continues from
   expect(original.written.at(-1)).toMatchObject({ version: -(2 ** 31), name: "true again" });
 });
 
-test("a legacy peer keeps and gossips an address that does not answer, but never exchanges with it", async () => {
+test("a legacy peer keeps and gossips an address that does not answer, but does not select it for anti-entropy exchanges", async () => {
   const original = await start();
   const ghost = await unusedAddress();
   const { records } = await new RawClient(original.addr).share([{ addr: ghost, name: "ghost" }]);
@@ -63,7 +63,7 @@ test("a legacy peer keeps and gossips an address that does not answer, but never
   expect(original.dialled).toEqual([]);
 });
 
-test("a legacy peer resets the record of a new address that answers its ping, and exchanges with it from then on", async () => {
+test("when a newly reported address answers its ping, a legacy peer resets that address's record to version 0, and selects the address for anti-entropy exchanges", async () => {
   const peer = await start({ name: "peer" });
   const original = await start({ pingPeriodMs: 3_600_000 });
   const told = { addr: peer.addr, version: 9, name: "what others say" };
@@ -91,7 +91,7 @@ test("a legacy peer pings unknown addresses one at a time before it answers the 
   expect(records).toHaveLength(3);
 });
 
-test("a legacy peer starts no new exchange while one hangs, but still answers calls", async () => {
+test("a legacy peer starts no new anti-entropy exchange while its current exchange hangs, but still answers incoming calls", async () => {
   const exchanges = { original: 0, hanging: 0 };
   const count = (who: keyof typeof exchanges) => (observation: Observation) => {
     if (observation.kind === "exchange") exchanges[who] += 1;
@@ -133,7 +133,7 @@ test("a legacy peer neither lists nor dials a deleted member again unless that m
   );
 });
 
-test("the legacy codec preserves the unknown fields of a record", () => {
+test("the codec of the legacy peer's test double preserves the unknown protobuf fields of a record", () => {
   const unknown = Buffer.from("2a03616263", "hex");
   const record = { addr: "127.0.0.1:1", version: -7, deleted: true, name: "näme" };
   const bytes = Buffer.concat([encodeRecord({ ...record, unknown: Buffer.alloc(0) }), unknown]);

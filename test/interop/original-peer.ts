@@ -8,16 +8,22 @@ import { Client, credentials, Metadata, type ServiceError } from "@grpc/grpc-js"
 const PING_PATH = "/GossipService/Ping";
 const SHARE_DATA_PATH = "/GossipService/ShareData";
 /**
- * A header that marks the calls and answers of legacy peers, so that tests can distinguish them from those of our
- * peers.
+ * A test-only header that marks the calls and answers of legacy peers, so that tests can distinguish them from those of
+ * this library's peers.
  */
 const ORIGINAL_HEADER = "x-sent-by-an-original";
 const GRPC_OK = 0;
 const GRPC_UNIMPLEMENTED = 12;
 const GRPC_INTERNAL = 13;
-/** An HTTP/2 ping that follows the previous ping within this time counts as a strike. */
+/**
+ * An incoming HTTP/2 keepalive ping that follows the previous ping within this time counts as a violation (a "strike")
+ * against its connection, as in a gRPC server.
+ */
 const KEEPALIVE_MIN_GAP_MS = 5 * 60_000;
-/** A connection is closed when it exceeds this many strikes. Each new call resets the count. */
+/**
+ * A connection is closed when it has sent more than this many keepalive pings too early. Each new call resets the
+ * count.
+ */
 const KEEPALIVE_STRIKES_MAX = 2;
 
 /** The wire record of one peer. `unknown` holds the encoded fields that the decoder does not recognize. */
@@ -62,7 +68,10 @@ export interface OriginalPeerOptions {
 
 interface Entry {
   record: OriginalRecord;
-  /** The connection to the member. It is set when the first ping is answered, and cleared when an exchange fails. */
+  /**
+   * The gRPC client for the member. It is set when the member answers its first ping, and cleared when an exchange with
+   * the member fails.
+   */
   client: Client | undefined;
 }
 
@@ -115,8 +124,8 @@ export class OriginalPeer {
   }
 
   /**
-   * Pings `addr`, and lists and dials it if it answers. This also works for a deleted member, and even for this peer's
-   * own address.
+   * Pings `addr`. If it answers, lists it as a member and starts exchanging records with it. This also works for a
+   * deleted member, and even for this peer's own address.
    */
   async addSeed(addr: string): Promise<void> {
     const client = await this.#connect(addr);
@@ -165,7 +174,7 @@ export class OriginalPeer {
     this.#timer = setInterval(() => void this.#exchangeWithNext(), pingPeriodMs);
   }
 
-  // Member records
+  // The methods below read and update the member records.
 
   #writeSelf(record: OriginalRecord): void {
     this.#written.push(record);
@@ -200,7 +209,10 @@ export class OriginalPeer {
     }
   }
 
-  /** Starts exchanging with an address that has answered a ping, and resets its record to a blank one. */
+  /**
+   * Adds an address that has answered a ping to the round-robin of anti-entropy exchanges. Also resets the address's
+   * record to version 0 with no name.
+   */
   #dialFromNowOn(addr: string, client: Client): void {
     if (this.#entries.get(addr)?.client !== undefined) {
       client.close();
@@ -220,7 +232,7 @@ export class OriginalPeer {
     if (index >= 0) this.#rotation.splice(index, 1);
   }
 
-  // Outgoing calls
+  // The methods below make outgoing gRPC calls.
 
   async #exchangeWithNext(): Promise<void> {
     if (this.#exchanging) return;
@@ -241,8 +253,8 @@ export class OriginalPeer {
   }
 
   /**
-   * Sends all live records to `dialled`, and resolves with the records in the answer. If the call fails, all of them
-   * are discarded. The call has no deadline.
+   * Sends all live records to the peer at `dialled`, and resolves with the records in its answer. If the call fails,
+   * the records received so far are discarded. The call has no deadline.
    */
   #shareData(dialled: string): Promise<OriginalRecord[]> {
     const { client } = this.#entry(dialled);
@@ -289,7 +301,7 @@ export class OriginalPeer {
     return undefined;
   }
 
-  // Incoming calls
+  // The methods below serve incoming gRPC calls.
 
   async #listen(listen: string): Promise<void> {
     const { hostname, port } = new URL(`http://${listen}`);
@@ -369,7 +381,7 @@ function nextVersion(version: number): number {
   return (version + 1) | 0;
 }
 
-// gRPC
+// The functions below are minimal gRPC client and server helpers.
 
 function ping(client: Client, deadline: number): Promise<ServiceError | null> {
   return new Promise((resolve) => {
@@ -427,7 +439,8 @@ function refuse(stream: http2.ServerHttp2Stream, status: number, message: string
   );
 }
 
-// The codec: addr = 1, version = 2 (int32), deleted = 3, name = 4
+// A hand-written protobuf codec for member records. The field numbers are: addr = 1, version = 2 (int32), deleted = 3,
+// name = 4.
 
 const WIRE_VARINT = 0;
 const WIRE_BYTES = 2;

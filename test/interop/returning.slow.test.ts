@@ -1,12 +1,15 @@
-// Tests peers of either kind that restart at the same address, and our peers that a legacy peer has deleted although
-// they are alive.
+// Tests legacy and non-legacy peers that restart at the same address. Also tests non-legacy peers that a legacy peer
+// has deleted although they are alive.
 
 import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { forEachFailureDetection, restartPeer, startPeerBehindRoad } from "../support/peers.js";
 import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
 
-/** Allows for the few seconds between attempts to redial a dead member. */
+/**
+ * The time limit for a restarted peer to be listed again. It allows for the few seconds between attempts to redial a
+ * dead member.
+ */
 const RETURN_BOUND_MS = 25_000;
 
 /** When the peer restarts: before any member has detected its death, or after all have. */
@@ -14,7 +17,7 @@ const returns = ["at once", "once all have noticed"];
 
 forEachFailureDetection(() => {
   test.each(returns)(
-    "our peer that restarts (%s) is listed again by legacy peers and by our peers",
+    "a non-legacy peer that crashes and restarts (%s) is listed again by legacy and non-legacy peers",
     async (soon) => {
       const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
       const { address } = cluster.our(1);
@@ -33,11 +36,12 @@ forEachFailureDetection(() => {
   );
 
   test.each(returns)(
-    "a legacy peer that restarts (%s) is listed under its new name by our peers",
+    "a legacy peer that crashes and restarts (%s) is listed under its new name by non-legacy peers",
     async (soon) => {
       const cluster = await MixedCluster.start({ originals: 1, ours: 3 });
       const before = cluster.original(0);
-      // Raise the version well above the version at which the restarted peer will start.
+      // Raise the version of the legacy peer's record well above the version at which the peer will start again after
+      // its restart.
       for (const name of ["second", "third", "fourth"]) before.updateSelfInfo({ name });
       await cluster.untilAllSeeAll();
       await cluster.kill(before);
@@ -54,7 +58,7 @@ forEachFailureDetection(() => {
     },
   );
 
-  test("a legacy peer that other legacy peers deleted rejoins our peers, and keeps its name", async () => {
+  test("a restarted legacy peer that the other legacy peers have deleted is listed again by the non-legacy peers, and keeps its name", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
     const before = cluster.original(1);
     for (const name of ["second", "third", "fourth"]) before.updateSelfInfo({ name });
@@ -62,8 +66,8 @@ forEachFailureDetection(() => {
     await cluster.kill(before);
     await cluster.untilAllSeeAll();
 
-    // The other legacy peers never dial the restarted peer, and ignore its records while their version is below the
-    // tombstone's.
+    // The other legacy peers never dial the restarted peer, and ignore its records while their version is below that of
+    // its tombstone. So check only the lists of the non-legacy peers and of the restarted peer.
     const after = await restartOriginal(cluster, before.addr);
     await cluster.untilAllSeeAll(() => [...cluster.ours, after], RETURN_BOUND_MS);
     await cluster.untilExchanges(20);
@@ -71,7 +75,7 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("a legacy peer that deleted our unreachable peer lists it again after the network recovers", async () => {
+  test("a legacy peer that deleted an unreachable non-legacy peer lists that peer again after the network recovers", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 2 });
     const seeds = [cluster.our(0).address];
     const { peer, road } = await startPeerBehindRoad({ name: "behind the road", seeds });
@@ -87,12 +91,12 @@ forEachFailureDetection(() => {
     road.reopen();
     await cluster.untilAllSeeAll(undefined, RETURN_BOUND_MS);
 
-    // The legacy peers do not dial our peer again, but they still receive its updates.
+    // The legacy peers never dial the deleted peer again, but they must still receive its updates.
     peer.updateInfo({ name: "still behind the road" });
     await cluster.untilAllSeeAll();
   });
 
-  test("a legacy peer lists our deleted peer again even if that peer updated its info more than once per second", async () => {
+  test("a legacy peer lists a non-legacy peer again after a network outage, even if that peer had raised its version with 100 rapid updates", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 1 });
     const seeds = [cluster.our(0).address];
     const { peer, road } = await startPeerBehindRoad({ name: "behind the road", seeds });
@@ -107,7 +111,7 @@ forEachFailureDetection(() => {
     await cluster.untilAllSeeAll(undefined, RETURN_BOUND_MS);
   });
 
-  test("a legacy peer that has stopped dialling our peer still learns of its leave", async () => {
+  test("a legacy peer that stopped dialling a non-legacy peer during an outage still removes that peer when it leaves", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 2 });
     const seeds = [cluster.our(0).address];
     const { peer, road } = await startPeerBehindRoad({ name: "behind the road", seeds });

@@ -10,7 +10,7 @@ import { checkSaves, checkShutdown, projectOf, SLOW_REQUEST } from "./guide-driv
 import { node, npmInstall, PINNED } from "./projects.js";
 import { ENVIRONMENT } from "./replicas.js";
 
-// The newest major versions that run on Node.js 20.
+// The packages that both test projects install, at the newest major versions that run on Node.js 20.
 const COMMON = "vite@8.4.6 node-cron@4.6.0 @types/node@20.19.43";
 const HONO_PACKAGES =
   "hono@4.13.28 @hono/node-server@1.19.20 @hono/vite-dev-server@0.26.1 hono-rate-limiter@0.5.4";
@@ -81,13 +81,13 @@ test.each([
   ["Vite", viteAt],
   ["node --watch", () => ["--watch", "server.mjs"]],
 ])(
-  "Hono under %s keeps its peer and sessions through five saves of a source file",
+  "Hono under %s keeps its peer and sessions through five saves of a source file, each of which reloads the application",
   async (_, argv) => {
     await checkSaves({ folder: HONO, argv, files: ["app.mjs"] });
   },
 );
 
-test("Hono finishes a running request at SIGTERM, and hands its keys over to another replica", async () => {
+test("Hono finishes a running request at SIGTERM, and hands its keys over to another replica, so that no session is lost", async () => {
   await checkShutdown(HONO, "server.mjs");
 });
 
@@ -112,7 +112,7 @@ test("SvelteKit keeps its peer and sessions through five saves of its source fil
 });
 
 test("SvelteKit builds without a peer being started, finishes a running request at SIGTERM, and exits at Ctrl-C", async () => {
-  // This invalid setting would make the build fail if it started a peer.
+  // GOSSIP_LISTEN is deliberately invalid, so the build would fail if it started a peer.
   const env = { ...ENVIRONMENT, GOSSIP_LISTEN: "not an address" };
   const build = await startNode([VITE, "build"], { cwd: KIT, env }).ended;
   expect(build.code, build.stdout + build.stderr).toBe(0);

@@ -11,7 +11,7 @@ import { blocksOf } from "../support/markdown.js";
 import { node, npmInstall, PINNED } from "./projects.js";
 import { ENVIRONMENT, PATIENCE, Replicas } from "./replicas.js";
 
-/** Set the environment variable `NEXT` to test another version. */
+/** The lowest supported version of Next.js. Set the environment variable `NEXT` to test another version. */
 const LOWEST_NEXT = process.env["NEXT"] ?? "15.5.0";
 const NEWEST_NEXT = "16.5.3";
 const REACT = ["react@19.3.1", "react-dom@19.3.1"];
@@ -26,7 +26,10 @@ const GUIDES = ["express", "fastify", "nest", "nextjs", "better-auth"];
 const FOLDER = mkdtempSync(join(tmpdir(), "gossip-frameworks-"));
 const LOWEST_FOLDER = mkdtempSync(join(tmpdir(), "gossip-lowest-next-"));
 const NEXT = "node_modules/next/dist/bin/next";
-/** Disables `fetch`, because Next.js would otherwise query the registry for newer versions. */
+/**
+ * Environment variables that disable `fetch`, because Next.js would otherwise query the npm registry for newer
+ * versions.
+ */
 const OFFLINE = { NODE_OPTIONS: `--require ${join(FOLDER, "offline.cjs")}` };
 
 beforeAll(async () => {
@@ -69,7 +72,7 @@ async function mainOf(replicas: Replicas, index: number, path: string): Promise<
 }
 
 test.each(["express.mjs", "express.cjs", "fastify.mjs", "nest.js"])(
-  "%s keeps its sessions and rate limit counters through a restart and a kill",
+  "%s keeps its sessions and rate limit counters through a restart and a kill of its replicas (the file is the program of a framework guide)",
   async (file) => {
     const replicas = await Replicas.of(FOLDER, file);
     await replicas.startBoth();
@@ -128,7 +131,7 @@ test.each([
   "Next.js %s builds without a peer being started, shares its cache between replicas, and finishes running requests at shutdown",
   async (_, folder) => {
     const replicas = await Replicas.of(folder, NEXT, "start", "--hostname=127.0.0.1");
-    // This address is in use, so the build would fail if it started a peer.
+    // GOSSIP_LISTEN names an address that is already in use, so the build would fail if it started a peer.
     const env = { ...ENVIRONMENT, ...OFFLINE, GOSSIP_LISTEN: replicas.watcher.address };
     const build = await startNode([NEXT, "build"], { cwd: folder, env }).ended;
     expect(build.code, build.stdout + build.stderr).toBe(0);

@@ -1,8 +1,9 @@
 // Runs a framework guide's program in its development server, and as its production build.
 //
-// The program answers `/` with "Hello, visit N" for the session of a cookie, and with the header `ratelimit-remaining`.
-// It schedules `() => console.log("report")` at "0 * * * *". The test adds two routes: `/members` answers with the
-// number of members, and `/slow` runs SLOW_REQUEST, uses a store, and answers "finished".
+// The program must answer `/` with "Hello, visit N", where N is counted per session, and must set the header
+// `ratelimit-remaining`. It must schedule `() => console.log("report")` with the cron expression "0 * * * *". The test
+// adds two routes: `/members` answers with the number of members, and `/slow` runs SLOW_REQUEST, uses a store, and
+// answers "finished".
 
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -57,8 +58,8 @@ class Visitor {
     const [, greeting, visits] = /^(.+), visit (\d+)$/.exec(text) ?? [];
     if (greeting === undefined) return undefined;
     const remaining = Number(response.headers.get("ratelimit-remaining") ?? Number.NaN);
-    // The counters may jump, because a request that a restart interrupted may also have been counted. The assertions
-    // are soft, because the caller's poll would retry and hide a thrown failure.
+    // The counters may change by more than one, because a request that a restart interrupted may also have been
+    // counted. The assertions are soft, because the caller's poll would retry and hide a thrown failure.
     expect.soft(Number(visits), "the session's visits").toBeGreaterThan(this.#visits);
     expect.soft(remaining, "the remaining requests").toBeLessThan(this.#remaining);
     this.#cookie = response.headers.get("set-cookie")?.split(";")[0] ?? this.#cookie;
@@ -72,14 +73,15 @@ interface DevServer {
   readonly folder: string;
   /** Returns the Node.js arguments that start the server. The port is also passed in `PORT`. */
   readonly argv: (port: number) => string[];
-  /** The source files that contain the greeting and the job schedule. */
+  /** The source files that the test edits to trigger a reload. They contain the greeting text and the cron job. */
   readonly files: readonly string[];
   readonly env?: NodeJS.ProcessEnv;
 }
 
 /**
- * Starts a development server and saves its source files five times. Asserts that it then has one member, the same
- * session, the latest code, and no duplicated job. Returns the server and its URL.
+ * Starts a development server, and edits its source files five times to trigger reloads. Asserts that afterwards the
+ * cluster has one member, the session has survived, the latest code runs, and the cron job is not duplicated. Returns
+ * the server and its URL.
  */
 export async function checkSaves({ folder, argv, files, env }: DevServer) {
   const sources = files.map((file) => [
@@ -99,7 +101,7 @@ export async function checkSaves({ folder, argv, files, env }: DevServer) {
   });
   onTestFinished(async ({ task }) => {
     if (task.result?.state === "fail") console.error(server.stdout, server.stderr);
-    // Unlike SIGKILL, SIGTERM also stops a child process that runs the server.
+    // Use SIGTERM, because SIGKILL would leave the development server's child process running.
     server.kill("SIGTERM");
     await expect
       .poll(() => server.hasEnded, PATIENCE)
@@ -114,7 +116,7 @@ export async function checkSaves({ folder, argv, files, env }: DevServer) {
   for (let edition = 0; edition <= SAVES; edition++) {
     if (edition > 0) save(edition);
     await expect.poll(() => visitor.visit(url), PATIENCE).toBe(`Edition ${edition}`);
-    // Keep sending requests, because only a request reloads the modules that the save invalidated.
+    // Keep sending requests, because the development server reloads an edited module only when a request needs it.
     const hasRun = async () => (await visitor.visit(url)) && runsOf(edition).length > 0;
     await expect.poll(hasRun, PATIENCE).toBe(true);
   }
@@ -136,8 +138,8 @@ function editionOf(source: string, edition: number): string {
 }
 
 /**
- * Starts two replicas, and asserts that replica 0 finishes a running request at SIGTERM and hands its keys over.
- * Returns the replicas, with replica 1 still running.
+ * Starts two replicas and sends SIGTERM to replica 0. Asserts that replica 0 finishes its running request, and that its
+ * sessions and rate limit counters survive at replica 1. Returns the replicas, with replica 1 still running.
  */
 export async function checkShutdown(folder: string, ...argv: string[]): Promise<Replicas> {
   const replicas = await Replicas.of(folder, ...argv);

@@ -1,5 +1,5 @@
-// Makes the same seeded random calls, in virtual time, to each adapter and to the built-in store of its host library.
-// Both must return the same results.
+// Compares each adapter with the built-in store of the third-party library that it plugs into. Both get the same seeded
+// random calls in virtual time, and must return the same results.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -28,7 +28,10 @@ const HOSTS = [
   "reflect-metadata@0.2.2 rxjs@7.8.2 rate-limiter-flexible@11.7.1 express-slow-down@3.1.1",
 ].flatMap((line) => line.split(" "));
 const KEYS = ["ada", "ada", "ada", "", "\ud800", "k".repeat(2_000), 7, undefined];
-/** Steps are one second apart, and this is not a whole number of seconds, so no call falls near the end of a window. */
+/**
+ * The rate limit window and session lifetime. The test's calls are one second apart, and this is not a whole number of
+ * seconds, so no call falls near the end of a window.
+ */
 const WINDOW_MS = 20_300;
 
 const folder = mkdtempSync(join(tmpdir(), "gossip-sequences-"));
@@ -60,7 +63,8 @@ async function compare(newStores, choices: Record<string, unknown[]>, call): Pro
     const expected = await call(own, step);
     const onResult = vi.fn();
     call(ours, step).then(onResult, onResult);
-    // The host libraries' callbacks need real event-loop iterations.
+    // Advance virtual time and also yield to the real event loop, which the third-party libraries need for their
+    // callbacks.
     for (let turn = 0; turn < 50 && onResult.mock.calls.length === 0; turn += 1) {
       await sim.runForAsync(2);
       await nextTurn();
@@ -71,7 +75,7 @@ async function compare(newStores, choices: Record<string, unknown[]>, call): Pro
 }
 
 test.each([WINDOW_MS, 0])(
-  "express-rate-limit with a window of %d ms gets the same results from the adapter as from its memory store",
+  "express-rate-limit with a window of %d ms gets the same results from the adapter as from its memory store, over 500 random calls",
   (windowMs) =>
     compare(
       (peer) => {
@@ -134,8 +138,8 @@ test("@fastify/rate-limit gets the same results from the adapter as from its loc
   );
 });
 
-// The window is longer than the test, because Nest's built-in storage uses a sliding window, while the adapter uses a
-// fixed window like Nest's Redis storage.
+// The test's rate limit window of one hour never elapses. Otherwise the results would differ: Nest's built-in storage
+// uses a sliding window, while the adapter uses a fixed window like Nest's Redis storage.
 test.each([0, 300, WINDOW_MS])(
   "Nest's throttler with a block of %d ms gets the same results from the adapter as from its built-in storage",
   (blockMs) =>

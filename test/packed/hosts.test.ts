@@ -1,4 +1,5 @@
-// Runs the adapters' tests against the lowest and the newest supported version of each host library.
+// Runs the adapters' tests against the lowest and the newest supported version of grpc-js, socket.io-adapter and
+// undici.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -13,8 +14,8 @@ import { npmInstall, PINNED, run } from "./projects.js";
 const HOSTS = ["@grpc/grpc-js", "socket.io-adapter", "undici"];
 const [LOWEST, NEWEST] = [
   (range) => minVersion(range),
-  // Use only the last alternative of the range. Otherwise npm would prefer an older version that supports the running
-  // Node.
+  // For the newest version, use only the last `||` alternative of the semver range. Otherwise npm would prefer an older
+  // version that supports the running Node.
   (range) => range.split(" || ").at(-1),
 ].map((pick) => HOSTS.map((name) => `${name}@${pick(GOSSIP.peerDependencies[name])}`));
 
@@ -40,7 +41,8 @@ test.concurrent.for([
       test: { env: { UNDICI_PATH: ${JSON.stringify(paths["undici"])} }, include: ["test/sockets/adapters/{grpc,socket.io,undici}*.test.ts"], isolate: false, maxWorkers: 1, testTimeout: 60_000 },
     };`,
     );
-    // The global fetch of Node 22 has undici's older handler interface, which undici 8 has dropped.
+    // Run the newest libraries on Node 22. Its global fetch uses undici's older handler interface, which undici 8 has
+    // dropped, so this covers the mismatch.
     const program = age === "newest" ? await install(await findRelease("22")) : process.execPath;
     const output = await run(
       program,

@@ -13,8 +13,8 @@ import { ENVIRONMENT } from "./replicas.js";
 const PACKAGES = ["nuxt@4.4.5", "node-cron@4.6.0"];
 const NUXT = "node_modules/nuxt/bin/nuxt.mjs";
 /**
- * Hides the CI variables. In CI, Nitro terminates a replaced worker without calling its `close` hook, which it never
- * does on a developer's machine.
+ * Unsets the CI environment variables. When it detects CI, Nitro terminates a replaced worker without calling the
+ * worker's `close` hook. On a developer's machine it always calls the hook.
  */
 const NOT_CI = { CI: undefined, GITHUB_ACTIONS: undefined, GITLAB_CI: undefined };
 
@@ -52,7 +52,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(FOLDER, { recursive: true, maxRetries: 5 }));
 
-test("Nuxt keeps its sessions through five saves of its source files, with one member and one job, and shares the sessions with useFetch", async () => {
+test("Nuxt keeps its sessions through five saves of its source files, with one member and one job (the reloads duplicate neither the peer nor the cron job), and shares the sessions with useFetch", async () => {
   const { url } = await checkSaves({
     folder: FOLDER,
     argv: (port) => [NUXT, "dev", "--host=127.0.0.1", `--port=${port}`, "--no-fork"],
@@ -67,8 +67,8 @@ test("Nuxt keeps its sessions through five saves of its source files, with one m
   expect(await second.text()).toContain("visit 2, counted: no");
 });
 
-test("Nuxt prerenders without a peer being started, finishes a running request at SIGTERM, and hands its keys over to another replica", async () => {
-  // This invalid setting would make the build fail if it started a peer.
+test("Nuxt prerenders without a peer being started, finishes a running request at SIGTERM, and hands its keys over to another replica, so that no session is lost", async () => {
+  // GOSSIP_LISTEN is deliberately invalid, so the build would fail if it started a peer.
   const env = { ...ENVIRONMENT, GOSSIP_LISTEN: "not an address" };
   const build = await startNode([NUXT, "build"], { cwd: FOLDER, env }).ended;
   expect(build.code, build.stdout + build.stderr).toBe(0);

@@ -24,7 +24,7 @@ const BARE = join(FOLDER, "bare");
 const FULL = join(FOLDER, "full");
 const VERSION = GOSSIP.version;
 const ENTRIES = [...OWN_ENTRIES, "gossip-agent"];
-/** A git URL installs the last commit, without uncommitted changes. */
+/** The commit that the git URL tests install. These tests do not see uncommitted changes. */
 const COMMIT = (await run("git", ROOT, "rev-parse", "HEAD")).trim();
 const GIT_URL = `git+${pathToFileURL(ROOT.slice(0, -1))}#${COMMIT}`;
 
@@ -48,13 +48,25 @@ test.concurrent.each([
   ["npm", "the tarball", npmInstall, () => tarballs.slice(0, 1)],
   ["pnpm", "the tarball", pnpmAdd, () => tarballs.slice(0, 1)],
   ["pnpm", "both tarballs", pnpmAdd, () => tarballs],
-])("%s installs %s: a cluster forms, and the demo runs", async (_, __, add, specs) => {
-  const project = newProject(mkdtempSync(join(FOLDER, "project-")));
-  await add(project, ...specs());
-  expect(await node(project, "main.js")).toContain(`"${VERSION}"`);
-  const demo = await run("npx", project, "--offline", "--no", "gossip", "demo", "--once", "--json");
-  expect(demo).toContain('"leave"');
-});
+])(
+  "%s installs %s: a cluster forms, and the demo runs, in a new project that uses the installed gossip package",
+  async (_, __, add, specs) => {
+    const project = newProject(mkdtempSync(join(FOLDER, "project-")));
+    await add(project, ...specs());
+    expect(await node(project, "main.js")).toContain(`"${VERSION}"`);
+    const demo = await run(
+      "npx",
+      project,
+      "--offline",
+      "--no",
+      "gossip",
+      "demo",
+      "--once",
+      "--json",
+    );
+    expect(demo).toContain('"leave"');
+  },
+);
 
 describe.concurrent("the installed packages", () => {
   const filesIn = (folder: string) =>
@@ -64,7 +76,7 @@ describe.concurrent("the installed packages", () => {
   const shipped = (...folders: string[]) =>
     folders.flatMap((name) => filesIn(ROOT + name).map((path) => join(name, path)));
 
-  test("are at most 8, with 14 MB as the limit of their total size", () => {
+  test("are at most 8, with 14 MB as the limit of their total size: installing gossip adds no more packages and bytes than that to node_modules", () => {
     const { packages } = JSON.parse(readFileSync(join(BARE, "package-lock.json"), "utf8"));
     expect(Object.keys(packages).length - 1).toBeLessThanOrEqual(8);
     const modules = join(BARE, "node_modules");
@@ -72,14 +84,14 @@ describe.concurrent("the installed packages", () => {
     expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(14e6);
   });
 
-  test("have the contracts and licences (proto files, schemas and licence texts), and no source map or test", () => {
+  test("have the contracts and licences (proto files, schemas and licence texts), and no source map or test: this holds for the files of the installed gossip package", () => {
     const files = filesIn(join(BARE, "node_modules/gossip"));
     const wanted = ["LICENSE", "dist/THIRD-PARTY-LICENSES.txt", ...shipped("proto", "schemas")];
     expect(files).toEqual(expect.arrayContaining(wanted));
     expect(files.filter((path) => /\.map$|\.test\./.test(path))).toEqual([]);
   });
 
-  test("have the manual, and every file that it links to", () => {
+  test("have the manual, and every file that it links to: no documentation file is missing from the installed gossip package", () => {
     const wanted = [...DOCUMENTS, ...DOCUMENTS.flatMap(linksOf).map(({ file }) => file)];
     const installed = join(BARE, "node_modules/gossip");
     expect(wanted.filter((path) => !existsSync(join(installed, path)))).toEqual([]);
@@ -96,14 +108,17 @@ describe.concurrent("the installed packages", () => {
     ["certs init", "ca.pem"],
     ["simulate --list", "churn"],
     ["simulate --runs 1 --coverage", "src/membership/core/"],
-  ])("run gossip %s, whose code loads lazily", async (command, expected) => {
-    const argv = ["node_modules/.bin/gossip", ...command.split(" ")];
-    expect(await node(BARE, ...argv)).toContain(expected);
-  });
+  ])(
+    "run gossip %s, whose code loads lazily: the command works from the installed package",
+    async (command, expected) => {
+      const argv = ["node_modules/.bin/gossip", ...command.split(" ")];
+      expect(await node(BARE, ...argv)).toContain(expected);
+    },
+  );
 });
 
 test.concurrent.each(["20.19", "22", "newest"])(
-  "Node %s requires all entry points successfully, and runs an application and a worker-thread detector",
+  "Node %s requires all entry points successfully, and runs an application and a worker-thread detector (a peer whose failure detection runs in a worker thread)",
   async (version) => {
     const program = await install(await findRelease(version));
     const script = `${JSON.stringify(ENTRIES)}.forEach((entry) => require(entry));
@@ -118,7 +133,7 @@ test.concurrent.each([
   ["Bun", "@oven", "bin/bun", ["pair.js"]],
   ["Deno", "@deno", "deno", ["run", "-A", "pair.js"]],
 ])(
-  "%s runs a cluster of two, and names why keys fail: it has no TLS pre-shared keys",
+  "%s runs a cluster of two, and names why keys fail: it has no TLS pre-shared keys, which the `keys` option needs",
   async (name, scope, file, argv) => {
     const builds = join(FULL, "node_modules", scope);
     const program = join(builds, readdirSync(builds)[0], file);
@@ -152,16 +167,16 @@ describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
     ["nodenext", []],
     ["bundler", ["dom"]],
   ])(
-    "checks an application in %s resolution with the globals of %j, and finds no type error",
+    "checks an application in %s resolution with the globals of %j, and finds no type error: TypeScript accepts the installed package's declarations",
     async (resolution, globals) => {
       const project = globals.includes("node") ? FULL : BARE;
       expect(await check(project, "typed.ts", resolution, globals)).toBe("");
     },
   );
 
-  // TypeScript 7 has dropped node10.
+  // Test the `node10` module resolution only with the oldest TypeScript, because TypeScript 7 has dropped it.
   test.each(age === "oldest" ? ["nodenext", "node10"] : ["nodenext"])(
-    "checks every entry point in %s resolution, and finds no type error",
+    "checks every entry point in %s resolution, and finds no type error: TypeScript accepts the installed packages' declarations",
     async (resolution) => {
       const file = `entries-${age}-${resolution}.ts`;
       const lines = ENTRIES.map((entry, index) => `export * as entry${index} from "${entry}";`);
@@ -178,12 +193,15 @@ describe.concurrent("a bundle of the library and the admin service", () => {
     ["rollup", "esm"],
     ["webpack", "cjs"],
     ["ncc", "esm"],
-  ])("by %s as %s runs without node_modules", async (bundler, format) => {
-    const bundle = join(FOLDER, bundler, format === "esm" ? "main.mjs" : "main.cjs");
-    await node(FULL, "bundle.js", bundler, format, bundle);
-    const dashboard = join(BARE, "node_modules/gossip/dist/dashboard");
-    expect(await node(FOLDER, bundle, dashboard)).toContain(`"${VERSION}"`);
-  });
+  ])(
+    "by %s as %s runs without node_modules: a bundled application that uses the library and the admin service is self-contained",
+    async (bundler, format) => {
+      const bundle = join(FOLDER, bundler, format === "esm" ? "main.mjs" : "main.cjs");
+      await node(FULL, "bundle.js", bundler, format, bundle);
+      const dashboard = join(BARE, "node_modules/gossip/dist/dashboard");
+      expect(await node(FOLDER, bundle, dashboard)).toContain(`"${VERSION}"`);
+    },
+  );
 });
 
 describe.concurrent("an application's test", () => {
@@ -196,14 +214,17 @@ describe.concurrent("an application's test", () => {
     ],
     ["vitest's processes", [...vitest, "--pool=forks"]],
     ["vitest's contexts of node:vm", [...vitest, "--pool=vmThreads"]],
-  ])("passes in %s", async (_, argv) => {
-    expect(JSON.parse(await node(FULL, ...argv, "application.spec"))).toMatchObject({
-      numPassedTests: 1,
-    });
-  });
+  ])(
+    "passes in %s: an application's own test can start peers from the installed package under this test runner",
+    async (_, argv) => {
+      expect(JSON.parse(await node(FULL, ...argv, "application.spec"))).toMatchObject({
+        numPassedTests: 1,
+      });
+    },
+  );
 
   test.each(["20.17", "22", "newest"])(
-    "passes in stock Jest on Node %s, and leaves no open handle",
+    "passes in stock Jest on Node %s, and leaves no open handle: an application's CommonJS tests can use the installed package with no Jest configuration",
     async (version) => {
       const program = await install(await findRelease(version));
       const jest = [

@@ -30,7 +30,10 @@ const OWN_TOOLS = [
 const SHARED_TOOLS = ["@types/node", "esbuild", "rollup", "vite", "vitest"];
 const OPTIONAL_PEERS = ["@grpc/grpc-js", "socket.io-adapter", "undici"];
 
-/** Installs `gossip` alone into `bare`, and both packages with the tools into `full`. Returns the tarballs. */
+/**
+ * Creates two projects in `folder`. `bare` has only `gossip` installed. `full` has `gossip`, `gossip-agent` and the
+ * tools that the tests need. Returns the paths of the two tarballs.
+ */
 export async function makeProjects(folder: string): Promise<string[]> {
   const tarballs = [
     await packBuilt(ROOT, folder),

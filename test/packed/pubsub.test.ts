@@ -52,8 +52,8 @@ async function play(seed, newClient) {
     const result = await (random() < 0.5
       ? client[command](...given)
       : new Promise((resolve) => client[command](...given, (...outcome) => resolve(outcome))));
-    // This no-op call is a barrier: its reply arrives after the messages in flight. The events are sorted, because
-    // Redis does not order the patterns that match one message.
+    // Wait for the messages in flight: the reply to this no-op unsubscribe arrives after them. The events are then
+    // sorted, because Redis does not define the order in which several patterns match one message.
     await Promise.all(subscribers.map((each) => each.unsubscribe("unused")));
     steps.push({ call: `${command} ${given.map(shown)}`, result, events: events.splice(0).sort() });
   }
@@ -65,7 +65,7 @@ function shown(value) {
   return `${typeof value} ${value?.length} ${JSON.stringify(value?.slice?.(0, 20) ?? value)}`;
 }
 
-test("random calls give the same results and messages as ioredis", async () => {
+test("random calls give the same results and messages as ioredis, when the same publish and subscribe calls are made through `pubSubClient`", async () => {
   const { server, address } = await startBroker("redis");
   onTestFinished(() => server.stop());
   const peers = await startCluster(2);
@@ -123,13 +123,13 @@ describe("with the packed package", () => {
     return { name, child, printed, address: printed("address")[0] };
   }
 
-  test("each row of the guide's table of libraries works between two peers", async () => {
+  test("each row of the guide's table of libraries works between two peers: every third-party library in the pub/sub guide delivers a message through `pubSubClient`", async () => {
     const rows = tableRows(read("docs/guides/pubsub.md"), "library");
     const printed = await node(folder, "libraries.js", JSON.stringify(rows));
     expect(JSON.parse(printed)).toEqual(rows.map(([name]) => name));
   });
 
-  test("mqemitter-redis passes the suite of mqemitter", async () => {
+  test("mqemitter-redis passes the suite of mqemitter, with `pubSubClient` in place of its Redis connections", async () => {
     expect(await node(folder, "--test-reporter=tap", "mqemitter.js")).toContain("# pass 24\n");
   });
 

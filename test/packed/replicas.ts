@@ -59,7 +59,9 @@ export class Replicas {
     });
   }
 
-  /** Waits until both processes hold a copy of every shard, and the observing peer lists no stopped process. */
+  /**
+   * Waits until both replicas hold a copy of every shard, and the observing peer lists no stopped replica as a member.
+   */
   async backedUp(): Promise<void> {
     const states = () =>
       this.watcher

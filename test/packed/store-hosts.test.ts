@@ -1,5 +1,6 @@
-// Tests the store adapters with the lowest and the newest supported version of each host library. The same script runs
-// against the library's Redis store and against our adapter, and must get the same results. Needs redis-server.
+// Tests the store adapters with the lowest and the newest supported version of each third-party library that they plug
+// into. The same script runs against the library's Redis store and against the gossip adapter, and must get the same
+// results. Needs redis-server.
 
 import "reflect-metadata";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -86,7 +87,7 @@ async function visit(server, paths: string) {
   return seen;
 }
 
-/** Runs `script` with Redis and then with our adapter, and asserts that the results are equal. */
+/** Runs `script` with Redis and then with the gossip adapter, and asserts that the results are equal. */
 async function compare(script: (isOurs: boolean, options: object) => Promise<unknown[]>) {
   await redis.flushall();
   const expected = await script(false, {});
@@ -116,7 +117,7 @@ async function sessionStep(request, store) {
   return { count, stored, hasDate: cookie?.expires instanceof Date };
 }
 
-test("the manual's recipe keeps a user of connect-redis logged in, for as long as before, when it imports the sessions into a store", async () => {
+test("the manual's recipe keeps a user of connect-redis logged in, for as long as before, when it imports the sessions into a store: each session keeps its data and its remaining TTL", async () => {
   const load = createRequire(join(folders[1], "package.json"));
   const [before, after] = [
     new (load("connect-redis").RedisStore)({ client: redis }),
@@ -154,140 +155,147 @@ test("the manual's recipe keeps a user of connect-redis logged in, for as long a
   ]);
 });
 
-describe.each(["lowest", "newest"])("with the %s hosts", (age) => {
-  const load = createRequire(join(folders[age === "lowest" ? 0 : 1], "package.json"));
-  const redisSessions = () => new (load("connect-redis").RedisStore)({ client: redis });
+describe.each(["lowest", "newest"])(
+  "with the %s hosts (supported versions of the session, rate limit and cache libraries)",
+  (age) => {
+    const load = createRequire(join(folders[age === "lowest" ? 0 : 1], "package.json"));
+    const redisSessions = () => new (load("connect-redis").RedisStore)({ client: redis });
 
-  test("express-session behaves the same with our adapter as with its Redis store", async () => {
-    const seen = await compare((isOurs, options) => {
-      const store = isOurs ? sessionStore(peer, options) : redisSessions();
-      const settings = {
-        store,
-        secret: SECRET,
-        cookie: COOKIE,
-        resave: false,
-        rolling: true,
-        saveUninitialized: false,
-      };
-      const app = load("express")().use(load("express-session")(settings));
-      app.get("/:step", async (request, response) =>
-        response.json(await sessionStep(request, store)),
-      );
-      return visit(app.listen(0, "127.0.0.1"), SESSION_VISIT);
-    });
-    expect(JSON.parse(seen[3][2])).toEqual({ count: 2, stored: 1, hasDate: true });
-  });
-
-  test("@fastify/session behaves the same with our adapter as with a Redis store", async () => {
-    const seen = await compare(async (isOurs, options) => {
-      const store = isOurs ? sessionStore(peer, options) : redisSessions();
-      // connect-redis has no `compareAndSet`. A plain `set` is equivalent here, because this script makes no concurrent
-      // requests.
-      if (!isOurs) store.compareAndSet = (id, _, ...rest) => store.set(id, ...rest);
-      const app = load("fastify")().register(load("@fastify/cookie"));
-      app.register(load("@fastify/session"), { store, secret: SECRET, cookie: COOKIE });
-      app.get("/:step", (request) => sessionStep(request, store));
-      await app.listen({ host: "127.0.0.1", port: 0 });
-      return await visit(app.server, SESSION_VISIT);
-    });
-    expect(JSON.parse(seen[3][2])).toMatchObject({ count: 2 });
-  });
-
-  test("express-rate-limit behaves the same with our adapter as with its Redis store", async () => {
-    const seen = await compare((isOurs, options) => {
-      const sendCommand = (...command) => redis.call(...command);
-      const store = isOurs
-        ? expressRateLimitStore(peer, options)
-        : new (load("rate-limit-redis").RedisStore)({ sendCommand });
-      const limiter = load("express-rate-limit").rateLimit({
-        store,
-        limit: 2,
-        keyGenerator: () => "k",
+    test("express-session behaves the same with our adapter as with its Redis store", async () => {
+      const seen = await compare((isOurs, options) => {
+        const store = isOurs ? sessionStore(peer, options) : redisSessions();
+        const settings = {
+          store,
+          secret: SECRET,
+          cookie: COOKIE,
+          resave: false,
+          rolling: true,
+          saveUninitialized: false,
+        };
+        const app = load("express")().use(load("express-session")(settings));
+        app.get("/:step", async (request, response) =>
+          response.json(await sessionStep(request, store)),
+        );
+        return visit(app.listen(0, "127.0.0.1"), SESSION_VISIT);
       });
-      const app = load("express")();
-      app.get("/hit", limiter, (_, response) => response.send("ok"));
-      app.get("/:call", async ({ params }, response) =>
-        response.json((await store[params.call]("k"))?.totalHits),
-      );
-      return visit(
-        app.listen(0, "127.0.0.1"),
-        "hit hit hit get decrement decrement hit resetKey hit",
-      );
+      expect(JSON.parse(seen[3][2])).toEqual({ count: 2, stored: 1, hasDate: true });
     });
-    expect(seen[2][1]).toBe(429);
-  });
 
-  test("@fastify/rate-limit behaves the same with our adapter as with its Redis store", async () => {
-    const seen = await compare(async (isOurs, options) => {
-      const app = load("fastify")();
-      const settings = isOurs ? { store: fastifyRateLimitStore(peer, options) } : { redis };
-      await app.register(load("@fastify/rate-limit"), {
-        max: 2,
-        timeWindow: 3_600_000,
-        ...settings,
+    test("@fastify/session behaves the same with our adapter as with a Redis store", async () => {
+      const seen = await compare(async (isOurs, options) => {
+        const store = isOurs ? sessionStore(peer, options) : redisSessions();
+        // connect-redis has no `compareAndSet`. A plain `set` is equivalent here, because this script makes no concurrent
+        // requests.
+        if (!isOurs) store.compareAndSet = (id, _, ...rest) => store.set(id, ...rest);
+        const app = load("fastify")().register(load("@fastify/cookie"));
+        app.register(load("@fastify/session"), { store, secret: SECRET, cookie: COOKIE });
+        app.get("/:step", (request) => sessionStep(request, store));
+        await app.listen({ host: "127.0.0.1", port: 0 });
+        return await visit(app.server, SESSION_VISIT);
       });
-      const errorResponseBuilder = (_, { ttl }) => ({
-        statusCode: 400 + Math.round(ttl / 3_600_000),
-      });
-      const rateLimit = { max: 1, exponentialBackoff: true, errorResponseBuilder };
-      app.get("/a", () => "ok").get("/b", { config: { rateLimit } }, () => "ok");
-      await app.listen({ host: "127.0.0.1", port: 0 });
-      return await visit(app.server, "a b a b a b b");
+      expect(JSON.parse(seen[3][2])).toMatchObject({ count: 2 });
     });
-    expect(seen.map(([, status]) => status)).toEqual([200, 200, 200, 401, 429, 402, 404]);
-  });
 
-  test("Nest's throttler behaves the same with our adapter as with its Redis storage", async () => {
-    const { Controller, Get, Module, UseGuards } = load("@nestjs/common");
-    const { ThrottlerGuard, ThrottlerModule } = load("@nestjs/throttler");
-    const { ThrottlerStorageRedisService } = load("@nest-lab/throttler-storage-redis");
-    const seen = await compare(async (isOurs, options) => {
-      const storage = isOurs
-        ? nestThrottlerStorage(peer, options)
-        : new ThrottlerStorageRedisService(`redis://${broker.address}`);
-      class Routes {
-        hit() {
-          return "ok";
+    test("express-rate-limit behaves the same with our adapter as with its Redis store", async () => {
+      const seen = await compare((isOurs, options) => {
+        const sendCommand = (...command) => redis.call(...command);
+        const store = isOurs
+          ? expressRateLimitStore(peer, options)
+          : new (load("rate-limit-redis").RedisStore)({ sendCommand });
+        const limiter = load("express-rate-limit").rateLimit({
+          store,
+          limit: 2,
+          keyGenerator: () => "k",
+        });
+        const app = load("express")();
+        app.get("/hit", limiter, (_, response) => response.send("ok"));
+        app.get("/:call", async ({ params }, response) =>
+          response.json((await store[params.call]("k"))?.totalHits),
+        );
+        return visit(
+          app.listen(0, "127.0.0.1"),
+          "hit hit hit get decrement decrement hit resetKey hit",
+        );
+      });
+      expect(seen[2][1]).toBe(429);
+    });
+
+    test("@fastify/rate-limit behaves the same with our adapter as with its Redis store", async () => {
+      const seen = await compare(async (isOurs, options) => {
+        const app = load("fastify")();
+        const settings = isOurs ? { store: fastifyRateLimitStore(peer, options) } : { redis };
+        await app.register(load("@fastify/rate-limit"), {
+          max: 2,
+          timeWindow: 3_600_000,
+          ...settings,
+        });
+        const errorResponseBuilder = (_, { ttl }) => ({
+          statusCode: 400 + Math.round(ttl / 3_600_000),
+        });
+        const rateLimit = { max: 1, exponentialBackoff: true, errorResponseBuilder };
+        app.get("/a", () => "ok").get("/b", { config: { rateLimit } }, () => "ok");
+        await app.listen({ host: "127.0.0.1", port: 0 });
+        return await visit(app.server, "a b a b a b b");
+      });
+      expect(seen.map(([, status]) => status)).toEqual([200, 200, 200, 401, 429, 402, 404]);
+    });
+
+    test("Nest's throttler behaves the same with our adapter as with its Redis storage", async () => {
+      const { Controller, Get, Module, UseGuards } = load("@nestjs/common");
+      const { ThrottlerGuard, ThrottlerModule } = load("@nestjs/throttler");
+      const { ThrottlerStorageRedisService } = load("@nest-lab/throttler-storage-redis");
+      const seen = await compare(async (isOurs, options) => {
+        const storage = isOurs
+          ? nestThrottlerStorage(peer, options)
+          : new ThrottlerStorageRedisService(`redis://${broker.address}`);
+        class Routes {
+          hit() {
+            return "ok";
+          }
         }
-      }
-      class App {}
-      Get("hit")(Routes.prototype, "hit", Object.getOwnPropertyDescriptor(Routes.prototype, "hit"));
-      for (const decorate of [Controller(), UseGuards(ThrottlerGuard)]) decorate(Routes);
-      const throttlers = [{ ttl: 3_600_000, limit: 2 }];
-      Module({
-        imports: [ThrottlerModule.forRoot({ storage, throttlers })],
-        controllers: [Routes],
-      })(App);
-      const app = await load("@nestjs/core").NestFactory.create(App, { logger: false });
-      onTestFinished(() => app.close());
-      return await visit(await app.listen(0, "127.0.0.1"), "hit hit hit hit");
+        class App {}
+        Get("hit")(
+          Routes.prototype,
+          "hit",
+          Object.getOwnPropertyDescriptor(Routes.prototype, "hit"),
+        );
+        for (const decorate of [Controller(), UseGuards(ThrottlerGuard)]) decorate(Routes);
+        const throttlers = [{ ttl: 3_600_000, limit: 2 }];
+        Module({
+          imports: [ThrottlerModule.forRoot({ storage, throttlers })],
+          controllers: [Routes],
+        })(App);
+        const app = await load("@nestjs/core").NestFactory.create(App, { logger: false });
+        onTestFinished(() => app.close());
+        return await visit(await app.listen(0, "127.0.0.1"), "hit hit hit hit");
+      });
+      expect(seen.map(([, status]) => status)).toEqual([200, 200, 429, 429]);
     });
-    expect(seen.map(([, status]) => status)).toEqual([200, 200, 429, 429]);
-  });
 
-  test("Keyv keeps namespaces apart, and takes long keys of 5,000 characters", async () => {
-    const Keyv = load("keyv").Keyv ?? load("keyv");
-    const [one, other] = ["a", "a:b"].map(
-      (namespace) => new Keyv({ store: keyvStore(peer), namespace }),
-    );
-    const long = "k".repeat(5_000);
-    await Promise.all([
-      one.set("b:c", 1),
-      other.set("c", Buffer.from("x")),
-      other.set(long, 3, 60_000),
-    ]);
-    const entries = [];
-    for await (const entry of one.iterator()) entries.push(entry);
-    await one.clear();
-    expect(entries).toEqual([["b:c", 1]]);
-    expect(
-      await Promise.all([one.get("b:c"), other.get("c"), other.get(long), other.has(`${long}k`)]),
-    ).toEqual([undefined, Buffer.from("x"), 3, false]);
-  });
-});
+    test("Keyv keeps namespaces apart, and takes long keys of 5,000 characters, with `keyvStore` as its store", async () => {
+      const Keyv = load("keyv").Keyv ?? load("keyv");
+      const [one, other] = ["a", "a:b"].map(
+        (namespace) => new Keyv({ store: keyvStore(peer), namespace }),
+      );
+      const long = "k".repeat(5_000);
+      await Promise.all([
+        one.set("b:c", 1),
+        other.set("c", Buffer.from("x")),
+        other.set(long, 3, 60_000),
+      ]);
+      const entries = [];
+      for await (const entry of one.iterator()) entries.push(entry);
+      await one.clear();
+      expect(entries).toEqual([["b:c", 1]]);
+      expect(
+        await Promise.all([one.get("b:c"), other.get("c"), other.get(long), other.has(`${long}k`)]),
+      ).toEqual([undefined, Buffer.from("x"), 3, false]);
+    });
+  },
+);
 
-// Runs the test suite of Keyv 5. Its TTLs are only a few hundred milliseconds, so an overloaded machine may need a
-// retry.
+// Runs the test suite of Keyv 5 against the adapter. The suite's TTLs are only a few hundred milliseconds, so a test
+// may need a retry on an overloaded machine.
 describe("@keyv/test-suite", { retry: 2 }, async () => {
   const load = createRequire(join(folders[1], "package.json"));
   const suite = load("@keyv/test-suite");

@@ -74,7 +74,7 @@ async function gossip(...args) {
   return (await promisify(execFile)(process.execPath, [MAIN, ...args], options)).stdout;
 }
 
-test("every entry point loads, by import and by require", async () => {
+test("every entry point of the package loads, by import and by require", async () => {
   const { exports } = JSON.parse(readFileSync("package.json", "utf8"));
   for (const path of Object.keys(exports).filter((each) => !/\*|\.json$/.test(each))) {
     const name = path.replace(".", "gossip");
@@ -134,7 +134,7 @@ test("an agent runs a health check, times out a hanging handler program, serves 
   const request = peer.request(address, "hang", undefined, { timeoutMs: PATIENCE_MS });
   await assert.rejects(request, { handlerCode: "TIMED_OUT" });
   assert.match(await gossip("members", "--admin", admin), /health=passing/);
-  // `fetch` cannot connect under Wine 8.
+  // Use `http.get`, because `fetch` cannot connect under Wine 8.
   const [page] = await once(get(`http://${admin}/`), "response");
   assert.match((await page.toArray()).join(""), /assets\/index-/);
   await gossip("leave", "--admin", admin);

@@ -42,7 +42,7 @@ function newProject(server = SERVER) {
   return { dataDir, startThread };
 }
 
-test("a new thread recovers the stored keys of an earlier thread that is terminated while the new thread starts", async () => {
+test("in development mode, a peer in a new worker thread recovers the store of an earlier thread that is terminated while the new thread starts", async () => {
   const { dataDir, startThread } = newProject();
   let earlier = startThread();
   await earlier.visit();
@@ -56,14 +56,14 @@ test("a new thread recovers the stored keys of an earlier thread that is termina
   expect(existsSync(join(dataDir, "w1"))).toBe(false);
 });
 
-test("a thread that calls `Peer.start` does not wait for another thread to release the data directory", async () => {
+test("unlike `sharedPeer`, `Peer.start` in a worker thread does not wait for another thread to release the development data directory", async () => {
   const server = SERVER.replace("{ sharedPeer }", "{ Peer }").replace("sharedPeer(", "Peer.start(");
   const { startThread } = newProject(server);
   await startThread().visit();
   expect(await once(startThread().thread, "message")).toEqual(["started"]);
 });
 
-test("a new thread forms a cluster with an earlier thread that keeps running", async () => {
+test("in development mode, a peer in a new worker thread forms a cluster with the peer of an earlier thread that keeps running", async () => {
   const { startThread } = newProject();
   await startThread().visit();
   expect(await startThread().visit()).toEqual({ count: 2, members: 2 });

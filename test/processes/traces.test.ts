@@ -1,4 +1,4 @@
-// Calls are reported on node:diagnostics_channel.
+// Tests that calls are reported on node:diagnostics_channel, from which traces can be built.
 
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { expect, onTestFinished, test } from "vitest";
@@ -27,7 +27,7 @@ test("examples/traces.ts: one OpenTelemetry trace spans three processes", async 
   });
 });
 
-test("a handler's error appears in the gossip:end events of both the handler and the request", async () => {
+test("a handler's error appears in the gossip:end diagnostics-channel events of both the handler and the request", async () => {
   await using peer = await Peer.start({ address: "127.0.0.1:0" });
   const ended = [];
   const onEnd = ({ type, error }) => ended.push([type, error.message]);

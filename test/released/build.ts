@@ -76,8 +76,8 @@ export function load(build: BuiltRevision, specifier: string) {
 }
 
 /**
- * Bundles a member's program ahead of time, because loading tsx in each process would cost more than running the peer.
- * Returns the bundle's path.
+ * Bundles the program that a test's member processes run, because loading tsx in each process would cost more than
+ * running the peer. Returns the bundle's path.
  */
 export function bundled(file: string, folder: string): string {
   const outfile = join(folder, "member.mjs");

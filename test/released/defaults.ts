@@ -1,5 +1,5 @@
-// Checks that a release's defaults are unchanged, both the values that it exports and those that are only visible in
-// its behaviour.
+// Checks that this checkout has the same defaults as an earlier release: both the exported default values, and the
+// defaults that are only visible in behaviour.
 
 import { deepEqual } from "node:assert/strict";
 import type { Peer, Subscription } from "gossip";

@@ -23,7 +23,10 @@ import { upgrade } from "./upgrade.js";
 
 const NAMES = new URL("names/", import.meta.url);
 const COMMITS = readdirSync(NAMES).map((file) => file.replace(".txt", ""));
-/** The releases whose defaults are not checked, because those of 0.2.0 take precedence where they differ. */
+/**
+ * The releases whose defaults are not checked. Release 0.2.0 changed some of these defaults, and the checkout must
+ * match 0.2.0.
+ */
 const SUPERSEDED = ["0f4be30", "070bc21"];
 const { values } = parseArgs({
   options: {

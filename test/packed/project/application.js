@@ -20,7 +20,10 @@ export async function run(dashboardDir) {
   }
 }
 
-/** Exercises buffers and errors, which under a test runner come from another JavaScript realm. */
+/**
+ * Sends a buffer and provokes an error. Under a test runner, buffers and errors come from another JavaScript realm,
+ * where `instanceof` fails.
+ */
 async function talk(first, second) {
   first.handle("length", {}, (bytes) => bytes.length);
   await second.waitFor((members) => members.size === 2);

@@ -12,7 +12,7 @@ test.each(["admin", "express-session", "http", "metrics", "next", "rate-limit", 
   },
 );
 
-test("two peers share a cache", async () => {
+test("two peers share a cache: a value set through one peer's `keyvStore` is read through the other's", async () => {
   const first = await Peer.start({ address: "127.0.0.1:0", detector: "worker" });
   const second = Peer.start({ address: "127.0.0.1:0", seeds: [first.address] });
   await keyvStore(second).set("tea", "green");

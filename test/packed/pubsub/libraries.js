@@ -71,7 +71,8 @@ const TRIALS = {
     );
     b.on("echo", (value, answer) => answer(value));
     await subscribed("socket.io-request#/#", 2);
-    // The adapter uses NUMSUB to find out how many answers to expect.
+    // The socket.io Redis adapter calls PUBSUB NUMSUB to find out how many answers to expect, so this also tests that
+    // command.
     return String(await a.serverSideEmitWithAck("echo", text));
   },
 

@@ -41,7 +41,7 @@ function loginApp(peer) {
     .get("/", (request, response) => response.end(request.session.user));
 }
 
-test("a logout ends all sessions of one user", async (context) => {
+test("a logout ends all sessions of one user, at both peers, with the recipe's `logOutEverywhere`", async (context) => {
   const [a, b] = await Promise.all(peers.map((peer) => serve(context, loginApp(peer))));
   const logIn = async (url) => (await fetch(url)).headers.get("set-cookie").split(";")[0];
   const userOf = async (cookie) => (await fetch(b, { headers: { cookie } })).text();
@@ -52,7 +52,7 @@ test("a logout ends all sessions of one user", async (context) => {
   assert.deepEqual(await Promise.all(cookies.map(userOf)), ["", "", "bob", "ada"]);
 });
 
-test("the work of an idempotency key runs once, even for concurrent calls at two peers", async () => {
+test("the work of an idempotency key runs once, even for concurrent calls at two peers, with the manual's idempotency recipe", async () => {
   const a = idempotency(peers[0]);
   const b = idempotency(peers[1]);
   let runs = 0;
@@ -92,7 +92,7 @@ test("Auth.js shares its sessions and tokens between two peers", async () => {
   assert.equal(await a.useVerificationToken(token), null);
 });
 
-test("oidc-provider spends a code once, and a replay revokes its token, even across two peers", async (context) => {
+test("oidc-provider spends a code once, and a replay revokes its token, even across two peers: an authorization code cannot be redeemed twice", async (context) => {
   const redirectUri = "http://127.0.0.1/back";
   const client = { client_id: "app", client_secret: "secret", redirect_uris: [redirectUri] };
   const [a, b] = peers.map(

@@ -33,7 +33,7 @@ async function metadataAt(admin: string): Promise<Record<string, unknown>> {
 }
 
 describe("the settings of an agent", () => {
-  test("a mistyped GOSSIP_ variable causes a warning that suggests the correct name", async () => {
+  test("a mistyped GOSSIP_ environment variable makes the agent print a warning that suggests the correct name", async () => {
     const env = { GOSSIP_SEED: "127.0.0.1:1", GOSSIP_PORT: "tcp://10.0.0.1:7946" };
     const { code, stderr } = await gossip(["agent", "--check"], { env });
     expect({ code, stderr }).toEqual({
@@ -44,7 +44,7 @@ describe("the settings of an agent", () => {
 
   const text = "name: f\ncluster: f\nprofile: wan\nseeds: [f:1]\nmetadata:\n  zone: f\n";
 
-  test("flags override environment variables, which override the config file, which overrides the defaults", async () => {
+  test("an agent's flags override environment variables, which override the config file, which overrides the defaults", async () => {
     const config = configFile("settings.yaml", text);
     const env = { GOSSIP_CONFIG: config, GOSSIP_CLUSTER: "v", GOSSIP_NAME: "v" };
     const flags = ["--name", "a", "--seed", "a:1", "--seed", "a:2", "--metadata", "k=a=b"];
@@ -61,7 +61,7 @@ describe("the settings of an agent", () => {
     });
   });
 
-  test("an environment variable can hold a list, key=value pairs, or false for a switch", async () => {
+  test('an agent\'s environment variable can hold a list, key=value pairs, or "false" for a boolean setting', async () => {
     const env = {
       GOSSIP_SEEDS: "a:1, b:2",
       GOSSIP_METADATA: "tags=x,y,zone=eu",
@@ -84,7 +84,7 @@ describe("the settings of an agent", () => {
     ["--tls-ca=missing", "--tls-cert=missing", "--tls-key=missing"],
     ["--handle", "gossip/seen=cat"],
   ])(
-    "--check rejects a bad %s with the same error and exit code as a real start",
+    "`gossip agent --check` rejects a bad %s with the same error and exit code as a real start",
     async (...flags) => {
       const argv = ["agent", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0", ...flags];
       const [{ code, stderr }, checked] = [await gossip(argv), await gossip([...argv, "--check"])];
@@ -93,7 +93,7 @@ describe("the settings of an agent", () => {
     },
   );
 
-  test("the config file can be JSON, and --check prints the settings as a table", async () => {
+  test("an agent's config file can be JSON, and `gossip agent --check` prints the settings as a table", async () => {
     const config = configFile("settings.json", '{\n  "pingPeriod": "2s"\n}');
     const { code, stdout, stderr } = await gossip(["agent", "--config", config, "--check"]);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
@@ -104,7 +104,7 @@ describe("the settings of an agent", () => {
 });
 
 describe("a running agent", () => {
-  test("announces its leave to the other members on SIGTERM, and logs it", async () => {
+  test("on SIGTERM, an agent announces its leave to the other members, logs it, and exits with code 0", async () => {
     await using first = await startAgent();
     await using second = await startAgent(["--seed", first.address]);
     await first.says(`listed ${second.address}`);
@@ -118,7 +118,7 @@ describe("a running agent", () => {
     });
   });
 
-  test("exits immediately on a second SIGTERM, even if its leave is still waiting for other members", async () => {
+  test("an agent exits on a second SIGTERM, even if its leave is still waiting for an unresponsive member", async () => {
     await using first = await startAgent();
     const flags = ["--seed", first.address, "--leave-timeout", "10m", "--probe-timeout", "1m"];
     await using second = await startAgent(flags);
@@ -130,7 +130,7 @@ describe("a running agent", () => {
     expect(await second.ended()).toBe(0);
   });
 
-  test("exits with code 2 if --handle uses a reserved name, and is not listed as failed", async () => {
+  test("an agent whose --handle uses a reserved request name exits with code 2, and its seed does not list it as failed", async () => {
     await using first = await startAgent();
     const flags = ["--listen", "127.0.0.1:0", "--admin", "none", "--seed", first.address];
     const { code, stderr } = await gossip(["agent", ...flags, "--handle", "gossip/seen=cat"]);
@@ -140,7 +140,7 @@ describe("a running agent", () => {
     expect(stdout).not.toContain("failed");
   });
 
-  test("restores the info set by `gossip info set` after a restart, except where its settings have changed since", async () => {
+  test("a restarted agent restores the name and metadata set by `gossip info set`, except for keys whose configured value has changed since", async () => {
     const dataDir = ["--data-dir", testFolder()];
     const flags = [...dataDir, "--metadata", "zone=eu", "--metadata", "old=1"];
     {
@@ -166,7 +166,7 @@ describe("a running agent", () => {
     expect(await metadataAt(agent.admin)).toEqual(expected);
   });
 
-  test("rejects `gossip info set` when started with --read-only", async () => {
+  test("an agent started with --read-only rejects `gossip info set`", async () => {
     await using agent = await startAgent(["--read-only"]);
     const { code, stderr } = await gossip(["info", "set", "a=b", "--admin", agent.admin]);
     expect(code).toBe(4);
@@ -176,8 +176,8 @@ describe("a running agent", () => {
 });
 
 test("`gossip agent` does not load the table-printing library", async () => {
-  // The libraries are bundled, so find the loaded files through V8's coverage, and recognize each library by a string
-  // in its code.
+  // The libraries are bundled into chunks, so list the loaded files from V8's coverage output, and recognize each
+  // library by a string in its code.
   const loadedBy = async (command: string) => {
     const coverage = join(folder, `coverage-${command}`);
     await gossip([command, "--help"], { env: { NODE_V8_COVERAGE: coverage } });
@@ -199,7 +199,7 @@ function refusals({ log }: TestAgent): string[] {
 }
 
 describe("SIGHUP", () => {
-  test("applies the settings that can change at runtime, and logs which settings need a restart", async () => {
+  test("on SIGHUP, an agent applies the settings that can change at runtime, and logs which settings need a restart", async () => {
     const before = "name: a\npingPeriod: 1s\nmetadata:\n  zone: eu\n  old: x\nlogLevel: debug\n";
     const config = configFile("reloaded.yaml", before);
     await using agent = await startAgent(["--config", config]);
@@ -229,7 +229,7 @@ seeds: ["${agent.address}"]\n`;
     });
   });
 
-  test("does not stop the agent if the config file has become malformed, huge or a pipe", async () => {
+  test("an agent survives a reload by SIGHUP when its config file has become malformed, huge or a named pipe", async () => {
     const config = configFile("worse.yaml", "name: a\n");
     await using agent = await startAgent(["--config", config]);
     const faults = ["metadata: *nowhere\n", "k: v\n".repeat(60_000), "[".repeat(500_000)];
@@ -249,7 +249,7 @@ seeds: ["${agent.address}"]\n`;
     expect(await metadataAt(agent.admin)).toEqual({ name: "b" });
   });
 
-  test("changes nothing if the config file has an invalid setting, or if the agent has no config file", async () => {
+  test("SIGHUP changes no setting of an agent whose config file has an invalid setting, or that has no config file", async () => {
     const config = configFile("broken.yaml", "name: a\n");
     await using agent = await startAgent(["--config", config]);
     configFile("broken.yaml", "name: b\npingPeriod: 5\n");
@@ -265,7 +265,7 @@ seeds: ["${agent.address}"]\n`;
 
 describe("the log of an agent", () => {
   test.each(["suspicion", "immediate"])(
-    "records joins, exchanges, updates and failures at debug level, with failure detection %s",
+    "at debug level, an agent logs joins, anti-entropy exchanges, updates and failures, with --failure-detection %s",
     async (failureDetection) => {
       const flags = ["--ping-period", "100ms", "--failure-detection", failureDetection];
       flags.push("--log-level", "debug");
@@ -288,7 +288,7 @@ describe("the log of an agent", () => {
     },
   );
 
-  test("contains no per-exchange lines and no metadata values at the default level", async () => {
+  test("at the default level, an agent's log contains no metadata values and no lines about individual anti-entropy exchanges", async () => {
     const period = ["--ping-period", "50ms"];
     await using other = await startAgent([...period, "--metadata", "key=other-secret"]);
     await using agent = await startAgent([...period, "--seed", other.address]);
@@ -304,7 +304,7 @@ describe("the log of an agent", () => {
 });
 
 describe("gossip ready", () => {
-  test("makes an agent started with --ready manual take work after it has joined its cluster", async () => {
+  test("`gossip ready` marks an agent that was started with --ready manual as ready to take work", async () => {
     await using first = await startAgent([]);
     const flags = ["--ready", "manual", "--seed", first.address];
     await using agent = await startAgent(flags);
@@ -318,7 +318,7 @@ describe("gossip ready", () => {
     expect(await phase()).toContain(agent.address);
   });
 
-  test("reports why the agent is not ready when its timeout expires", async () => {
+  test("when `gossip ready` times out, it reports why the agent is not ready", async () => {
     await using agent = await startAgent(["--seed", "127.0.0.1:1"]);
     const listed = await gossip(["members", "--admin", agent.admin]);
     expect(listed.stderr).toContain("part of no cluster: it has met no member");
@@ -331,7 +331,7 @@ describe("gossip ready", () => {
 });
 
 describe("gossip agent --on", () => {
-  test("runs a program for each message of a topic, in order", async () => {
+  test("`gossip agent --on` runs a program for each message of a topic, in order", async () => {
     const seen = configFile("seen.txt", "");
     const program = configFile(
       "note.sh",
@@ -349,7 +349,7 @@ describe("gossip agent --on", () => {
     await eventually(() => expect(readFileSync(seen, "utf8")).toBe(lines.join("")));
   });
 
-  test("rejects a value without the topic: prefix", async () => {
+  test("`gossip agent --on` rejects a value without the `topic:` prefix", async () => {
     const { code, stderr } = await gossip(["agent", "--on", "deploys=cat"]);
     expect({ code, stderr }).toEqual({
       code: 2,
@@ -359,7 +359,7 @@ describe("gossip agent --on", () => {
 });
 
 describe("gossip agent --handle", () => {
-  test("answers a request by running a program without a shell, with the value on its standard input", async () => {
+  test("`gossip agent --handle` answers a request by running a program without a shell, with the request's value on the program's standard input", async () => {
     const program = (name: string, text: string): string => {
       const path = configFile(name, `#!/bin/sh\n${text}\n`);
       chmodSync(path, 0o755);

@@ -43,7 +43,7 @@ function askAt(admin: ScriptedAdmin, ...argv: string[]) {
 }
 
 describe("gossip members", () => {
-  test("prints a table, and escapes terminal control characters in members' text", async () => {
+  test("`gossip members` prints a table, and escapes terminal control characters in a member's name", async () => {
     await using admin = await serveAdmin({
       listMembers: () => ({ members: [SELF, OTHER], counts: COUNTS }),
     });
@@ -54,7 +54,7 @@ describe("gossip members", () => {
     expect(stdout).toContain("\n1 live, 1 failed\n");
   });
 
-  test("prints every field with --json, and sends --status and --filter to the agent", async () => {
+  test("`gossip members` sends --status and --filter to the agent, and with --json prints the members and their counts", async () => {
     const requests: ListMembersRequest[] = [];
     await using admin = await serveAdmin({
       listMembers(request) {
@@ -74,12 +74,13 @@ describe("gossip members", () => {
     });
   });
 
-  test("with --watch, prints the list and then one line for each change", async () => {
+  test("`gossip members --watch` prints the member list and then one line for each change", async () => {
     await using admin = await serveAdmin({
       async *watchMembers() {
         yield { kind: { case: "snapshot", value: { members: [SELF], first: true } } };
         yield { kind: { case: "snapshot", value: { members: [OTHER], last: true } } };
-        // A change that is not displayed, such as a new round-trip time, prints no line.
+        // This change leaves every displayed field the same, as a new round-trip time would, so the command must print
+        // no line for it.
         yield { kind: { case: "changes", value: { members: [SELF] } } };
         const suspected = { ...SELF, status: MemberStatus.SUSPECTED };
         yield {
@@ -111,7 +112,7 @@ describe("gossip members", () => {
     ]);
   });
 
-  test("with --watch, sends its filters to the agent, and reports a member that stops matching", async () => {
+  test("`gossip members --watch` sends its filters to the agent, and reports a member that stops matching them", async () => {
     const asked: WatchMembersRequest[] = [];
     await using admin = await serveAdmin({
       async *watchMembers(request) {
@@ -127,7 +128,7 @@ describe("gossip members", () => {
 });
 
 describe("gossip info", () => {
-  test("get prints the name and all metadata, or only the value of the given key", async () => {
+  test("`gossip info get` prints the agent's name and all metadata, or only the value of the given key", async () => {
     await using admin = await serveAdmin({ getInfo: () => SELF });
     const all = await askAt(admin, "info", "get");
     expect(all.stdout).toMatch(/^name: a\nKEY +VALUE\nzone +eu\n$/);
@@ -139,7 +140,7 @@ describe("gossip info", () => {
     });
   });
 
-  test("set and unset change only the given keys", async () => {
+  test("`gossip info set` and `gossip info unset` send only the given metadata keys to the agent", async () => {
     const requests: SetInfoRequest[] = [];
     await using admin = await serveAdmin({
       setInfo(request) {
@@ -164,7 +165,7 @@ describe("gossip info", () => {
     expect(requests[1]?.name).toBeUndefined();
   });
 
-  test("set fails if it is given neither a key nor --name", async () => {
+  test("`gossip info set` fails if it is given neither a key nor --name", async () => {
     const { code, stderr } = await gossip(["info", "set"]);
     expect({ code, stderr }).toEqual({
       code: 2,
@@ -174,7 +175,7 @@ describe("gossip info", () => {
 });
 
 describe("gossip join", () => {
-  test("fails only if none of the seeds answered", async () => {
+  test("`gossip join` succeeds if one of the seeds answered, and fails if none did", async () => {
     const requests: JoinRequest[] = [];
     let answered = true;
     await using admin = await serveAdmin({
@@ -200,7 +201,7 @@ describe("gossip join", () => {
 });
 
 describe("a member as a command's argument", () => {
-  test("can be given by name instead of address, if the name is unique", async () => {
+  test("`gossip forget` accepts a member's name instead of its address, if the name is unique", async () => {
     const forgotten: ForgetRequest[] = [];
     await using admin = await serveAdmin({
       listMembers: ({ contains }) => ({
@@ -231,7 +232,7 @@ describe("a member as a command's argument", () => {
     expect(forgotten).toHaveLength(2);
   });
 
-  test("a name shared by a live and a failed member means the live member for explain, and the failed member for forget", async () => {
+  test("if a live and a failed member share a name, `gossip explain` picks the live member and `gossip forget` picks the failed member", async () => {
     const asked: string[] = [];
     await using admin = await serveAdmin({
       listMembers: () => ({
@@ -288,7 +289,7 @@ describe("a member as a command's argument", () => {
 });
 
 describe("gossip events", () => {
-  test("exits after --count events, and sends --since, --last and --no-follow to the agent", async () => {
+  test("`gossip events` exits after --count events, and sends --since, --last and --no-follow to the agent", async () => {
     const requests: WatchEventsRequest[] = [];
     await using admin = await serveAdmin({
       async *watchEvents(request) {
@@ -325,25 +326,28 @@ describe("a command that follows a stream", () => {
   test.each([
     ["events", "SIGINT"],
     ["members", "SIGTERM"],
-  ] as const)("`gossip %s` exits with code 0 on %s", async (name, signal) => {
-    await using admin = await serveAdmin({
-      async *watchMembers() {
-        yield { kind: { case: "snapshot", value: { members: [], first: true, last: true } } };
-        await new Promise(() => {});
-      },
-      async *watchEvents() {
-        yield { event: { type: EventType.LEFT, member: OTHER } };
-        await new Promise(() => {});
-      },
-    });
-    const flags = name === "members" ? ["--watch"] : [];
-    const child = startGossip([name, ...flags, "--admin", admin.address]);
-    await once(child.stdout, "data");
-    child.kill(signal);
-    expect(await once(child, "exit")).toEqual([0, null]);
-  });
+  ] as const)(
+    "`gossip %s` exits with code 0 when it receives %s while it is streaming changes",
+    async (name, signal) => {
+      await using admin = await serveAdmin({
+        async *watchMembers() {
+          yield { kind: { case: "snapshot", value: { members: [], first: true, last: true } } };
+          await new Promise(() => {});
+        },
+        async *watchEvents() {
+          yield { event: { type: EventType.LEFT, member: OTHER } };
+          await new Promise(() => {});
+        },
+      });
+      const flags = name === "members" ? ["--watch"] : [];
+      const child = startGossip([name, ...flags, "--admin", admin.address]);
+      await once(child.stdout, "data");
+      child.kill(signal);
+      expect(await once(child, "exit")).toEqual([0, null]);
+    },
+  );
 
-  test("exits with code 0 when the reader of its output closes the pipe", async () => {
+  test("`gossip events` exits with code 0 when the reader of its output closes the pipe", async () => {
     await using admin = await serveAdmin({
       async *watchEvents() {
         for (;;) {
@@ -358,7 +362,7 @@ describe("a command that follows a stream", () => {
     expect(await once(child, "exit")).toEqual([0, null]);
   });
 
-  test("prints an error and exits with code 3 when the agent disconnects", async () => {
+  test("`gossip events` prints an error and exits with code 3 when the agent disconnects", async () => {
     const admin = await serveAdmin({
       async *watchEvents() {
         yield { event: { type: EventType.LEFT, member: OTHER } };
@@ -376,7 +380,7 @@ describe("a command that follows a stream", () => {
 });
 
 describe("gossip leave and gossip stats", () => {
-  test("leave prints a confirmation, and stats prints the figures that match --filter", async () => {
+  test("`gossip leave` prints a confirmation, and `gossip stats` prints the statistics that match --filter", async () => {
     await using admin = await serveAdmin({
       leave: () => ({}),
       getStats: () => ({ figures: { "rejected.bad": 2, links: 3 } }),
@@ -392,7 +396,7 @@ describe("gossip leave and gossip stats", () => {
 });
 
 describe("gossip top without a terminal", () => {
-  test("prints one snapshot, with unhealthy members first", async () => {
+  test("without a terminal, `gossip top` prints one snapshot, with a failed member listed before a live member", async () => {
     await using admin = await serveAdmin({
       getHealth: () => ({ address: SELF.address, version: "1.2.3", score: 2 }),
       listMembers: () => ({ members: [SELF, OTHER], counts: COUNTS }),
@@ -412,7 +416,7 @@ describe("gossip top without a terminal", () => {
 describe("gossip request", () => {
   const answer = { kind: { case: "data" as const, value: Buffer.from("raw\u0000") } };
 
-  test("sends valid JSON as JSON and any other value as bytes, from its argument or a file", async () => {
+  test("`gossip request` sends valid JSON as JSON and any other value as bytes, and reads the value from its argument or a file", async () => {
     const kinds: unknown[] = [];
     await using admin = await serveAdmin({
       request({ value }) {
@@ -433,7 +437,7 @@ describe("gossip request", () => {
 });
 
 describe("gossip ask", () => {
-  test("prints a line for each member, and exits with code 1 if a member did not answer", async () => {
+  test("`gossip ask` prints a line for each member, and exits with code 1 if a member did not answer", async () => {
     const requests: AskRequest[] = [];
     await using admin = await serveAdmin({
       async *ask(request) {
@@ -454,7 +458,7 @@ describe("gossip ask", () => {
     });
   });
 
-  test("fails if no member matches", async () => {
+  test("`gossip ask` fails if no member matches --where", async () => {
     await using admin = await serveAdmin({ async *ask() {} });
     const { code, stderr } = await askAt(admin, "ask", "size", "--where", "role!=api");
     expect({ code, stderr }).toEqual({

@@ -29,70 +29,82 @@ function expectOneLine({ code, stdout, stderr }: Ended, expected: number, text: 
   expect(stderr).toMatch(text);
 }
 
-describe("the command line is rejected with one error line and exit code 2 for", () => {
+describe("command-line mistakes that cause one error line and exit code 2", () => {
   test.each<[string, readonly string[], RegExp]>([
     ["an unknown command", ["agnet"], /unknown command 'agnet' \(Did you mean agent\?\)/],
     ["an unknown flag", ["members", "--stats"], /unknown option '--stats'.*--help/],
     [
-      "a flag value that is not one of the allowed choices",
+      "the CLI rejects a flag value that is not one of the allowed choices",
       ["members", "--status", "gone"],
       /Allowed choices/,
     ],
     ["a missing argument", ["forget"], /missing required argument 'member'/],
     ["too many arguments", ["leave", "now"], /too many arguments/],
     [
-      "an --admin address that contains a path",
+      "the CLI rejects an --admin address that contains a path",
       ["members", "--admin", "localhost/v1"],
       /host:port/,
     ],
     [
-      "a `gossip join` address whose port is not a number",
+      "`gossip join` rejects an address whose port is not a number",
       ["join", "a:b"],
       /'a:b' is invalid.*host:port/,
     ],
     [
-      "an --admin IPv6 address without brackets",
+      "the CLI rejects an --admin IPv6 address without brackets",
       ["members", "--admin", "fd77::1:7980"],
       /host:port, with the IPv6 address in brackets: \[fd77::1\]:7980/,
     ],
     [
-      "a --listen IPv6 address without brackets",
+      "`gossip agent` rejects a --listen IPv6 address without brackets",
       ["agent", "--listen", "fd77::1:7946"],
       /write the IPv6 address in brackets: \[fd77::1\]:7946/,
     ],
-    ["a --timeout duration without a unit", ["members", "--timeout", "5"], /100ms, 1s or 2m/],
     [
-      "a --since value that is neither a duration nor a cursor",
+      "the CLI rejects a --timeout duration without a unit",
+      ["members", "--timeout", "5"],
+      /100ms, 1s or 2m/,
+    ],
+    [
+      "`gossip events` rejects a --since value that is neither a duration nor a cursor",
       ["events", "--since", "yesterday"],
       /like 10m, or the cursor/,
     ],
-    ["a --count of zero", ["events", "--count", "0"], /whole number/],
-    ["a key=value argument without a value", ["info", "set", "zone"], /key=value/],
-    ["an unknown shell", ["completion", "tcsh"], /Allowed choices are zsh, bash, fish/],
-    ["an unknown flag of `gossip agent`", ["agent", "--lisen", "a:1"], /Did you mean --listen/],
+    ["`gossip events` rejects a --count of zero", ["events", "--count", "0"], /whole number/],
     [
-      "a --ping-period duration without a unit",
+      "`gossip info set` rejects a key=value argument without a value",
+      ["info", "set", "zone"],
+      /key=value/,
+    ],
+    ["an unknown shell", ["completion", "tcsh"], /Allowed choices are zsh, bash, fish/],
+    [
+      "`gossip agent` rejects an unknown flag, and suggests a similar flag",
+      ["agent", "--lisen", "a:1"],
+      /Did you mean --listen/,
+    ],
+    [
+      "`gossip agent` rejects a --ping-period duration without a unit",
       ["agent", "--ping-period", "1"],
       /--ping-period must/,
     ],
     [
-      "a --ping-period below the minimum",
+      "`gossip agent` rejects a --ping-period below the minimum",
       ["agent", "--ping-period", "1ms"],
       /--ping-period: .*from 10/,
     ],
     [
-      "a --seed address whose port is not a number",
+      "`gossip agent` rejects a --seed address whose port is not a number",
       ["agent", "--seed", "a:b"],
       /--seed must be a host:port to dial/,
     ],
     ["an unknown limit", ["agent", "--limit", "maxMembrs=3"], /--limit: limits.maxMembrs is no/],
     [
-      "a seed source without a cluster name",
+      "`gossip agent` rejects a DNS SRV seed if no cluster name is set",
       ["agent", "--seed", "srv://a"],
       /--seed: seeds has a source/,
     ],
     [
-      "a shared key passed as a flag",
+      "`gossip agent` rejects a shared secret key passed as a flag, and does not print the key",
       ["agent", "--keys=secret"],
       /^(?!.*secret).*give GOSSIP_KEYS or --keys-file/,
     ],
@@ -102,12 +114,12 @@ describe("the command line is rejected with one error line and exit code 2 for",
       /--check-command and --check-http cannot both be given/,
     ],
     [
-      "a --metadata key that is reserved for the health check",
+      "`gossip agent` rejects a --metadata key that is reserved for the health check",
       ["agent", "--check-command", "a", "--metadata", "health=x"],
       /--metadata sets health/,
     ],
     [
-      "metadata that exceeds the size limit",
+      "`gossip agent` rejects metadata that exceeds the size limit",
       ["agent", "--metadata", `big=${"x".repeat(70_000)}`],
       /--metadata: metadata takes 70003 bytes: keep to 65536/,
     ],
@@ -115,7 +127,7 @@ describe("the command line is rejected with one error line and exit code 2 for",
     expectOneLine(await gossip(argv), 2, text);
   });
 
-  test("an environment variable with an invalid value, which the error names", async () => {
+  test("the CLI exits with code 2 and names the variable if an environment variable has an invalid value", async () => {
     const env = { GOSSIP_LOG_LEVEL: "loud", GOSSIP_TIMEOUT: "soon" };
     expectOneLine(await gossip(["agent"], { env }), 2, /GOSSIP_LOG_LEVEL must be one of debug/);
     expectOneLine(await gossip(["members"], { env }), 2, /GOSSIP_TIMEOUT/);
@@ -131,45 +143,57 @@ const BOMB = [
   }),
 ].join("\n");
 
-describe("the agent exits with one error line for a config file", () => {
+describe("config files that make the agent exit with one error line", () => {
   test.each<[string, string, RegExp]>([
-    ["that is not valid YAML", "name: [a\nb: c", /config:2: .*correct the YAML/],
-    ["with a duplicate key", "name: a\nname: b", /config:2: .*unique/],
-    ["without keys", "- a\n- b", /config:1: the file must hold keys with values/],
-    ["with an unknown setting", "name: a\nnam: b", /config:2: nam is not a setting of the agent/],
     [
-      "that contains a shared secret key",
+      "the agent rejects a config file that is not valid YAML",
+      "name: [a\nb: c",
+      /config:2: .*correct the YAML/,
+    ],
+    [
+      "the agent rejects a config file with a duplicate key",
+      "name: a\nname: b",
+      /config:2: .*unique/,
+    ],
+    ["without keys", "- a\n- b", /config:1: the file must hold keys with values/],
+    [
+      "the agent rejects a config file with an unknown setting",
+      "name: a\nnam: b",
+      /config:2: nam is not a setting of the agent/,
+    ],
+    [
+      "the agent rejects a config file that contains a shared secret key",
       "keys: secret1",
       /config:1: keys is a secret.*keysFile \(it is \[hidden]/,
     ],
     [
-      "with a list where text is expected",
+      "the agent rejects a config file with a list where text is expected",
       "metadata:\n  port: [80]",
       /config:2: metadata\.port must be text/,
     ],
     [
-      "with an invalid list item",
+      "the agent rejects a config file with an invalid address in its list of seeds",
       "seeds:\n  - a:1\n  - a:b",
       /config:3: seeds\.1 must be a host:port/,
     ],
     [
-      "with a value that is not one of the allowed choices",
+      "the agent rejects a config file with a value that is not one of the allowed choices",
       '{\n "profile": "moon"\n}',
       /config:2: profile must be one of lan/,
     ],
     [
-      "with an alias that refers to no anchor",
+      "the agent rejects a config file with a YAML alias that refers to no anchor",
       "name: a\nzone: 1\nmetadata: *m",
       /config:3: its aliases cannot/,
     ],
     [
-      "with nested aliases that expand exponentially",
+      "the agent rejects a config file with nested YAML aliases that expand exponentially",
       BOMB,
       /config:2: its aliases cannot be resolved .*write them out/,
     ],
     ["with 60,000 keys", "k: v\n".repeat(60_000), /config is too large for a config file/],
     [
-      "with a pingPeriod above the maximum",
+      "the agent rejects a config file with a pingPeriod above the maximum",
       "\npingPeriod: 9h",
       /config:2: pingPeriod must be .*3600000/,
     ],
@@ -179,7 +203,7 @@ describe("the agent exits with one error line for a config file", () => {
     expectOneLine(await gossip(["agent", "--config", path]), 2, expected);
   });
 
-  test("that is missing, is not a regular file, or is larger than 1 MiB", async () => {
+  test("the agent exits with one error line if its config file is missing, is not a regular file, or is larger than 1 MiB", async () => {
     const missing = await gossip(["agent", "--config", join(folder, "missing")]);
     expectOneLine(missing, 2, /missing cannot be read \(ENOENT.*\): name the right one/);
     const path = join(folder, "folder");
@@ -194,7 +218,7 @@ describe("the agent exits with one error line for a config file", () => {
   });
 });
 
-describe("ports", () => {
+describe("unusable peer and admin ports", () => {
   test("the agent exits with one error line if its peer port or admin port is in use", async () => {
     await using agent = await startAgent();
     const peer = await gossip(["agent", "--listen", agent.address, "--admin", "none"]);
@@ -203,21 +227,21 @@ describe("ports", () => {
     expectOneLine(await gossip(["agent", ...flags]), 1, /is in use: .* with --admin/);
   });
 
-  test("a command exits with code 3 if no agent listens at the --admin address", async () => {
+  test("a CLI command exits with code 3 if no agent listens at the --admin address", async () => {
     const ended = await gossip(["members", "--admin", await unusedAddress()]);
     expectOneLine(ended, 3, /no agent answers at .* \(ECONNREFUSED\): start one with gossip agent/);
     const named = await gossip(["events", "--admin", "nowhere.invalid:7980"]);
     expectOneLine(named, 3, /no agent answers at nowhere\.invalid:7980 \(E/);
   });
 
-  test("a command reports that --admin is not an admin port if it is given a peer port", async () => {
+  test("a CLI command reports that the --admin address is not an admin port if that address is the agent's peer port", async () => {
     await using agent = await startAgent();
     const ended = await gossip(["members", "--admin", agent.address]);
     expectOneLine(ended, 3, /is not the admin port of an agent/);
   });
 
   test.each([404, 200, 403, 500])(
-    "a command reports that --admin is not an admin port if a web server there answers %i",
+    "a CLI command reports that the --admin address is not an admin port if an unrelated web server there answers with status %i",
     async (status) => {
       const server = createHttpServer((_request, response) => {
         response.writeHead(status, { "content-type": "application/json" }).end("{}");
@@ -229,7 +253,7 @@ describe("ports", () => {
     },
   );
 
-  test("a command exits with code 3 if the --admin port is silent or speaks another protocol", async () => {
+  test("a CLI command exits with code 3 if the --admin port never responds or speaks another protocol", async () => {
     const silent = createServer(() => {});
     const admin = await listening(silent);
     const flags = ["--admin", admin, "--timeout", "300ms"];
@@ -244,7 +268,7 @@ describe("ports", () => {
 });
 
 describe("a request that the agent rejects", () => {
-  test("exits with code 4 for oversized metadata, an unknown member, or an attempt to forget a live member", async () => {
+  test("a CLI command exits with code 4 when the agent rejects oversized metadata, an unknown member, or an attempt to forget a live member", async () => {
     await using agent = await startAgent();
     const at = ["--admin", agent.admin];
     const big = await gossip(["info", "set", `big=${"x".repeat(70_000)}`, ...at]);

@@ -75,12 +75,15 @@ test.each([
   [["issue", "one", "--host", "10.0.0.5:1:2"], 2, "Write a DNS name or an IP address"],
   [["init", "--days", "0"], 2, "Write a whole number"],
   [["show", "nothing.pem"], 1, "name a certificate, as PEM"],
-])("certs %j exits with code %i and explains how to fix the error", async (argv, code, advice) => {
-  const ended = await gossip(["certs", ...argv], { cwd: testFolder() });
-  expect(ended.code).toBe(code);
-  expect(ended.stderr).toContain(advice);
-  expect(ended.stderr.trim().split("\n")).toHaveLength(1);
-});
+])(
+  "`gossip certs` with the arguments %j exits with code %i and explains how to fix the error",
+  async (argv, code, advice) => {
+    const ended = await gossip(["certs", ...argv], { cwd: testFolder() });
+    expect(ended.code).toBe(code);
+    expect(ended.stderr).toContain(advice);
+    expect(ended.stderr.trim().split("\n")).toHaveLength(1);
+  },
+);
 
 test("agents with certificates from `gossip certs` form a cluster, serve admin calls over TLS, and reload certificates on SIGHUP", async () => {
   const cwd = testFolder();

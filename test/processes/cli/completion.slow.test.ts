@@ -19,7 +19,7 @@ async function offered(...words: string[]): Promise<string[]> {
 }
 
 describe("completion", () => {
-  test("offers commands, flags and the values of flags", async () => {
+  test("shell completion offers commands, flags and the values of flags", async () => {
     expect(await offered("fo")).toEqual(["forget"]);
     expect(await offered("info", "")).toEqual(["get", "set", "unset", "help"]);
     expect(await offered("members", "--s")).toEqual(["--status"]);
@@ -32,13 +32,16 @@ describe("completion", () => {
     expect(await offered("agent", "--profile", "l")).toEqual(["lan", "local"]);
   });
 
-  test.each(["bash", "zsh", "fish"])("prints a completion script for %s", async (shell) => {
-    const { code, stdout, stderr } = await gossip(["completion", shell]);
-    expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-    expect(stdout).toMatch(/gossip complete --/);
-  });
+  test.each(["bash", "zsh", "fish"])(
+    "`gossip completion` prints a completion script for %s",
+    async (shell) => {
+      const { code, stdout, stderr } = await gossip(["completion", shell]);
+      expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+      expect(stdout).toMatch(/gossip complete --/);
+    },
+  );
 
-  test("the bash script completes a command name in a real bash", async () => {
+  test("the bash completion script completes a command name in a real bash", async () => {
     const { stdout: script } = await gossip(["completion", "bash"]);
     // Stub the functions that bash and the bash-completion package provide in an interactive shell.
     const shell = `

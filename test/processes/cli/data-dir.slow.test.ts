@@ -16,7 +16,10 @@ import { seededRandom } from "../../support/seeded-random.js";
 
 const WRITER = fileURLToPath(new URL("snapshot-writer.js", import.meta.url));
 const SHARERS_SCRIPT = fileURLToPath(new URL("data-dir-sharers.js", import.meta.url));
-/** The number of competing peers: the four that the script spawns, plus one in the script's own process. */
+/**
+ * The number of peers that compete for the data directory: the four that data-dir-sharers.js spawns, plus one in that
+ * script's own process.
+ */
 const SHARERS = 5;
 const PERMITTED_PEER = fileURLToPath(new URL("permitted-peer.js", import.meta.url));
 /** The flags that enable the permission model in this version of Node without restricting the network. */
@@ -51,17 +54,17 @@ describe.each(["cluster", "processes", "threads"])(
       return stdout.trim();
     }
 
-    test("exactly one peer acquires a directory whose previous owner was killed", async () => {
+    test("exactly one of five competing peers acquires a data directory whose previous owner was killed", async () => {
       const folder = testFolder();
       await leaveSocket(join(folder, "lock"));
       expect(await outcomesIn(folder)).toBe(allButOne);
-      // The peers of the first run also exited without releasing the lock.
+      // Run the script again. The peer that won the first time also exited without releasing the lock.
       expect(await outcomesIn(folder)).toBe(allButOne);
     });
   },
 );
 
-test("under Node's permission model, a peer writes its snapshot and locks its data directory", async () => {
+test("under Node's permission model, a peer writes its state snapshot and locks its data directory", async () => {
   const dataDir = testFolder();
   const { stdout } = await run(process.execPath, [
     ...PERMISSION,
@@ -78,7 +81,7 @@ test("under Node's permission model, a peer writes its snapshot and locks its da
   });
 });
 
-test("kill -9 during a write leaves a complete snapshot, and does not prevent the next start", async () => {
+test("kill -9 while the data directory's snapshot file is being written leaves a complete snapshot, and does not prevent the next start", async () => {
   const folder = testFolder();
   const random = seededRandom(7);
   let lastGeneration = 0;
@@ -96,7 +99,8 @@ test("kill -9 during a write leaves a complete snapshot, and does not prevent th
     if (reading.type === "fault") expect.fail(`kill ${kill}: the snapshot ${reading.fault}`);
     expect(reading.snapshot.generation).toBeGreaterThan(lastGeneration);
     lastGeneration = reading.snapshot.generation;
-    // The temporary files of killed writers must not accumulate.
+    // Opening the directory must delete the temporary file that the killed process left, so that such files do not
+    // accumulate.
     expect(readdirSync(folder).sort()).toEqual(["lock", "snapshot.json"]);
     await dir.close();
   }

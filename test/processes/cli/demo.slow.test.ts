@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { gossip, gossipChild } from "../../support/command.js";
 import { printedJson } from "../../support/printed-json.js";
 
-/** Makes the pipe look like a terminal. */
+/** A module to preload that makes the piped standard output look like a terminal. */
 const TERMINAL = `data:text/javascript,${encodeURIComponent("process.stdout.isTTY = true;")}`;
 const ON_TERMINAL = { env: { NODE_OPTIONS: `--import ${TERMINAL}`, CI: "" } };
 
@@ -17,7 +17,7 @@ function isProcess(pid: number): boolean {
   }
 }
 
-test("`gossip demo --once` runs one round even on a terminal, and uses a free port if 7980 is taken", async () => {
+test("`gossip demo --once` runs its scenario one time and exits even on a terminal, and serves the dashboard on a free port if 7980 is taken", async () => {
   const server = createServer().on("error", () => {});
   server.listen({ host: "127.0.0.1", port: 7980, exclusive: true });
   onTestFinished(() => void server.close());
@@ -28,7 +28,7 @@ test("`gossip demo --once` runs one round even on a terminal, and uses a free po
   expect(stdout).toMatch(/All went as it should\.\n$/);
 });
 
-test("on a terminal, the demo serves the dashboard while it runs, and Ctrl-C stops all its processes", async () => {
+test("on a terminal, `gossip demo` serves the dashboard while it runs, and Ctrl-C stops all its agent processes", async () => {
   await using demo = gossipChild(["demo", "--json"], ON_TERMINAL);
   const { url } = printedJson("demo", await demo.lines.next());
   expect(await (await fetch(url)).text()).toContain('<script type="module"');
@@ -43,7 +43,7 @@ test.each([
   ["the demo", "the demo was interrupted: run it again"],
   ["alice", "alice failed in the middle of the demo: its process has ended"],
 ])(
-  "the demo fails with a one-line error if %s is killed during a non-interactive run",
+  "a non-interactive `gossip demo` fails with a one-line error if one of its processes (%s) is killed",
   async (victim, message) => {
     await using demo = gossipChild(["demo", "--json"]);
     const { pid } = printedJson("demo", await demo.lines.next());

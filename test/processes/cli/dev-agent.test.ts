@@ -1,4 +1,5 @@
-// With GOSSIP_DEV, an agent observes the processes of its project.
+// Tests an agent in development mode (GOSSIP_DEV), in which it joins the application processes of the current project
+// in order to inspect them.
 
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -49,7 +50,7 @@ test.each([
   );
 });
 
-test("--check shows the settings that come from GOSSIP_DEV, which has no effect if a config file is given", async () => {
+test("`gossip agent --check` shows the settings that come from GOSSIP_DEV, and GOSSIP_DEV has no effect if a config file is given", async () => {
   const cwd = testFolder();
   writeFileSync(join(cwd, "agent.json"), "{}");
   const check = (...flags: string[]) => gossip(["agent", "--check", ...flags], { cwd, env: DEV });
@@ -60,7 +61,7 @@ test("--check shows the settings that come from GOSSIP_DEV, which has no effect 
   expect(configured.stdout).not.toContain("GOSSIP_DEV");
 });
 
-test("an observer that starts first finds the application after each restart, and creates no data folder of its own", async () => {
+test("a development-mode agent's peer that starts before the application finds the application after each restart, and creates no data folder of its own", async () => {
   const dataDir = join(testFolder(), "data");
   const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
   const common = { address: "127.0.0.1:0", dev: true, logger };

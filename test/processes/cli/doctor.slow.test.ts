@@ -30,7 +30,7 @@ function startProcess(name: string, seed: Peer, prelude: string): void {
   onTestFinished(() => child.stop());
 }
 
-test("doctor reports no findings for a healthy cluster of 30 members", async () => {
+test("`gossip doctor` reports no problems for a healthy cluster of 30 members, apart from event-loop delays", async () => {
   const peers = await startCluster(30, { pingPeriodMs: 1_000 });
   await eventually(() => expectAllSeeAll(peers));
   const { examined, found } = await doctor(peers[0]);
@@ -39,7 +39,7 @@ test("doctor reports no findings for a healthy cluster of 30 members", async () 
   expect(found.filter((finding: string) => !finding.includes("event-loop"))).toEqual([]);
 });
 
-test("doctor prints the memory limit that bounds a store, and the option that set it", async () => {
+test("`gossip doctor` prints the memory limit that bounds a store, and the option that set the limit", async () => {
   const peer = await startPeer({ memoryLimitBytes: 2 ** 33 });
   await peer.store("s").ready();
   const admin = await serve(peer, { isReadOnly: true });
@@ -47,7 +47,7 @@ test("doctor prints the memory limit that bounds a store, and the option that se
   expect(stdout).toContain(`memory limit: 8192 MiB (memoryLimitBytes) at ${peer.address}`);
 });
 
-test("doctor reports a skewed clock, a blocked event loop, a nearly exhausted limit, a legacy peer and an unhealthy member", async () => {
+test("`gossip doctor` reports a skewed clock, a blocked event loop, a nearly exhausted limit, a legacy peer and an unhealthy member", async () => {
   const peer = await startPeer({ probeTimeoutMs: 5_000, pingPeriodMs: 1_000 });
   const seeds = [peer.address];
   startProcess("late", peer, "const { now } = Date; Date.now = () => now() - 30_000");
@@ -74,9 +74,10 @@ test("doctor reports a skewed clock, a blocked event loop, a nearly exhausted li
   expect(code).toBe(1);
 });
 
-test("doctor reports a certificate that is about to expire, and unencrypted traffic on a public address", async () => {
+test("`gossip doctor` reports a certificate that is about to expire, and unencrypted traffic on a public address", async () => {
   const tls = await (await TestAuthority.make()).issue({ to: 3_600_000 });
-  // This peer is alone, and dials nothing.
+  // This peer advertises a public address, but it has no seeds and no other members, so nothing connects to that
+  // address.
   const exposed = startPeer({ name: "open", advertiseAddress: "203.0.113.5:0" });
   const results = [await startPeer({ name: "old", tls }), await exposed].map(doctor);
   expect(await Promise.all(results)).toMatchObject([
@@ -85,7 +86,7 @@ test("doctor reports a certificate that is about to expire, and unencrypted traf
   ]);
 });
 
-test("doctor reports another member's failing shards, singletons, maps and stores, and a singleton's fault clears when it recovers", async () => {
+test("`gossip doctor` reports another member's failing shards, singletons, maps and stores, and `shardStats()` clears a singleton's error when the singleton recovers", async () => {
   const [agent, dataDir] = [await startPeer(), testFolder()];
   const app = await startPeer({ seeds: [agent.address], limits: SMALL_MAPS, dataDir });
   mkdirSync(join(dataDir, "maps.bin"));
@@ -111,13 +112,13 @@ test("doctor reports another member's failing shards, singletons, maps and store
   await eventually(() => expect(faults()).toHaveLength(3), 60_000);
 });
 
-test("doctor reports a store whose only holder is not ready", async () => {
+test("`gossip doctor` reports a critical problem for a store whose only holder is not ready", async () => {
   const peer = await startPeer({ name: "early", ready: "manual" });
   peer.store("sessions");
   expect((await doctor(peer)).found).toContain("critical store early");
 });
 
-test("events and metrics show a member that stops taking work, with its reason", async () => {
+test("the metrics count an unhealthy or cordoned member as unavailable, and `gossip events` shows each such change with its reason", async () => {
   const [peer, other] = await startCluster(2);
   await eventually(() => expectAllSeeAll([peer, other]));
   const admin = await serve(peer);
@@ -140,7 +141,7 @@ test("events and metrics show a member that stops taking work, with its reason",
   );
 });
 
-test("doctor reports a member that missed a step of a key rotation, and a failing seed source", async () => {
+test("`gossip doctor` reports a member that lacks the new shared key during a key rotation, and a failing seed source", async () => {
   const [old, next] = [1, 2].map((byte) => new Uint8Array(32).fill(byte));
   const [peer] = await startCluster(2, { keys: [next, old] });
   const broken = () => Promise.reject(new Error("no such file"));

@@ -29,7 +29,7 @@ async function linesOf(...argv: readonly string[]): Promise<string[]> {
   return ended.stdout.trimEnd().split("\n");
 }
 
-test("CSV output has a row for each member, and escapes text that a spreadsheet would run as a formula", async () => {
+test("the CLI's CSV output has a row for each member, and escapes text that a spreadsheet would run as a formula", async () => {
   const [head, ...rows] = await linesOf("members", "--format", "csv");
   expect(head).toMatch(/^address,info\.name,info\.metadata,status,/);
   expect(rows).toEqual([
@@ -39,7 +39,7 @@ test("CSV output has a row for each member, and escapes text that a spreadsheet 
   expect(await linesOf("stats", "--format", "csv")).toEqual(["name,value", "links,2"]);
 });
 
-test("CSV output also escapes formulas that follow a semicolon, a tab or a newline", async () => {
+test("the CLI's CSV output escapes spreadsheet formulas that follow a semicolon, a tab or a newline within a value", async () => {
   const metadata = { note: { kind: { case: "text", value: "a;@SUM(1)" } } } as const;
   const members = ["a;=1+1", 'a;"+1', "a\t-1", "a\n=1", " =1"].map((name) => ({
     info: { name, metadata },
@@ -50,19 +50,19 @@ test("CSV output also escapes formulas that follow a semicolon, a tab or a newli
   expect(stdout.split(/[,;\t\n]/).filter((cell) => /^[\s"]*[-=+@]/.test(cell))).toEqual([]);
 });
 
-test("streamed CSV output prints its header only once", async () => {
+test("`gossip events --format csv` prints its header only once for a stream of events", async () => {
   const lines = await linesOf("events", "--format", "csv", "--count", "2");
   expect(lines.map((line) => line.split(",").at(-1))).toEqual(["cursor", "1", "2"]);
 });
 
-test("JSONL output has one line for each member or statistic", async () => {
+test("the CLI's JSONL output has one line for each member or statistic", async () => {
   const members = await linesOf("members", "--format", "jsonl");
   const names = members.map((line) => (JSON.parse(line) as (typeof MEMBERS)[0]).info.name);
   expect(names).toEqual(["a, b", "=1+1"]);
   expect(await linesOf("stats", "--format", "jsonl")).toEqual(['{"name":"links","value":2}']);
 });
 
-test("the pages of a paginated member list are printed as one list", async () => {
+test("`gossip members` prints the pages of a paginated member list as one list", async () => {
   const [first, second] = MEMBERS;
   await using paged = await serveAdmin({
     listMembers: ({ after }) => {
@@ -74,7 +74,7 @@ test("the pages of a paginated member list are printed as one list", async () =>
   expect(members.map(({ address }) => address)).toEqual(MEMBERS.map(({ address }) => address));
 });
 
-test("--no-header prints only the rows", async () => {
+test("`gossip members --no-header` prints only the rows", async () => {
   expect(await linesOf("members", "--no-header")).toEqual([
     expect.stringMatching(/^127\.0\.0\.1:7946 +a, b +live/),
     expect.stringMatching(/^127\.0\.0\.1:7947 +=1\+1 +failed/),
@@ -102,7 +102,7 @@ test.each([
   [["members", "--watch", "--format", "csv"], "--watch has no columns"],
   [["members", "--watch", "--require-match"], "--watch waits for matches"],
   [["top", "--format", "csv"], "gossip top has no columns"],
-])("the arguments %j are rejected with exit code 2", async (argv, fault) => {
+])("the CLI rejects the arguments %j with exit code 2", async (argv, fault) => {
   const { code, stderr } = await gossip([...argv, "--admin", admin.address]);
   expect(code).toBe(2);
   expect(stderr).toContain(fault);

@@ -8,7 +8,7 @@ import { needsLinux } from "../../support/platform.js";
 
 const MAIN = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
 
-test("a failed command keeps its exit code when its error message cannot be written to a full disk", () => {
+test("a failed CLI command keeps its exit code when its error message cannot be written to a full disk", () => {
   needsLinux("/dev/full");
   const full = openSync("/dev/full", "w");
   const { status } = spawnSync(process.execPath, [MAIN, "bogus"], {
@@ -20,9 +20,9 @@ test("a failed command keeps its exit code when its error message cannot be writ
 
 test.each([
   ["its help", ["--help"]],
-  ["what it found", ["simulate", "--seed", "3"]],
-  ["a script", ["completion", "bash"]],
-])("gossip fails with a one-line error when it cannot write %s to a full disk", (_what, argv) => {
+  ["a simulation's results", ["simulate", "--seed", "3"]],
+  ["a completion script", ["completion", "bash"]],
+])("the CLI fails with a one-line error when it cannot write %s to a full disk", (_what, argv) => {
   needsLinux("/dev/full");
   const full = openSync("/dev/full", "w");
   const { status, stderr } = spawnSync(process.execPath, [MAIN, ...argv], {

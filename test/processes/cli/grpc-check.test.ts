@@ -1,4 +1,4 @@
-// `--check-grpc` against the health service of the real grpc-js.
+// Tests the agent's `--check-grpc` health check against a real grpc-js health service.
 
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
@@ -12,7 +12,7 @@ import { SILENT_LOGGER } from "../../../src/base/logger.js";
 import { eventually } from "../../support/eventually.js";
 import { startPeer } from "../../support/peers.js";
 
-test("a member is healthy only while its gRPC health service reports SERVING", async () => {
+test("an agent with --check-grpc is healthy only while the checked gRPC health service reports SERVING", async () => {
   const server = new Server();
   const health = new HealthImplementation({ "": "SERVING", "shop.Carts": "NOT_SERVING" });
   health.addToServer(server);
@@ -46,7 +46,7 @@ test("a member is healthy only while its gRPC health service reports SERVING", a
   await eventually(() => expect(own()?.health).toBe("not-serving"));
 });
 
-test("a check of an unresponsive port fails when its signal aborts, and closes its connection", async () => {
+test("a gRPC health check of an unresponsive port fails when its signal aborts, and closes its connection", async () => {
   const server = createServer().listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
   await once(server, "listening");

@@ -14,7 +14,7 @@ import { startPeer } from "../../support/peers.js";
 
 const generate = async () => (await gossip(["keys", "generate"])).stdout;
 
-test("an agent loads a new shared key on SIGHUP, and never prints a key", async () => {
+test("an agent loads a new shared key on SIGHUP, and no key appears in its log or in the output of --check", async () => {
   const [old, next] = await Promise.all([generate(), generate()]);
   const file = join(testFolder(), "gossip.keys");
   writeFileSync(file, old, { mode: 0o600 });

@@ -48,7 +48,7 @@ function statusOf({ admin }: TestAgent, path: string): Promise<number | undefine
   });
 }
 
-test("an agent without free descriptors answers every admin path, and serves the dashboard again when descriptors are freed", async () => {
+test("an agent without free file descriptors still responds to admin HTTP requests, and serves the dashboard again when descriptors are freed", async () => {
   await using agent = await startAgent([], { descriptors: DESCRIPTORS });
   expect(await statusOf(agent, "/v1/health")).toBe(200);
   await exhaustDescriptors(agent);
@@ -61,7 +61,7 @@ test("an agent without free descriptors answers every admin path, and serves the
   expect(await agent.ended()).toBe(0);
 });
 
-test("an agent's health check fails while no descriptor is free, and passes again afterwards", async () => {
+test("an agent's health check fails while no file descriptor is free, and passes again afterwards", async () => {
   const flags = ["--check-command", "true", "--check-interval", "20ms"];
   await using agent = await startAgent(flags, { descriptors: DESCRIPTORS });
   await agent.says("the service passes its check");
@@ -74,7 +74,7 @@ test("an agent's health check fails while no descriptor is free, and passes agai
   });
 });
 
-test("an agent keeps its settings if a reload fails for lack of descriptors", async () => {
+test("an agent that has no free file descriptor logs that a config reload failed and changed nothing, and can reload afterwards", async () => {
   const config = join(testFolder(), "settings.yaml");
   writeFileSync(config, "name: a\n");
   await using agent = await startAgent(["--config", config], { descriptors: DESCRIPTORS });

@@ -12,7 +12,7 @@ import { testFolder } from "../../support/folder.js";
 import { freePorts } from "../../support/hosts.js";
 
 const MAIN = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
-/** Ctrl-S pauses a terminal's output, and Ctrl-Q resumes it. */
+/** Control characters for a terminal: Ctrl-S pauses its output, and Ctrl-Q resumes it. */
 const [HOLD, GO_ON] = ["\u0013", "\u0011"];
 
 interface Ports {

@@ -1,4 +1,4 @@
-// `gossip map` and `gossip presence`, and the admin methods behind them.
+// Tests the commands `gossip map` and `gossip presence`, and the admin service methods that they call.
 
 import { Code } from "@connectrpc/connect";
 import * as v from "valibot";
@@ -7,7 +7,7 @@ import { clientOf, serve, startAgent } from "../../sockets/admin/clients.js";
 import { gossip } from "../../support/command.js";
 import { startCluster } from "../../support/peers.js";
 
-test("`gossip map` and `gossip presence` share entries with an application", {
+test("`gossip map` reads and writes an application's map entries, and `gossip presence` lists its presence entries", {
   timeout: 120_000,
 }, async () => {
   const [agent, application] = await startCluster(2);
@@ -45,7 +45,7 @@ test("the admin service returns a large map in pages", async () => {
   expect([first.entries.length, rest.entries.length, rest.next]).toEqual([9, 3, ""]);
 });
 
-test("listing a map does not prevent the application from opening it with an expiry, and a read-only agent rejects map writes", async () => {
+test("listing a map through the admin service does not prevent the application from later opening that map with `expireAfterMs`, and a read-only admin service rejects map writes", async () => {
   const { peer, admin } = await startAgent({}, { isReadOnly: true });
   const client = clientOf(admin);
   expect(await client.listMapEntries({ map: "m" })).toMatchObject({ entries: [] });

@@ -36,35 +36,38 @@ describe("gossip top on a terminal", () => {
     ["q", (child) => child.write("q")],
     ["Ctrl-C", (child) => child.write("\u0003")],
     ["SIGTERM", (child) => child.kill("SIGTERM")],
-  ])("redraws changes until it receives %s, and then restores the terminal", async (key, end) => {
-    if (key === "SIGTERM") needsPosix("signals");
-    let status = MemberStatus.LIVE;
-    const member = { address: "127.0.0.1:7947", info: { name: "b" } };
-    await using admin = await serveAdmin({
-      listMembers: () => ({ members: [{ ...member, status }] }),
-      getStats: () => ({}),
-      async *watchEvents() {
-        yield { event: { type: EventType.JOINED, member } };
-        await new Promise(() => {});
-      },
-    });
-    await using child = startTop(admin);
-    const drawn = (): string => stripVTControlCharacters(child.stdout);
-    await eventually(() => expect(drawn()).toMatch(/127\.0\.0\.1:7947 +b +live/));
-    await eventually(() => expect(drawn()).toMatch(/joined +127\.0\.0\.1:7947 \(b\)/));
-    status = MemberStatus.SUSPECTED;
-    await eventually(() => expect(drawn()).toMatch(/127\.0\.0\.1:7947 +b +suspected/));
-    expect(child.stderr).toContain("raw true\n");
-    expect(child.stderr).toContain(HIDDEN_CURSOR);
-    expect(child.stderr).not.toContain(SHOWN_CURSOR);
-    end(child);
-    expect((await child.ended).code).toBe(0);
-    const { stderr } = child;
-    expect(stderr).toContain("raw false\n");
-    expect(stderr.lastIndexOf(SHOWN_CURSOR)).toBeGreaterThan(stderr.lastIndexOf(HIDDEN_CURSOR));
-  });
+  ])(
+    "`gossip top` redraws member changes until it receives %s, and then restores the terminal",
+    async (key, end) => {
+      if (key === "SIGTERM") needsPosix("signals");
+      let status = MemberStatus.LIVE;
+      const member = { address: "127.0.0.1:7947", info: { name: "b" } };
+      await using admin = await serveAdmin({
+        listMembers: () => ({ members: [{ ...member, status }] }),
+        getStats: () => ({}),
+        async *watchEvents() {
+          yield { event: { type: EventType.JOINED, member } };
+          await new Promise(() => {});
+        },
+      });
+      await using child = startTop(admin);
+      const drawn = (): string => stripVTControlCharacters(child.stdout);
+      await eventually(() => expect(drawn()).toMatch(/127\.0\.0\.1:7947 +b +live/));
+      await eventually(() => expect(drawn()).toMatch(/joined +127\.0\.0\.1:7947 \(b\)/));
+      status = MemberStatus.SUSPECTED;
+      await eventually(() => expect(drawn()).toMatch(/127\.0\.0\.1:7947 +b +suspected/));
+      expect(child.stderr).toContain("raw true\n");
+      expect(child.stderr).toContain(HIDDEN_CURSOR);
+      expect(child.stderr).not.toContain(SHOWN_CURSOR);
+      end(child);
+      expect((await child.ended).code).toBe(0);
+      const { stderr } = child;
+      expect(stderr).toContain("raw false\n");
+      expect(stderr.lastIndexOf(SHOWN_CURSOR)).toBeGreaterThan(stderr.lastIndexOf(HIDDEN_CURSOR));
+    },
+  );
 
-  test("reports that the agent has stopped answering, and recovers when the agent returns", async () => {
+  test("`gossip top` reports that the agent has stopped answering, and recovers when the agent returns", async () => {
     let admin = await serveAdmin({ listMembers: () => ({ counts: {} }), getStats: () => ({}) });
     await using child = startTop(admin);
     await eventually(() => expect(child.stdout).toContain("0 live"));

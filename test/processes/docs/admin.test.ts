@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { read, tableRows } from "../../support/markdown.js";
 
-test("docs/reference/admin-api.md lists each route with its method", () => {
+test("docs/reference/admin-api.md lists each GET route of the admin service with the RPC method that serves it", () => {
   const documented = tableRows(read("docs/reference/admin-api.md"), "path").map((row) =>
     row.slice(0, 2),
   );

@@ -1,4 +1,5 @@
-// The config file of docs/reference/command.md is valid, and every command has examples in its help.
+// Checks that the example config file in docs/reference/command.md is valid, and that every command has examples in its
+// help.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,7 +14,7 @@ const MARKDOWN = read("docs/reference/command.md");
 const COMMANDS = commandsOf(program(), "gossip");
 
 describe("docs/reference/command.md", () => {
-  test("has a valid config file", async () => {
+  test("the example config file in docs/reference/command.md passes `gossip agent --check`", async () => {
     const [, yaml = ""] = /```yaml\n(.*?)```/s.exec(MARKDOWN) ?? [];
     const folder = mkdtempSync(join(tmpdir(), "gossip-docs-"));
     const path = join(folder, "gossip.yaml");
@@ -28,32 +29,35 @@ describe("docs/reference/command.md", () => {
 });
 
 describe("--help", () => {
-  test("describes the product with the same sentence as package.json and the README", () => {
+  test("`gossip --help` describes the product with the same sentence as package.json and the README", () => {
     const { description } = JSON.parse(read("package.json"));
     expect(program().description()).toBe(description);
     expect(read("README.md")).toContain(description);
   });
 
-  test("lists every command under a group heading", () => {
+  test("`gossip --help` lists every command under a group heading", () => {
     expect(program().helpInformation()).not.toContain("\nCommands:");
   });
 
-  test.each(COMMANDS)("of `%s` shows examples and lists the exit codes", (name, command) => {
-    let help = "";
-    command.configureOutput({
-      writeOut: (text) => {
-        help += text;
-      },
-    });
-    command.outputHelp();
-    expect(help).toMatch(/^Examples:$/m);
-    const words = name.replaceAll(" ", "\\s");
-    expect(help).toMatch(new RegExp(`^ {2}\\$ .*${words}`, "m"));
-    const [, codes = ""] = help.split("\nExit codes:\n");
-    const listed = Array.from(codes.matchAll(/^ {2}(\d) {2}\S/gm), ([, code]) => Number(code));
-    const asksAgent = [command, ...command.commands].some(({ options }) => {
-      return options.some(({ long }) => long === "--timeout");
-    });
-    expect(listed).toEqual(asksAgent ? [0, 1, 2, 3, 4] : [0, 1, 2]);
-  });
+  test.each(COMMANDS)(
+    "the help of `%s` shows examples and lists the exit codes",
+    (name, command) => {
+      let help = "";
+      command.configureOutput({
+        writeOut: (text) => {
+          help += text;
+        },
+      });
+      command.outputHelp();
+      expect(help).toMatch(/^Examples:$/m);
+      const words = name.replaceAll(" ", "\\s");
+      expect(help).toMatch(new RegExp(`^ {2}\\$ .*${words}`, "m"));
+      const [, codes = ""] = help.split("\nExit codes:\n");
+      const listed = Array.from(codes.matchAll(/^ {2}(\d) {2}\S/gm), ([, code]) => Number(code));
+      const asksAgent = [command, ...command.commands].some(({ options }) => {
+        return options.some(({ long }) => long === "--timeout");
+      });
+      expect(listed).toEqual(asksAgent ? [0, 1, 2, 3, 4] : [0, 1, 2]);
+    },
+  );
 });

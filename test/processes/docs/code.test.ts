@@ -1,4 +1,5 @@
-// Every TypeScript block in the documents compiles, and every command exists with its flags.
+// Checks that every TypeScript block in the documents compiles, and that every CLI command in them exists and accepts
+// the flags shown.
 
 import { fileURLToPath } from "node:url";
 import type { Command } from "commander";
@@ -17,8 +18,8 @@ const BLOCKS = new Map(
 );
 
 /**
- * Type-checks each block as if it were a file in this folder, and returns its errors. A block without imports gets an
- * implicit import of `Peer`.
+ * Type-checks each code block as if it were a file in this folder, and returns the errors of each block. A block
+ * without imports gets an implicit import of `Peer`.
  */
 function problemsOf(blocks: ReadonlyMap<string, string>): Map<string, string[]> {
   const { config } = ts.readConfigFile(`${ROOT}src/tsconfig.json`, ts.sys.readFile) as {
@@ -57,7 +58,8 @@ function problemsOf(blocks: ReadonlyMap<string, string>): Map<string, string[]> 
 
 test("every TypeScript block in the documents compiles", { timeout: 120_000 }, () => {
   expect(BLOCKS.size).toBeGreaterThan(5);
-  // The wrong block shows that the configuration, which also checks the source, is strict and reports errors.
+  // Add a deliberately wrong block. Its error proves that the compiler options, which are those of src/, are strict and
+  // that errors are reported.
   const problems = problemsOf(
     new Map([...BLOCKS, ["wrong block", "const port: number = undefined;"]]),
   );
@@ -74,7 +76,7 @@ function commandsOf(document: string): string[][] {
   const given = lines.map((line) => {
     return /(?:^|\s)(?:npx )?gossip (.+)/.exec(line.replace(/\s#.*$/, ""))?.[1] ?? "<none>";
   });
-  // A line with a `<placeholder>` cannot be parsed.
+  // Skip lines with a `<placeholder>`, which the CLI could not parse.
   return given
     .filter((rest) => !rest.includes("<"))
     .map((rest) => wordsOf(rest.split(/\s(?:\||>|&&?|;)(?:\s|$)/)[0] ?? ""));
@@ -102,14 +104,14 @@ describe.each(DOCUMENTS.filter((name) => commandsOf(name).length > 0))("%s", (do
   const commands = commandsOf(document);
 
   test.each(commands.map((words) => [words.join(" "), words] as const))(
-    "shows a valid command: gossip %s",
+    "the CLI parses the documented command `gossip %s`",
     async (_, words) => {
       await expect(idleProgram().parseAsync(words, { from: "user" })).resolves.toBeDefined();
     },
   );
 });
 
-test("more than 20 `gossip` commands are extracted from the documents", () => {
+test("the check of documented CLI commands finds more than 20 commands, so it cannot pass by finding none", () => {
   expect(DOCUMENTS.flatMap(commandsOf).length).toBeGreaterThan(20);
 });
 
@@ -136,7 +138,7 @@ test("the README's diff for migrating from Redis matches the Express guide's pro
 });
 
 test.each(["README.md", "docs/start/tutorial.md"])(
-  "%s installs the tarball that npm packs",
+  "the install command in %s uses the tarball name that `npm pack` produces for the current version",
   (document) => {
     const { name, version } = JSON.parse(read("package.json"));
     expect(read(document).match(/\S+\.tgz/g)).toEqual([`./${name}-${version}.tgz`]);

@@ -72,7 +72,7 @@ test("the agent commands in docs/reference/command.md run successfully", {
     await runGossip(here(line), env);
 });
 
-test("the replay command of docs/internals/simulation.md runs", {
+test("the `gossip simulate --seed` command in docs/internals/simulation.md runs successfully", {
   timeout: 3 * BOUND_MS,
 }, async () => {
   for (const line of linesOf("docs/internals/simulation.md", /^gossip simulate --seed/))
@@ -81,7 +81,7 @@ test("the replay command of docs/internals/simulation.md runs", {
 
 describe.each(DOCUMENTS.filter((document) => programsOf(document).length > 0))("%s", (document) => {
   test.each(programsOf(document))(
-    "program %# runs to completion without error output",
+    "example program %# of a documentation page runs to completion without error output",
     { timeout: 3 * BOUND_MS },
     async (block) => {
       const { code } = transformSync(block, { loader: "ts" });
@@ -93,8 +93,8 @@ describe.each(DOCUMENTS.filter((document) => programsOf(document).length > 0))("
 });
 
 /**
- * Returns the blocks that exit by themselves and need no fixed port or external service. The remaining blocks are only
- * type-checked.
+ * Returns the document's TypeScript blocks that can be run: those that exit by themselves and need no fixed port or
+ * external service. The remaining blocks are only type-checked.
  */
 function programsOf(document: string): string[] {
   return blocksOf(document, "ts").filter(
@@ -151,7 +151,7 @@ test("the admin service accepts every curl example in docs/reference/admin-api.m
 
 // Skipped without Python, so that the test suite needs only Node. `.ci/run` installs Python.
 test.skipIf(spawnSync("python3", ["--version"]).error !== undefined)(
-  "the Python example publishes, subscribes, asks and answers",
+  "the Python example uses an agent's admin API to publish, subscribe, send a request to all members and answer it",
   async () => {
     const peer = await startPeer();
     await using admin = await startAdmin(peer, { address: "127.0.0.1:0" });

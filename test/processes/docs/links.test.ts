@@ -13,19 +13,19 @@ import {
 describe.each(DOCUMENTS)("%s", (document) => {
   const links = linksOf(document);
 
-  test("links only to files that exist", () => {
+  test("a documentation page links only to files that exist", () => {
     const dead = links.filter(({ file }) => !exists(file));
     expect(dead.map(({ to }) => to)).toEqual([]);
   });
 
-  test("mentions only repository paths that exist", () => {
+  test("a documentation page mentions only repository paths that exist", () => {
     const paths = read(document).match(
       /(?<=[`\s])(?:docs|src|test|scripts|deploy|proto|examples)\/[\w./-]*[\w/]/g,
     );
     expect((paths ?? []).filter((path) => !exists(path))).toEqual([]);
   });
 
-  test("links only to headings that exist", () => {
+  test("a documentation page links only to headings that exist", () => {
     const lost = links.filter(({ file, heading }) => {
       return heading !== undefined && file.endsWith(".md") && !headingsOf(file).has(heading);
     });
@@ -33,7 +33,7 @@ describe.each(DOCUMENTS)("%s", (document) => {
   });
 });
 
-test("the index lists every page of the manual", () => {
+test("docs/README.md links to every page of the manual", () => {
   const listed = ["docs/README.md", ...linksOf("docs/README.md").map(({ file }) => file)];
   const pages = DOCUMENTS.filter((path) => path.startsWith("docs/"));
   expect(pages.filter((page) => !listed.includes(page))).toEqual([]);

@@ -1,5 +1,5 @@
-// Runs the programs in the documents against the built package. The program that needs a lease store runs in
-// test/engines.
+// Runs the programs in the documents against the built package. The singleton example that needs PostgreSQL runs in
+// test/engines instead.
 
 import { expect, test } from "vitest";
 import { startNode } from "../../support/child.js";

@@ -16,8 +16,8 @@ export type WorkerRequest =
     }
   | { readonly type: "update"; readonly id: number }
   /**
-   * Announces that the peer at `address` is about to depart, so that reports of its death until `untilMs` are not
-   * counted as false.
+   * Announces that the peer at `address` is about to depart. Until `untilMs`, an event that reports this peer as dead
+   * is not counted as a false failure detection.
    */
   | { readonly type: "excuse"; readonly address: string; readonly untilMs: number }
   | { readonly type: "sample" }
@@ -34,18 +34,21 @@ export interface Sample {
   readonly handles: number;
   /** The length of each bounded queue by name, summed over the process's peers. */
   readonly queues: Readonly<Record<string, number>>;
-  /** The number of dead members that are still remembered, summed over the process's peers. */
+  /** The number of dead members whose tombstones are still kept, summed over the process's peers. */
   readonly deadMembers: number;
   readonly suspicions: number;
 }
 
-/** One peer's member list. `updates` has the number of the latest update received from each listed address. */
+/**
+ * One peer's member list. `updates` maps each listed address to the sequence number of the latest metadata update
+ * received from that member.
+ */
 export interface PeerList {
   readonly address: string;
   readonly updates: Readonly<Record<string, number>>;
 }
 
-/** A report by the peer `by` that the live member `of` was dead. */
+/** A false failure detection: the peer `by` reported the member `of` as dead while that member was running. */
 export interface FalseFailure {
   readonly by: string;
   readonly of: string;
@@ -64,7 +67,10 @@ export type WorkerReport =
       readonly lists: readonly PeerList[];
       /** A histogram of update propagation delays. Index i counts delays of up to 2^i milliseconds. */
       readonly delays: readonly number[];
-      /** The number of updates that were skipped because a later update from the same peer arrived first. */
+      /**
+       * The number of metadata updates that a peer never saw, because a later update from the same member arrived
+       * first.
+       */
       readonly overtaken: number;
       readonly eventsDropped: number;
     }

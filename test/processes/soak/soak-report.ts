@@ -15,7 +15,7 @@ interface Row {
 
 const BYTES_IN_MIB = 2 ** 20;
 
-/** Prints the table. Returns true if every result is within its bound. */
+/** Prints the soak test's results as a table. Returns true if every result is within its bound. */
 export function printReport(plan: SoakPlan, result: SoakResult): boolean {
   const { minutes, peers, processes, churnPercent, updatesPerSecond } = plan;
   console.log(
@@ -93,7 +93,8 @@ function growthRows({ peers }: SoakPlan, { samples, window }: SoakResult): Row[]
   });
   const first = samples[0]?.[0];
   const queues = Object.keys(first?.queues ?? {}).map((name) =>
-    // The slack allows for updates in flight: 1 KiB of unsent bytes, or one queue item, for each peer.
+    // The tolerated absolute increase allows for updates in flight: 1 KiB of unsent bytes, or one queue item, for each
+    // peer.
     summed(`queue: ${name}`, name === "unsentBytes" ? 1_024 * peers : peers, (sample) => {
       return sample.queues[name] ?? 0;
     }),
@@ -109,8 +110,8 @@ function growthRows({ peers }: SoakPlan, { samples, window }: SoakResult): Row[]
       window,
     ),
     ...queues.map((series) => bounded(series, window)),
-    // This row has no bound, because each departed peer is remembered until its retention expires. A configured limit
-    // caps the number.
+    // The number of dead members may grow without failing the test, because each departed peer is remembered until its
+    // tombstone expires. A configured limit caps the number.
     { ...bounded(dead, window), bound: "", isHeld: true },
   ];
 }

@@ -37,9 +37,12 @@ const SAMPLE_EVERY_MS = 5_000;
 const WARM_UP_MS = 60_000;
 /** The largest comparison window: one minute of samples. */
 const MAX_WINDOW = 60_000 / SAMPLE_EVERY_MS;
-/** For this long after a peer departs, reports of its death are not counted as false. */
+/**
+ * For this long after the test stops a peer, events that report the peer as dead are not counted as false failure
+ * detections.
+ */
 const EXCUSED_MS = 30_000;
-/** The time limit for all peers to agree, at the start and at the end. */
+/** The time limit for all peers to have the same member list, at the start and at the end of the soak test. */
 const PATIENCE_MS = 60_000;
 /** The maximum number of false failures or list differences that are printed. All of them are counted. */
 const MAX_PRINTED = 20;
@@ -112,7 +115,7 @@ export class Soak {
     };
   }
 
-  /** The first peer of each process is a seed, and is never replaced. */
+  /** The addresses of the seeds: the first peer of each process. The churn never replaces these peers. */
   get #seeds(): string[] {
     return this.#workers.flatMap((_, index) => this.#addresses.get(index) ?? []);
   }
@@ -136,7 +139,10 @@ export class Soak {
     }
   }
 
-  /** Sends updates to the peers in round-robin order at the planned rate, and catches up if a timer fires late. */
+  /**
+   * Makes the peers update their metadata in round-robin order at the planned rate, and catches up if a timer fires
+   * late.
+   */
   async #update(endAtMs: number): Promise<void> {
     const { peers, updatesPerSecond } = this.#plan;
     const startedAtMs = performance.now();
@@ -150,7 +156,10 @@ export class Soak {
     }
   }
 
-  /** Replaces peers at the planned rate, cycling through the kinds of departure. */
+  /**
+   * Replaces peers at the planned rate. The old peers take turns to leave gracefully, to crash, and to crash and
+   * restart.
+   */
   async #churn(endAtMs: number): Promise<void> {
     const { peers, churnPercent } = this.#plan;
     const everyMs = 60_000 / ((peers * churnPercent) / 100);
@@ -169,7 +178,8 @@ export class Soak {
   async #replace(id: number, departure: Departure): Promise<void> {
     const address = this.#addresses.get(id) ?? "";
     const untilMs = performance.timeOrigin + performance.now() + EXCUSED_MS;
-    // Notify all workers before the peer departs, because the rumor of its departure would outrun a later IPC message.
+    // Notify all workers before the peer departs. Otherwise gossip about the departure could reach a worker before the
+    // IPC message does, and be counted as a false failure detection.
     const excuse = { type: "excuse", address, untilMs } as const;
     await Promise.all(this.#workers.map((worker) => worker.ask(excuse, "excused")));
     const request = { type: "replace", id, departure, seeds: this.#seeds } as const;
@@ -222,8 +232,8 @@ export class Soak {
 }
 
 /**
- * Compares each peer's list with the live peers' own latest updates, and describes every dead member that is listed and
- * every update that is missing.
+ * Compares each peer's member list with the latest updates that the live peers have made. Returns one line for each
+ * dead member that is still listed, and for each update that a peer lacks.
  */
 function differencesOf(lists: readonly PeerList[], peers: number): string[] {
   const truth = new Map(lists.map(({ address, updates }) => [address, updates[address] ?? 0]));

@@ -20,7 +20,7 @@ const excused = new Map<string, number>();
 const delays: number[] = new Array<number>(MAX_EXPONENT + 1).fill(0);
 let overtaken = 0;
 let eventsDropped = 0;
-/** The number of suspicions counted by peers that have since been replaced. */
+/** The total number of suspicions that this process's replaced peers had counted before they stopped. */
 let suspicionsBefore = 0;
 
 function nowMs(): number {
@@ -66,7 +66,10 @@ function onEvent(watched: Watched, event: PeerEvent): void {
   }
 }
 
-/** Reports a false failure, unless the departure of the member `of` was announced. */
+/**
+ * Reports a false failure detection to the soak test, unless the soak test has announced that the member `of` is
+ * departing.
+ */
 function reportIfFalseFailure(by: string, of: string, what: string): void {
   const atMs = nowMs();
   if ((excused.get(of) ?? 0) >= atMs) return;
@@ -79,8 +82,8 @@ function noteUpdate({ heard }: Watched, { address, info }: Member): void {
     .map(Number);
   const before = heard.get(address);
   heard.set(address, update);
-  // Measure only updates that propagated, and not the info that arrives with a join or that is left from before a
-  // restart.
+  // Measure the delay only for a new update from a known member. Skip the metadata that arrives when a member joins, or
+  // that predates the member's restart.
   if (before === undefined || update <= before || atMs === undefined) return;
   if (update > before + 1) overtaken += update - before - 1;
   const exponent = Math.ceil(Math.log2(Math.max(1, nowMs() - atMs)));

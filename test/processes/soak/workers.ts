@@ -1,4 +1,4 @@
-// The soak test's handle on its worker processes.
+// Lets the soak test start its worker processes, send them requests and receive their reports.
 
 import { type Child, fork } from "../../support/child.js";
 import type { WorkerReport, WorkerRequest } from "./messages.js";

@@ -26,7 +26,7 @@ async function startHolder(options = {}) {
   return { store, run, address };
 }
 
-test("a version 1 export can be imported and exported again unchanged, and its keys and values are printed with control characters escaped", async () => {
+test("a store export in format version 1 can be imported and exported again unchanged, and `gossip store` escapes control characters in keys and values", async () => {
   const { store, run } = await startHolder();
   await store.set("null", "mine");
   expect((await run(["import"], SAMPLE)).stdout).toMatch(
@@ -51,7 +51,7 @@ test("a version 1 export can be imported and exported again unchanged, and its k
   expect(await store.get("bytes")).toBeUndefined();
 });
 
-test("`store usage` prints prefixes and the largest entries, with control characters and formulas escaped", async () => {
+test("`gossip store usage` prints key prefixes and the largest entries, with control characters and spreadsheet formulas escaped", async () => {
   const { store, run } = await startHolder();
   await store.set("=a\u001b[2J\n\u202e:1", "x".repeat(100));
   await store.set("4fT9", 1);
@@ -71,7 +71,7 @@ test("`store usage` prints prefixes and the largest entries, with control charac
   expect(csv.stdout).toContain(`prefix,"'=a\\u001b[2J\n\\u202e:",1,213,false`);
 });
 
-test("`store export` without permission names the missing flag, and prints no data", async () => {
+test("`gossip store export` without permission names the missing flag, and prints no data", async () => {
   const peer = await startPeer();
   for (const [missing, options] of [
     ["--admin-stores", {}],
@@ -87,7 +87,7 @@ test.each([
   [1, "cut off", '{"key":"b","va'],
   [4, "is full", JSON.stringify({ key: "b", value: "x".repeat(2 ** 20 - 2) })],
 ])(
-  "a failed import exits with code %i and reports the line number and the keys imported so far (error: %s)",
+  "a failed `gossip store import` exits with code %i and reports the line number and the number of keys imported so far (error: %s)",
   async (code, fault, line) => {
     const { run } = await startHolder({ maxBytes: 100_000 });
     expect(await run(["import"], `{"key":"a","value":1}\n\n${line}`)).toMatchObject({
@@ -97,7 +97,7 @@ test.each([
   },
 );
 
-test("an agent's store survives a crash, and holding a store does not make the agent a key owner", async () => {
+test("an agent's store survives a crash, and holding a store does not make `owners()` return the agent for a key", async () => {
   needsPosix("signals");
   const flags = ["--store", "sessions", "--admin-stores", "--data-dir", testFolder()];
   {
@@ -125,7 +125,7 @@ test("an agent's store survives a crash, and holding a store does not make the a
   expect(await agent.ended()).toBe(0);
 });
 
-test("an import into a full store exits even though its standard input stays open", async () => {
+test("`gossip store import` into a full store exits even though its standard input stays open", async () => {
   const { address } = await startHolder({ maxBytes: 10_000 });
   const argv = ["dist/cli/main.js", "store", "import", "sample", "--admin", address];
   const command = startNode(argv, { stdio: ["pipe", "pipe", "pipe"] });
@@ -133,17 +133,18 @@ test("an import into a full store exits even though its standard input stays ope
   expect(await command.ended).toMatchObject({ code: 4, stderr: expect.stringContaining("full") });
 });
 
-test("an import warns if it made the store evict keys", async () => {
+test("`gossip store import` warns if it made the store evict keys", async () => {
   const { run } = await startHolder({ maxBytes: 20_000, whenFull: "evict" });
   expect((await run(["import"], linesFor(500))).stderr).toMatch(/^warning: .* evicted \d+ /);
 });
 
-test("an export exits with code 3 when its agent stops answering", async () => {
+test("`gossip store export` exits with code 3 when the agent stops answering during the export", async () => {
   needsPosix("signals");
   await using agent = await startAgent(["--admin-stores"]);
   const store = (await startPeer({ seeds: [agent.address] })).store("sample");
   await store.ready();
-  // Store more data than the connection can buffer.
+  // Store more data than the admin connection can buffer, so that the export is still running when the agent is
+  // suspended.
   for (let key = 0; key < 16; key += 1) await store.set(`${key}`, randomBytes(2 ** 20));
   const command = gossipChild([
     "store",

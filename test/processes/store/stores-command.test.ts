@@ -7,7 +7,7 @@ import { gossip } from "../../support/command.js";
 import { eventually } from "../../support/eventually.js";
 import { startCluster } from "../../support/peers.js";
 
-test("a store's statistics are summed over holders and callers, and contain no keys or values", async () => {
+test("`gossip stores` sums a store's statistics over its holders and callers, and the statistics contain no keys or values", async () => {
   const [agent, holder, caller, other] = await startCluster(4);
   const admin = await serve(agent);
   const run = (...argv: string[]) => gossip(["stores", ...argv, "--admin", admin.url]);
@@ -36,7 +36,7 @@ test("a store's statistics are summed over holders and callers, and contain no k
   });
 });
 
-test("a nearly full store appears in the table, the metrics and the doctor's findings, but a full evicting cache is not a finding", async () => {
+test("a nearly full store appears in `gossip stores`, the metrics and the diagnosed problems, but a full cache that evicts keys is not diagnosed as a problem", async () => {
   const [agent, holder] = await startCluster(2);
   const sessions = holder.store("sessions", { maxBytes: 1_000_000 });
   const cache = holder.store("cache", { maxBytes: 500_000, whenFull: "evict" });

@@ -1,5 +1,5 @@
-// Sends SIGTERM to its own process and waits out the shutdown's notice period. Then counts two visits: one before the
-// response, and one after it.
+// A Next.js route that tests graceful shutdown. It sends SIGTERM to its own process, and waits two seconds so that the
+// shutdown is under way. Then it counts two visits: one before the response, and one after it.
 
 import { setTimeout as pause } from "node:timers/promises";
 import { after } from "next/server";
