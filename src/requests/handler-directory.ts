@@ -29,7 +29,11 @@ export class HandlerDirectory {
     return this.#registry.core.ownersOf(TABLE, name);
   }
 
-  /** @throws GossipError REGISTRY_FULL */
+  /**
+   * Announces in the registry that this peer has a handler for `name`. Reserved names are not announced.
+   *
+   * @throws GossipError REGISTRY_FULL
+   */
   announce(name: string): void {
     if (name.startsWith(RESERVED_PREFIX)) return;
     this.#registry.set(TABLE, name, NO_VALUE);

@@ -237,7 +237,8 @@ export class Handlers {
 
   onServe(served: ServedRequest): void {
     this.#running.set(served.serveId, new RunningRequest(served));
-    // Start the handler in a microtask, because application code must never run inside the driver's step.
+    // Start the handler in a microtask, because application code must never run while the protocol is in the middle of
+    // handling an event.
     if (this.#starting.push(served) === 1) void Promise.resolve().then(this.#startAll);
   }
 
@@ -290,7 +291,7 @@ export class Handlers {
         // Await only an asynchronous schema. A needless await would let a later request overtake this one.
         const checked = validate(schema, decodePayload(payload, codec));
         task = outputOf("then" in checked ? await checked : checked);
-        // Check ownership again, because it may have changed during the validation.
+        // Check again that this peer owns the request's key, because ownership may have changed during the validation.
         refusal = guard(ownership);
       } else if (refusal === undefined && codec !== undefined) task = decodePayload(payload, codec);
     } catch (error) {
@@ -320,8 +321,8 @@ export class Handlers {
 
   /**
    * Validates a handler's result against the answer schema. Returns a payload without the fields that the schema
-   * strips, provided that the asker's validation of that payload gives the same value. Otherwise returns undefined, and
-   * the result is sent as it is.
+   * strips, provided that the requester would get the same value when it validates that payload. Otherwise returns
+   * undefined, and the result is sent as it is.
    */
   async #strippedAnswer(
     result: unknown,
@@ -339,7 +340,8 @@ export class Handlers {
         const payload = payloadOf(replacement, maxPayloadBytes, codec);
         if (isSameOutput(await checkedValue(payload, schema, codec), checked.value)) return payload;
       } catch {
-        // This candidate cannot be encoded, or is not a valid input of the schema. Try the next.
+        // This replacement for the result cannot be encoded, or is not a valid input of the schema. Try the next
+        // replacement.
       }
     }
     return undefined;
@@ -351,7 +353,8 @@ export class Handlers {
     const { mesh } = this.#context;
     mesh.run((now) => this.#core.incoming.onAnswered(serveId, outcome, now), this.#core);
     if (this.#onSettled.length === 0 || this.isWorking) return;
-    // Resolve after the current step, because the core may just have started a queued request.
+    // Defer resolving until the protocol has finished handling this answer, because it may just have started a queued
+    // request.
     for (const resolve of this.#onSettled.splice(0)) mesh.context.later(resolve);
   }
 }

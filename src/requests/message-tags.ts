@@ -1,7 +1,7 @@
 // The tags of `Message` in proto/gossip/v1/gossip.proto; see native-tags.ts. The tests compare them
 // with the generated code.
 
-/** The kinds of messages. */
+/** The protobuf tags of the three kinds of request message. */
 export const MESSAGE = { request: 0x0a, answers: 0x12, cancel: 0x1a } as const;
 
 /** The tags of the process and id fields, which are the same in all messages about a request. */

@@ -1,5 +1,5 @@
-// The asker's iterator for a question to many members. It yields replies as they arrive, until all members have
-// replied.
+// The iterator that `Peer.ask` returns for a request to many members. It yields replies as they arrive, until all
+// members have replied.
 
 import type { AsyncItems } from "../base/async-items.js";
 import { kept } from "../base/callbacks.js";
@@ -90,9 +90,9 @@ export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answ
   }
 
   /**
-   * Handles an aborted question by rejecting the pending `next` call, or else the following one. If the peer has
-   * stopped, the missing replies are yielded as failures instead, so that a reader in the background need not catch an
-   * error.
+   * Called when the request is abandoned. If the caller's signal aborted it, rejects the pending `next` call or, if
+   * none is pending, the following call. If the peer has stopped, the missing replies are yielded as failures instead,
+   * so that a reader in the background need not catch an error.
    */
   #onGivenUp(reason: unknown): void {
     if (thrownCode(reason) === "STOPPED") {

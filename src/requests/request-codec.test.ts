@@ -121,8 +121,8 @@ function requestTo(...addresses: readonly string[]) {
   };
 }
 
-describe("a message", () => {
-  test("is encoded to the same bytes as by the generated code, and decoded from them", () => {
+describe("the codec for request messages", () => {
+  test("the hand-written codec encodes request messages to the same bytes as the generated protobuf code, and decodes those bytes", () => {
     fc.assert(
       fc.property(messages, (message) => {
         const bytes = encodeMessage(message);
@@ -132,7 +132,7 @@ describe("a message", () => {
     );
   });
 
-  test("made of arbitrary bytes is either valid protobuf or rejected, and decoding never throws", () => {
+  test("decoding arbitrary bytes as a request message never throws: they are either valid protobuf or rejected with a reason", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const { message, reasons } = decode(bytes);
@@ -142,7 +142,7 @@ describe("a message", () => {
     );
   });
 
-  test("is refused if it has an invalid address or too many addresses", () => {
+  test("the decoder rejects a request that has an invalid address, or more than maxMembers addresses in its route", () => {
     const request = requestTo(ADDRESS, OTHER);
     const bytes = encodeMessage(request);
     expect(decode(bytes, { maxMembers: 2 }).message).toEqual(request);
@@ -151,7 +151,7 @@ describe("a message", () => {
     expect(decode(nameless).reasons).toEqual(["address-malformed"]);
   });
 
-  test("is rejected if its route repeats an address, or if its name or payload is too long", () => {
+  test("the decoder rejects a request whose route repeats an address, or whose name or payload is too long", () => {
     const taken = (message: RequestMessage) => decode(encodeMessage(message)).message;
     expect(taken(requestTo(ADDRESS, OTHER, ADDRESS))).toBe(undefined);
     expect(taken({ ...requestTo(ADDRESS), name: "t".repeat(257) })).toBe(undefined);
@@ -159,7 +159,7 @@ describe("a message", () => {
     expect(taken({ ...requestTo(ADDRESS), payload })).toBe(undefined);
   });
 
-  test("with an odd (single-member) id is rejected if it was relayed, and any timeout is capped at one hour", () => {
+  test("the decoder caps a request's timeout at one hour, and rejects a relayed request with an odd id, which marks a request to a single member", () => {
     const request = { ...requestTo(ADDRESS), timeoutMs: 2 ** 32 - 1 };
     const taken = (message: RequestMessage) => decode(encodeMessage(message)).message;
     expect(taken(request)).toMatchObject({ timeoutMs: MAX_REQUEST_TIMEOUT_MS });
@@ -167,7 +167,7 @@ describe("a message", () => {
     expect(taken({ ...request, asker: OTHER, id: 2 })).not.toBe(undefined);
   });
 
-  test("has an overlong error code and reason truncated when it is decoded", () => {
+  test("the decoder truncates an overlong error code and reason in an answer", () => {
     const outcome = { type: "refused", code: "c".repeat(99), reason: "r".repeat(9_999) } as const;
     const answers = [{ address: "", outcome }];
     const bytes = encodeMessage({ type: "answers", process: 1, id: 1, answers });

@@ -20,14 +20,14 @@ export type TaskOf<Schema, Decoded = Uint8Array> = Schema extends StandardSchema
   ? SchemaOutput<Schema>
   : Decoded;
 /**
- * The type of a value to be sent under a schema, whether a request's task or a handler's result: the schema's input, or
- * `unknown` without a schema.
+ * The type of a value that is sent, either by a request's caller or as a handler's result. It is the schema's input
+ * type, or `unknown` without a schema.
  */
 export type ResultOf<Schema> = Schema extends StandardSchema ? SchemaInput<Schema> : unknown;
 /** The type of the answer that a caller receives: the output of the answer schema, or `unknown` without a schema. */
 export type AnswerOf<Schema> = Schema extends StandardSchema ? SchemaOutput<Schema> : unknown;
 
-/** How the task and the answer of a request are validated and encoded. */
+/** How a request's value (its task) and its answer are validated and encoded. */
 export interface RequestFormat<
   Task extends StandardSchema | undefined = undefined,
   Result extends StandardSchema | undefined = undefined,
@@ -43,7 +43,7 @@ export interface RequestFormat<
    * are not sent.
    */
   readonly answer?: Result;
-  /** A codec that encodes the task and the answer instead of JSON. */
+  /** A codec that encodes the request's value and its answer instead of JSON. */
   readonly codec?: Codec<Decoded> | undefined;
   /** A different codec for the answer, as protobuf needs. Default: `codec`. */
   readonly answerCodec?: Codec | undefined;

@@ -36,7 +36,7 @@ export interface RequestOptions<Result extends StandardSchema | undefined = unde
    * JSON value.
    */
   readonly answer?: Result;
-  /** A codec that encodes the task and the answer instead of JSON. */
+  /** A codec that encodes the request's value and its answer instead of JSON. */
   readonly codec?: Codec | undefined;
   /** A different codec for the answer. Default: `codec`. */
   readonly answerCodec?: Codec | undefined;
@@ -51,7 +51,10 @@ export interface RequestOptions<Result extends StandardSchema | undefined = unde
   readonly timeoutMs?: number | undefined;
   /** Only the owner of this key may run the request; any other member refuses it with NOT_OWNER. */
   readonly key?: string | undefined;
-  /** With `key`: the {@link Peer.epoch} that the receiver must have. Default: any in which it owns the key. */
+  /**
+   * With `key`: the hash of the set of key owners ({@link Peer.epoch}) that the receiver must also have, or it refuses
+   * the request. Default: any in which it owns the key.
+   */
   readonly epoch?: string | undefined;
   /**
    * With `key`: a text filter that selects the members among which the keys are distributed. The receiver applies it
@@ -119,8 +122,8 @@ interface Asked {
 /** The statistics about requests in {@link Peer.stats}. */
 export interface RequestFigures {
   /**
-   * The number of this peer's own requests that have completed, by outcome. A question counts once for each member that
-   * it asks.
+   * The number of this peer's own requests that have completed, by outcome. A request to many members counts once for
+   * each of them.
    */
   readonly requestsSent: Readonly<Record<"answered" | "cancelled" | FailureReason, number>>;
   /** The number of requests that were dispatched to this peer's handlers, by outcome. */
@@ -182,8 +185,8 @@ export class Requests implements Feature {
     const { mesh } = context;
     this.#context = context;
     const send = (linkId: number, frame: Message & { readonly asker?: string }): void => {
-      // Send the asker's recent subscriptions first. `asker` is set only on requests that we relay; otherwise the asker
-      // is this peer.
+      // Send the original requester's recent subscriptions first, so that the request cannot overtake them. `asker` is
+      // set only on requests that we relay; otherwise the requester is this peer.
       context.registry.core.sendAhead(linkId, frame.asker || undefined);
       mesh.context.send(linkId, frame);
     };

@@ -13,13 +13,16 @@ export interface CallReportsContext {
   readonly address: string;
   readonly environment: WakeUpEnvironment;
   isLive(address: string): boolean;
-  /** Replaces the report entries in this peer's membership record. */
+  /** Replaces the metadata entries in which this peer reports whether its calls to other members succeed or fail. */
   write(entries: Readonly<Record<string, string>>): void;
 }
 
 const DEGRADED = { health: "degraded", reason: "most of its callers find it failing" } as const;
 
-/** Publishes this peer's call reports, and evaluates those of all members. */
+/**
+ * Publishes whether this peer's calls to other members succeed or fail, and decides from the reports of all members
+ * which members are degraded.
+ */
 export class CallReports {
   /** The number of calls that the application has reported, by outcome. */
   readonly counts: Record<CallOutcome, number> = { ok: 0, failed: 0 };
@@ -61,7 +64,10 @@ export class CallReports {
     return { ...member, ...DEGRADED, reason: reason ?? DEGRADED.reason };
   }
 
-  /** Records a member's reports. Returns the members that became degraded, or recovered, as a result. */
+  /**
+   * Records the reports that a member has published about its calls to other members. Returns the members that became
+   * degraded, or recovered, as a result.
+   */
   onMemberEvent({ type, member }: MemberEvent): readonly string[] {
     const isDead = type === "member-failed" || type === "member-left";
     if (!isDead && type !== "member-joined" && type !== "member-updated") return [];
@@ -95,7 +101,7 @@ export class CallReports {
     if (wanted.length === 0 && !this.#degraded.hasReportsOf(address)) return;
     this.#nextReportAtMs = now + REPORT_PERIOD_MS;
     write(reportEntries(wanted));
-    // Keep polling while there are reports, because outcomes expire without any event.
+    // Keep the timer running while this peer has published reports, because call outcomes expire without any event.
     this.#reportSoon();
   }
 }

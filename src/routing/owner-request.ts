@@ -33,8 +33,8 @@ type Ask<Answer> = (
 ) => Promise<Answer>;
 
 /**
- * The backoff after a refusal. A refusal means that the two peers' member lists differ, which usually lasts only
- * milliseconds. The delay doubles with each retry.
+ * The backoff before retrying a request that the presumed owner refused. A refusal means that the two peers' member
+ * lists differ, which usually lasts only milliseconds. The delay doubles with each retry.
  */
 const RETRY_BACKOFF = { baseMs: 25, maxMs: 1_000 };
 
@@ -87,7 +87,8 @@ async function whileOwner<Answer>(
     .waitFor(() => (source.owner() ?? owner) !== owner, { signal: watch.signal })
     .then(
       () => request.abort(new GossipError("REQUEST_FAILED", message, { reason: "timed-out" })),
-      // The wait was rejected because the request has completed, or because of an error that also fails the request.
+      // Ignore a rejection of the wait for a new owner. Either the request has completed and cancelled the wait, or the
+      // same error also fails the request.
       () => {},
     );
   try {

@@ -38,11 +38,14 @@ export interface IncomingContext extends ServiceContext {
   serve(served: ServedRequest): void;
   /** Aborts a running handler, because no caller is waiting for its answer. */
   abort(serveId: number, reason: string): void;
-  /** Sends the outcome to `replyTo`, the member that delivered the latest copy of the request. */
+  /** Sends a request's outcome to `replyTo`, the member from which the latest copy of the request arrived. */
   reply(replyTo: string, question: QuestionId, outcome: Outcome, now: number): void;
 }
 
-/** Identifies the sender within whose scope a request id is unique; see `ownerOf`. */
+/**
+ * The scope in which a request id is unique: the requester's process number, combined with its address for the
+ * sequential ids of older releases. See `ownerOf`.
+ */
 type Owner = string | number;
 
 /**
@@ -57,17 +60,23 @@ interface Incoming extends QuestionId {
   readonly handler: Handler;
   /** The bytes charged to {@link MAX_HANDLER_BYTES}. */
   readonly bytes: number;
-  /** The member on whose link the first copy arrived. Unlike `asker`, it cannot be forged. */
+  /**
+   * The member on whose link the request first arrived, which may be a relay. Unlike `asker`, the original requester,
+   * it cannot be forged.
+   */
   readonly deliveredBy: string;
   replyTo: string;
   /** The request message, kept only while the request is queued. */
   request: Request | undefined;
   /**
-   * The request's node in the handler's queue while it is queued, and in the list of remembered requests after it has
-   * an outcome.
+   * This request's linked-list node. While the request waits, the node is in its handler's queue. After the request has
+   * an outcome, the node is in the list of requests that are remembered for deduplication.
    */
   node: QueueNode<Incoming> | undefined;
-  /** The request's node in the list of cached answers, which is used to evict them by size. */
+  /**
+   * This request's node in the list of cached answers. The oldest answers in that list are evicted when their total
+   * size exceeds the limit.
+   */
   keptNode: QueueNode<Incoming> | undefined;
   outcome: Outcome | undefined;
   forgetAtMs: number;
@@ -97,18 +106,18 @@ export class IncomingRequests {
   readonly #context: IncomingContext;
   readonly #handlers = new Map<string, Handler>();
   readonly #held = new Map<Owner, BusyMap<number, Incoming>>();
-  /** The number of open requests of each asker. */
+  /** For each requesting member, the number of its requests that are queued or running. */
   readonly #openOf = new Map<string, number>();
   /** The completed requests that are kept for deduplication, oldest first, by the member that delivered them. */
   readonly #remembered = new Map<string, LinkedQueue<Incoming>>();
   readonly #kept = new LinkedQueue<Incoming>();
   /**
-   * The latest refusals, by request id. A duplicate of a refused request must be refused too, because the asker has
-   * been told that the request did not run.
+   * The most recently refused requests, by request id. A duplicate of a refused request must be refused too, because
+   * the requester has been told that the request did not run.
    */
   readonly #refusals = new Map<number, { readonly owner: Owner; readonly outcome: Outcome }>();
   readonly #running = new BusyMap<number, Incoming>();
-  /** The number of open and remembered requests. */
+  /** The number of incoming requests that are queued, running, or remembered for deduplication. */
   size = 0;
   #keptBytes = 0;
   #lastId = 0;
@@ -118,7 +127,10 @@ export class IncomingRequests {
     this.#context = context;
   }
 
-  /** Whether `asker` is waiting for an answer from this peer. Without an argument, whether any member is. */
+  /**
+   * Whether the member `asker` is waiting for an answer from this peer. Without an argument, whether any member is
+   * waiting for an answer.
+   */
   isAwaited(asker?: string): boolean {
     return asker === undefined ? this.#openOf.size > 0 : this.#openOf.has(asker);
   }
@@ -163,8 +175,8 @@ export class IncomingRequests {
   }
 
   /**
-   * Aborts a request. If it is unknown, a refusal is recorded for it, because a cancel may overtake its request on
-   * another link.
+   * Aborts a request that its sender has cancelled. If the request is unknown, it is recorded as refused, because the
+   * cancel may have overtaken the request on another link.
    */
   onCancel(from: string, question: QuestionId, now: number): void {
     const incoming = this.#find(from, question);
@@ -276,8 +288,9 @@ export class IncomingRequests {
   }
 
   /**
-   * Keeps capacity fair between members. If the handler's queue or the table of requests is full, it evicts a request
-   * of the member that delivered the most, in favour of a member that delivered fewer.
+   * Shares capacity fairly between members when a new request arrives. If the handler's queue is full, it refuses the
+   * newest queued request of the member with the most queued requests. If `maxRequests` is reached, it forgets the
+   * oldest completed request of the member with the most completed requests.
    */
   #evictForFairness(broughtBy: string, { waiting, waitingOf, bounds }: Handler, now: number): void {
     if (waiting.size >= bounds.maxWaiting) {
@@ -321,7 +334,7 @@ export class IncomingRequests {
     incoming.node = undefined;
   }
 
-  /** Sends the outcome, and caches it in case it is lost and the asker retries. */
+  /** Sends a request's outcome, and caches it in case the message is lost and the requester retries. */
   #end(incoming: Incoming, outcome: Outcome, now: number): void {
     this.#close(incoming, outcome, now);
     if (sizeOf(outcome) > 0) {
@@ -335,8 +348,8 @@ export class IncomingRequests {
   }
 
   /**
-   * Closes a request whose answer is not needed any more. It stops counting towards the asker's limit immediately, but
-   * occupies its handler slot until the handler returns.
+   * Closes a request whose answer is not needed any more. It stops counting towards the requester's
+   * `maxRequestsPerMember` immediately, but counts towards the handler's concurrency until the handler returns.
    */
   #abort(incoming: Incoming, reason: string, now: number): void {
     if (incoming.outcome !== undefined) return;
@@ -377,8 +390,8 @@ export class IncomingRequests {
     this.#dropAnswer(incoming);
     const held = this.#held.get(incoming.owner);
     held?.take(incoming.id);
-    // The periodic sweep normally removes empty tables. Remove this one early if they are piling up, which forged
-    // process numbers could cause.
+    // The periodic sweep normally removes a sender's table of requests after it has become empty. Remove it early if
+    // empty tables are piling up, as they could if a sender forged many process numbers.
     if (held?.size === 0 && this.#held.size > this.size + 1) this.#held.delete(incoming.owner);
     this.size -= 1;
   }
@@ -423,8 +436,9 @@ const RESTARTED: FailedOutcome = {
 };
 
 /**
- * Returns the scope of a request's id. Odd ids are sequential and can be guessed, so their scope includes the sending
- * member, and no other member can refer to them.
+ * Returns the scope in which a request's id is unique. Older releases use odd ids, which are sequential and can be
+ * guessed. Their scope therefore includes the sending member's address, so that no other member can cancel such a
+ * request or fetch its answer.
  */
 function ownerOf(from: string, question: QuestionId): Owner {
   return isToOne(question) ? `${question.process} ${from}` : question.process;

@@ -1,14 +1,14 @@
-// The handshake that lets a peer leave without losing a request. The leaving peer sends a notice on every link. A
-// member that receives it sends no new requests to that peer, and acknowledges when all its earlier requests have been
-// answered. The notice is a request with a reserved name, so an older release acknowledges it immediately, with
-// "no-handler".
+// The handshake that lets a peer leave without losing a request. The leaving peer announces its leave on every link,
+// with a "leave notice". A member that receives the notice sends no new requests to that peer, and acknowledges the
+// notice when all its earlier requests have been answered. The notice is itself a request with a reserved name, so an
+// older release acknowledges it immediately, with "no-handler".
 
 import { NO_PAYLOAD } from "../../base/core/payload.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
 import { drawQuestionId, emptyRequest, type QuestionId } from "./message.js";
 
-/** The reserved request name of a leave notice. */
+/** The reserved name of the request with which a peer announces that it is leaving and accepts no new requests. */
 export const LEAVE_NOTICE = "gossip/leaving";
 
 interface Notice extends QuestionId {
@@ -16,12 +16,12 @@ interface Notice extends QuestionId {
   isAcknowledged: boolean;
 }
 
-/** Sends this peer's leave notices, and acknowledges those of other members. */
+/** Announces to linked members that this peer is leaving, and acknowledges the same announcement from other members. */
 export class LeaveNotices {
   readonly #context: ServiceContext;
-  /** The ids of our unacknowledged notices, by link. */
+  /** For each link, the request id of this peer's leave announcement, until the other side acknowledges it. */
   readonly #sent = new Map<number, number>();
-  /** The leave notices received from other members, by link. */
+  /** For each link, the leave announcement that the member at the other end has sent. */
   readonly #received = new Map<number, Notice>();
 
   constructor(context: ServiceContext) {
@@ -41,8 +41,8 @@ export class LeaveNotices {
   }
 
   /**
-   * Records the acknowledgement of a notice. It is matched by id, because it may arrive on another link to the same
-   * member.
+   * Records that a member has acknowledged this peer's leave announcement. The answer is matched by request id, because
+   * it may arrive on another link to the same member.
    */
   onAnswers({ id }: QuestionId): void {
     for (const [linkId, sentId] of this.#sent) if (sentId === id) this.#sent.delete(linkId);
@@ -57,7 +57,10 @@ export class LeaveNotices {
     return this.#received.has(linkId);
   }
 
-  /** Acknowledges a member's leave notices. Call it when none of our requests to that member is in flight. */
+  /**
+   * Acknowledges a member's announcement that it is leaving. Call it when none of this peer's requests to that member
+   * is in flight.
+   */
   acknowledge(address: string): void {
     if (this.#received.size === 0) return;
     for (const [linkId, notice] of this.#received) {

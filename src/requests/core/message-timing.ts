@@ -1,13 +1,16 @@
 // Timeouts and intervals for requests and questions.
 
-/** The default and the maximum timeout of a question. */
+/** The default timeout of a request, and the maximum that a caller may set. */
 export const REQUEST_TIMEOUT_MS = 10_000;
 export const MAX_REQUEST_TIMEOUT_MS = 3_600_000;
-/** How long an answer is cached, in case the asker's link broke before the answer arrived. */
+/** How long an answer is cached, in case the link to the requester broke before the answer arrived. */
 export const ANSWER_KEPT_MS = 60_000;
-/** How long after the asker's deadline a delayed duplicate of a request may still arrive over a bad connection. */
+/** How long after a request's deadline a delayed duplicate of it may still arrive over a bad connection. */
 export const LATE_COPY_MS = 10_000;
-/** How long a relay buffers answers while it waits for the remaining ones. */
+/**
+ * How long a member that relays a request to many members buffers their answers, so that it can return them in one
+ * frame.
+ */
 export const ANSWERS_FLUSH_MS = 5;
 /** The interval between sweeps for expired requests. */
 export const SWEEP_MS = 1_000;

@@ -15,9 +15,9 @@ export function knowsRequests({ capabilities }: { readonly capabilities: number 
   return (capabilities & CAPABILITIES.requests) !== 0;
 }
 
-/** Identifies a request or question. Ids are unique within the asking process. */
+/** Identifies a request. Ids are unique within the process that sent the request. */
 export interface QuestionId {
-  /** The number of the asking process, as sent in its hello frame. */
+  /** The number that identifies the requesting process, as sent in its hello frame. */
   readonly process: number;
   /**
    * A random even number. Older releases use sequential odd ids for requests to a single member, and such requests must
@@ -27,8 +27,8 @@ export interface QuestionId {
 }
 
 /**
- * Whether this is an older release's request to a single member, which has an odd id. Only its asker may retry such a
- * request or receive its answer.
+ * Whether the request has an odd id, which marks a request from an older release to a single member. Only its original
+ * sender may retry such a request or receive its answer.
  */
 export function isToOne({ id }: Pick<QuestionId, "id">): boolean {
   return id % 2 === 1;
@@ -42,28 +42,31 @@ export function drawQuestionId(random: Random): number {
   return 2 + 2 * Math.floor(random() * 2 ** 51);
 }
 
-/** A recipient or a relay of a question. */
+/** One member in the route of a request: a recipient, a relay, or both. */
 export interface Hop {
   readonly address: string;
-  /** The number of following hops that are below this one in the tree. */
+  /** The size of this member's subtree: how many of the following entries of the route are reached through it. */
   readonly below: number;
   /** Whether this member only forwards the question, and does not run it. */
   readonly relaysOnly: boolean;
   /**
-   * The generation of the member to which the question was first sent. If the member has restarted since, it refuses
-   * the question, which may already have run. 0 means any generation.
+   * The generation that this member had when the request was first sent to it. If the member has restarted since, it
+   * refuses the request, which may already have run. 0 means any generation.
    */
   readonly generation: number;
 }
 
 /** The key by which a request was routed, so that the receiver can check that it owns the key. */
 export interface RequestOwnership {
-  /** Identifies the set of owners from which the asker chose the receiver; see `OwnerSet`. */
+  /** A hash of the set of key owners from which the requester chose the receiver; see `OwnerSet`. */
   readonly epoch: string;
   readonly keyHash: number;
   /** The filter that selects the members among which the keys are distributed. */
   readonly where?: string | undefined;
-  /** If true, the receiver does not compare epochs, and checks only that it owns the key. */
+  /**
+   * If true, the receiver checks only that it owns the key. It does not check that `epoch` matches its own set of key
+   * owners.
+   */
   readonly isAnyEpoch?: boolean | undefined;
   /** The key itself, in a request to a shard. */
   readonly key?: string | undefined;
@@ -72,7 +75,7 @@ export interface RequestOwnership {
 /** The maximum length of `where` and of `key`. */
 export const MAX_OWNERSHIP_TEXT_LENGTH = 4_096;
 
-/** The maximum length of an epoch. */
+/** The maximum length of `RequestOwnership.epoch`, the hash of the set of key owners. */
 export const MAX_EPOCH_LENGTH = 64;
 
 /** Calls the handler with the given name at one or more members. Each member answers once. */
@@ -82,13 +85,19 @@ export interface Request extends QuestionId {
   readonly asker: string;
   readonly name: string;
   readonly payload: Payload;
-  /** Encoded by the asker; opaque here. */
+  /** The request's headers, as encoded by the requester. The protocol core does not interpret them. */
   readonly headers?: Uint8Array | undefined;
-  /** Set if only the key's owner may run the request, according to a set of owners on which both sides agree. */
+  /**
+   * Set if only the owner of a key may run the request. The receiver uses it to check that it owns the key, and agrees
+   * with the requester on the set of owners.
+   */
   readonly ownership?: RequestOwnership | undefined;
-  /** The time remaining until the asker's deadline. */
+  /** The time remaining until the requester's deadline. */
   readonly timeoutMs: number;
-  /** The ids of the asker's completed requests, whose cached answers the receiver may drop. */
+  /**
+   * The ids of earlier requests from the same requester that have completed. The receiver may drop their cached
+   * answers.
+   */
   readonly ended: readonly number[];
   /** The recipients, as a tree rooted at the receiver. Each hop is followed by the hops below it. */
   readonly route: readonly Hop[];
@@ -98,7 +107,10 @@ export interface Request extends QuestionId {
 export type Outcome =
   | { readonly type: "answered"; readonly payload: Payload }
   | FailedOutcome
-  /** The route to this hop and all hops below it is broken, so the asker must find another route. */
+  /**
+   * A relay could not reach this member, and therefore none of the members behind it. The requester must find another
+   * route.
+   */
   | { readonly type: "lost" };
 
 /** The recipient did not run the request, or its handler failed. */
@@ -116,18 +128,18 @@ export interface Answer {
   readonly outcome: Outcome;
 }
 
-/** Outcomes on their way back to the asker. */
+/** Carries the outcomes of a request at one or more members back to the requester. */
 export interface Answers extends QuestionId {
   readonly type: "answers";
   readonly answers: readonly Answer[];
 }
 
-/** Cancels a request, because the asker has stopped waiting for it. */
+/** Cancels a request, because the requester has stopped waiting for it. */
 interface Cancel extends QuestionId {
   readonly type: "cancel";
 }
 
-/** A message about a question. */
+/** Any message of the request protocol. */
 export type RequestMessage = Request | Answers | Cancel;
 
 /** The maximum length of a request name, in characters. */
@@ -140,11 +152,17 @@ export const MAX_CODE_LENGTH = 64;
 export const SEEN_QUESTION = "gossip/seen";
 /** The request that every peer answers with a report on itself, for `gossip doctor`. */
 export const DIAGNOSIS_QUESTION = "gossip/diagnosis";
-/** The request that a peer with stores answers with its share of each, for `gossip stores`. */
+/**
+ * The built-in request that `gossip stores` sends. A peer answers with statistics on the part of each store that it
+ * holds.
+ */
 export const STORES_QUESTION = "gossip/stores";
 /** The request by which a peer compares its maps with another's. */
 export const MAP_REQUEST = "gossip/map";
-/** A leave does not wait for these requests, because their askers expect that members may leave. */
+/**
+ * The package's built-in requests. A leaving peer does not wait for them, because their senders expect that members may
+ * leave.
+ */
 export const BUILT_IN_REQUESTS: readonly string[] = [
   SEEN_QUESTION,
   DIAGNOSIS_QUESTION,

@@ -13,7 +13,7 @@ import {
 const ANSWERED: Outcome = { type: "answered", payload: NO_PAYLOAD };
 const LOST: Outcome = { type: "lost" };
 
-/** Returns the reply type or failure reason that the effects report for each member. */
+/** Returns, for each member, the type of its reply or the reason of its failure, as reported in `effects`. */
 function replies(effects): Record<string, string> {
   return Object.fromEntries(
     effects.flatMap((effect) => {
@@ -74,7 +74,7 @@ test("a local handler that mutates the payload does not change what other member
   expect(requests(lone.link()).get(1)?.payload.data).toEqual(Uint8Array.of(1));
 });
 
-test("a request that timed out during a stall is not sent again", () => {
+test("a request whose deadline passed during a stall is not resent on a new link, and fails with timed-out", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   lone.ask([OTHER]);
@@ -96,14 +96,14 @@ test("a request sent before a long suspension is not retried, because the receiv
 });
 
 describe("a request to one member", () => {
-  test("requests a link if there is none, and is sent once the link is ready", () => {
+  test("a request to a member without a link causes a link to be opened, and is sent when the link is ready", () => {
     const lone = new LoneMessagesCore();
     expect(lone.ask([OTHER]).effects).toEqual([]);
     expect(lone.wait(0)).toEqual([{ type: "use-link", address: OTHER, isAwaited: true }]);
     expect(requests(lone.link())).toHaveLength(1);
   });
 
-  test("is retried on a new link, with the generation of the member that may already have received it", () => {
+  test("a request is retried on a new link, and the retry carries the generation of the member that may already have received it", () => {
     const lone = new LoneMessagesCore();
     lone.link();
     expect(requests(lone.ask([OTHER]).effects).get(1)?.route[0]?.generation).toBe(0);
@@ -112,7 +112,7 @@ describe("a request to one member", () => {
     expect(again?.route[0]?.generation).toBe(lone.generations.get(OTHER));
   });
 
-  test("gets one reply, and only from the member that was asked", () => {
+  test("a request gets exactly one reply, and answers that come from another member or carry the wrong id are ignored", () => {
     const lone = new LoneMessagesCore();
     lone.link();
     lone.link(3, addressOf(3));
@@ -129,7 +129,7 @@ describe("a request to one member", () => {
     expect(lone.core.requests.outgoing.size).toBe(0);
   });
 
-  test("fails with not-sent if it was never sent, and otherwise with timed-out, member-left or member-failed", () => {
+  test("an unanswered request fails with not-sent if it was never sent, and otherwise with timed-out, member-left or member-failed", () => {
     const failure = (isLinked: boolean, end: (lone: LoneMessagesCore) => unknown[]) => {
       const lone = new LoneMessagesCore();
       if (isLinked) lone.link();
@@ -147,7 +147,7 @@ describe("a request to one member", () => {
     expect(failure(true, dead("failed"))).toBe("member-failed");
   });
 
-  test("fails immediately if the member is unknown, has failed, does not support requests or is this peer without a handler", () => {
+  test("a request fails immediately if its recipient is unknown, has failed, does not support requests, or is this peer and has no handler", () => {
     const lone = new LoneMessagesCore();
     lone.statuses.set(addressOf(3), "legacy");
     lone.statuses.set(addressOf(4), "failed");
@@ -163,7 +163,7 @@ describe("a request to one member", () => {
     });
   });
 
-  test("is not sent if maxRequests are already pending", () => {
+  test("a request fails with not-sent if maxRequests requests are already pending", () => {
     const lone = new LoneMessagesCore({ maxRequests: 2 });
     lone.link();
     for (let count = 0; count < 2; count += 1)
@@ -171,7 +171,7 @@ describe("a request to one member", () => {
     expect(replies(lone.ask([OTHER]).effects)).toEqual({ [OTHER]: "not-sent" });
   });
 
-  test("sends a cancel to the member when the caller cancels it, and ignores a late answer", () => {
+  test("when the caller cancels a request, the peer sends a cancel to the recipient and ignores a late answer", () => {
     const lone = new LoneMessagesCore();
     lone.link();
     const { id } = lone.ask([OTHER]);
@@ -181,7 +181,7 @@ describe("a request to one member", () => {
     expect(lone.hear(answers(id, { address: "", outcome: ANSWERED }))).toEqual([]);
   });
 
-  test("is cancelled at every recipient when it times out, including this peer's own handler", () => {
+  test("a request that times out is cancelled at each recipient, including this peer's own handler", () => {
     const lone = new LoneMessagesCore();
     lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 1 });
     lone.link();
@@ -197,7 +197,7 @@ describe("a request to one member", () => {
   });
 });
 
-test("the id of a relayed question cannot be predicted from the previous id", () => {
+test("the ids of successive requests to many members differ by random amounts, so that they cannot be predicted", () => {
   const lone = new LoneMessagesCore();
   const all = Array.from({ length: MAX_ASKED_BY_OWN_LINK + 1 }, (_, index) => addressOf(index));
   const ids = Array.from({ length: 100 }, () => lone.ask(all).id);
@@ -230,7 +230,7 @@ describe("a question to many members", () => {
     return { lone, all, first, second, others, half };
   }
 
-  test("is relayed as a tree over existing links, and opens no link", () => {
+  test("a request to many members is relayed along trees of existing links, and opens no new link", () => {
     const { lone, all, first, others, half } = overlay();
     const sent = requests(lone.ask(all).effects);
     expect([...sent.keys()]).toEqual([2, 1]);
@@ -244,7 +244,7 @@ describe("a question to many members", () => {
     expect(lone.wait(1_000)).toEqual([]);
   });
 
-  test("opens direct links to a few unlinked members, but uses relays when there are more than MAX_ASKED_BY_OWN_LINK", () => {
+  test("a request opens direct links if at most MAX_ASKED_BY_OWN_LINK recipients have no link, and uses relays if more have none", () => {
     const { lone, others } = overlay();
     const few = others.slice(0, MAX_ASKED_BY_OWN_LINK);
     expect(requests(lone.ask(few).effects)).toEqual(new Map());
@@ -252,7 +252,7 @@ describe("a question to many members", () => {
     expect(requests(lone.ask(others.slice(0, few.length + 1)).effects)).not.toEqual(new Map());
   });
 
-  test("is not routed through the asker", () => {
+  test("a request to many members is not routed back through the peer that sent it", () => {
     const { lone, others, first } = overlay();
     const far = Array.from({ length: MAX_ASKED_BY_OWN_LINK + 1 }, (_, index) =>
       addressOf(100 + index),
@@ -262,14 +262,14 @@ describe("a question to many members", () => {
     expect(requests(lone.ask(far).effects)).toEqual(new Map());
   });
 
-  test("marks the members on the route that are not recipients as relaysOnly", () => {
+  test("in the route of a request to many members, a relay that is not a recipient is marked relaysOnly", () => {
     const { lone, others, first } = overlay();
     const route = requests(lone.ask(others).effects).get(1)?.route;
     const relays = route?.filter(({ relaysOnly }) => relaysOnly).map(({ address }) => address);
     expect(relays).toEqual([first]);
   });
 
-  test("is sent again only to the members behind a relay whose link broke", () => {
+  test("when the link to a relay breaks, a request to many members is resent only for that relay and the members behind it", () => {
     const { lone, all, first, others, half } = overlay();
     const { id, effects } = lone.ask(all);
     expect(requests(effects)).toHaveLength(2);
@@ -284,7 +284,7 @@ describe("a question to many members", () => {
     expect(lone.wait(0)).toEqual([{ type: "use-link", address: first, isAwaited: true }]);
   });
 
-  test("opens a direct link to a member that a relay reports as lost", () => {
+  test("when a relay reports that it cannot reach a recipient of a request, the requester opens a direct link to that recipient", () => {
     const { lone, all, others } = overlay();
     const { id } = lone.ask(all);
     const [lost = ""] = others;
@@ -292,7 +292,7 @@ describe("a question to many members", () => {
     expect(lone.wait(0)).toEqual([{ type: "use-link", address: lost, isAwaited: true }]);
   });
 
-  test("accepts a member's answer only from the relay on its route", () => {
+  test("the requester accepts a relayed answer only from the relay through which it asked that member", () => {
     const { lone, all, others, half } = overlay();
     const { id } = lone.ask(all);
     const forged = answers(id, { address: others[half] ?? "", outcome: ANSWERED });
@@ -300,7 +300,7 @@ describe("a question to many members", () => {
     expect(Object.keys(replies(lone.hear(forged, 2)))).toEqual([others[half]]);
   });
 
-  test("collects all answers through the relays", () => {
+  test("a request to many members completes when all answers have arrived through the relays", () => {
     const { lone, all, first, second, others, half } = overlay();
     const { id } = lone.ask(all);
     const of = (addresses: readonly string[]) =>
@@ -313,7 +313,7 @@ describe("a question to many members", () => {
 });
 
 describe("a burst of requests", () => {
-  test("to an older release is queued at the asker when it exceeds that release's default handler queue", () => {
+  test("a requester queues its requests to a member of an older release when OLDER_RELEASE_WINDOW requests are unanswered", () => {
     const lone = new LoneMessagesCore();
     lone.link(1, OTHER, 3);
     const asked = Array.from({ length: OLDER_RELEASE_WINDOW + 1 }, () => lone.ask([OTHER]));
@@ -322,7 +322,7 @@ describe("a burst of requests", () => {
     expect(requests(effects).get(1)?.id).toBe(asked.at(-1)?.id);
   });
 
-  test("fails with not-sent when the pending payloads exceed MAX_ASKED_BYTES", () => {
+  test("a request fails with not-sent when the payloads of the pending requests exceed MAX_ASKED_BYTES", () => {
     const lone = new LoneMessagesCore();
     const payload = { encoding: "bytes", data: new Uint8Array(MAX_ASKED_BYTES / 512) } as const;
     for (let count = 0; count < 512; count++)
@@ -331,7 +331,7 @@ describe("a burst of requests", () => {
   });
 });
 
-test("a request with headers fails as unsupported if the member's release would drop them", () => {
+test("a request with headers fails as unsupported if the recipient runs a release without headers", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, OTHER, 3);
   const { effects } = lone.ask([OTHER], { headers: Buffer.from('{"a":"b"}') });
@@ -361,7 +361,7 @@ describe("a request to an unreachable member that runs 0.2.0", () => {
     return { lone, id, trialId: trial?.id ?? 0 };
   }
 
-  test("is relayed through a third member after a test request on that route has been answered", () => {
+  test("a request to an unreachable member of release 0.2.0 is relayed through a third member, after a test request on that route has been answered", () => {
     const { lone, id, trialId } = searching();
     const outcome: Outcome = { type: "no-handler", code: "", reason: "" };
     const sent = requests(lone.hear(answers(trialId, { address: OTHER, outcome }), 3)).get(3);
@@ -371,7 +371,7 @@ describe("a request to an unreachable member that runs 0.2.0", () => {
     expect(requests(lone.ask([OTHER]).effects).has(3)).toBe(true);
   });
 
-  test("fails with not-sent if the test request is lost and the member is then declared failed", () => {
+  test("a request to an unreachable member of release 0.2.0 fails with not-sent if no relay reaches that member and it is then declared failed", () => {
     const { lone, trialId } = searching();
     lone.hear(answers(trialId, { address: OTHER, outcome: LOST }), 3);
     const effects = lone.tell("onFact", { type: "member-dead", address: OTHER, status: "failed" });

@@ -1,5 +1,5 @@
-// The asking side of requests. Tracks each question until every recipient has answered, failed or left, or
-// until it times out.
+// The sending side of requests. It tracks each request until every recipient has answered, failed or left, or until the
+// request times out.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { BusyMap } from "../../base/core/collections/busy-map.js";
@@ -47,8 +47,8 @@ export const MAX_ASKED_BY_OWN_LINK = 8;
 /** The maximum total size of the payloads of all pending questions, including queued ones. */
 export const MAX_ASKED_BYTES = 512 * 1_024 * 1_024;
 /**
- * The window size for a member of an older release, whose handlers queue this many requests by default and refuse the
- * rest.
+ * The maximum number of unanswered requests to a member of an older release. By default, the handlers of such a release
+ * queue this many requests and refuse the rest.
  */
 export const OLDER_RELEASE_WINDOW = 1_024;
 
@@ -100,7 +100,10 @@ export class OutgoingRequests {
     return this.#windows.loadOf(address);
   }
 
-  /** Starts a question and returns its id. `onReply` is called with that id exactly once for each target. */
+  /**
+   * Sends a request to one or more members, and returns its id. `onReply` is called with that id exactly once for each
+   * recipient.
+   */
   ask(question: Question, now: number): number {
     const asked = newAsked(drawQuestionId(this.#context.random), question, now);
     this.#asked.set(asked.id, asked);
@@ -137,9 +140,9 @@ export class OutgoingRequests {
   }
 
   /**
-   * Sends waiting requests on the new link, and retries unanswered ones, because the old link may be dead without our
-   * knowledge. Unanswered requests to older releases are not retried here: those releases do not remember a refusal,
-   * and might run the second copy after refusing the first.
+   * Sends the waiting requests on a new link. It also resends the unanswered requests, because the old link may be dead
+   * without our knowledge. It does not resend to older releases: they do not remember that they refused a request, and
+   * might run the second copy after refusing the first.
    */
   onLinkReady({ address }: ReadyLink, now: number): void {
     for (const id of this.#acks.abandonedAt(address, now)) this.#cancelAt(id, [address]);
@@ -222,8 +225,8 @@ export class OutgoingRequests {
   }
 
   /**
-   * This may be the deadline of a question that has already completed. One needless wake-up is cheaper than resetting
-   * the timer for each request.
+   * Returns the earliest request deadline. That request may already have completed, because one needless wake-up is
+   * cheaper than resetting the timer for each request.
    */
   nextAtMs(): number {
     return this.#dueAtMs;
@@ -244,8 +247,8 @@ export class OutgoingRequests {
   }
 
   /**
-   * Returns true if the target is a live member. Otherwise it fails the target, or parks it until it appears in the
-   * member list.
+   * Returns true if the recipient is a live member. Otherwise it fails the request for that recipient or, while this
+   * peer is joining, holds it until the recipient appears in the member list.
    */
   #checkMember(target: Target): boolean {
     const { membership } = this.#context;
@@ -272,8 +275,9 @@ export class OutgoingRequests {
   }
 
   /**
-   * Sends the question along trees of relays, and returns the path to each reachable member. All targets in the result
-   * have been asked. Returns undefined if few enough targets lack a link to ask them directly.
+   * Sends the request along trees of relays, and returns the path to each reachable member. The request has then been
+   * sent to all recipients that appear in the result. Returns undefined, and sends nothing, if so few recipients lack a
+   * link that links can be opened to them.
    */
   #askAsTree(
     asked: Asked,
@@ -285,7 +289,7 @@ export class OutgoingRequests {
     const unlinked = others.filter((address) => links.to(address) === undefined);
     if (unlinked.length <= MAX_ASKED_BY_OWN_LINK) return undefined;
     const overlay = membership.overlay();
-    // If the question has headers, avoid members of older releases, which would drop them.
+    // If the request has headers, do not relay it through members of older releases, which would drop the headers.
     const hasHeaders = asked.question.headers !== undefined;
     const older = hasHeaders
       ? [...overlay.keys()].filter((each) => !this.#supportsHeaders(each))
@@ -311,8 +315,8 @@ export class OutgoingRequests {
   }
 
   /**
-   * Sends the requests in a member's window that are waiting for a link. With `isRepeating`, it also resends those that
-   * were already sent.
+   * Sends the requests to a member that have passed flow control and were only waiting for a link. With `isRepeating`,
+   * it also resends the requests that were already sent.
    */
   #sendAdmitted(address: string, isRepeating: boolean, now: number): void {
     if (this.loadOf(address) === 0) return;
@@ -341,7 +345,10 @@ export class OutgoingRequests {
     send(link.linkId, requestOf(process, asked, route, this.#acks.take(address), now));
   }
 
-  /** Returns true if the member can accept this new request. Otherwise it fails the target. */
+  /**
+   * Returns true if the recipient can accept this new request. If its release is too old for the request, or it is
+   * leaving, fails the request for that recipient and returns false.
+   */
   #checkAccepts(target: Target, link: ReadyLink | undefined): boolean {
     const { asked, address } = target;
     if (link !== undefined && !knowsRequests(link)) {
@@ -384,7 +391,10 @@ export class OutgoingRequests {
     });
   }
 
-  /** Retries the affected targets on another route, after the question failed to get through the members in `lost`. */
+  /**
+   * Resends a request to the recipients that `isConcerned` selects, on routes that avoid the members in `lost`, which
+   * failed to pass it on.
+   */
   #askAgain(
     asked: Asked,
     lost: Iterable<string>,

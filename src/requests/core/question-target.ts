@@ -1,4 +1,4 @@
-// The asker's state for a pending question, and for each of its recipients.
+// The sender's state for a pending request, and for each of its recipients.
 
 import type { FailureReason } from "../../base/core/errors.js";
 import type { Payload } from "../../base/core/payload.js";
@@ -16,7 +16,10 @@ export interface Question {
   readonly timeoutMs: number;
   /** The recipients' addresses, without duplicates. */
   readonly targets: readonly string[];
-  /** Whether to wait for a target that is not a known member, because this peer is still joining. */
+  /**
+   * If true, a recipient that is not in the member list is awaited instead of failing immediately. Set while this peer
+   * is still joining.
+   */
   readonly awaitsMembers?: boolean | undefined;
 }
 
@@ -49,7 +52,7 @@ export interface Asked {
    * deduplication even after we have its answer.
    */
   isRepeated: boolean;
-  /** The linked members to which the question was sent for forwarding. */
+  /** The directly linked members to which this peer sent the request so that they relay it to other recipients. */
   firstHops: readonly string[];
   /** Members that failed to forward the question or its answers. */
   avoided: readonly string[];
@@ -61,17 +64,21 @@ export interface Target {
   readonly address: string;
   /** The link on which the question was last sent to this target. Undefined if it is waiting for a link. */
   linkId: number | undefined;
-  /** The relays on the path to this target, starting with the member at the other end of that link. */
+  /**
+   * The relays on the path to this recipient, starting with the member at the other end of the link `linkId`. Empty if
+   * the request was sent directly.
+   */
   way: readonly string[];
   /**
-   * All first hops through which the question was ever sent to this target. Its answer is accepted from any of them.
+   * Every directly linked relay through which the request has been sent to this recipient, including in earlier
+   * attempts. The recipient's answer is accepted from any of them.
    */
   relayingFirstHops: readonly string[];
   /** The member's generation when the question was first sent to it. Undefined until then. */
   generation: number | undefined;
   /**
-   * The request's slot in the member's flow-control window. Undefined while the target is asked through a tree of
-   * relays.
+   * The request's place in the flow-control window that limits the unanswered requests to this recipient. Undefined
+   * while the request is routed through a tree of relays, which bypasses that window.
    */
   slot: Slot<Target> | undefined;
 }
@@ -104,7 +111,10 @@ export function newAsked(id: number, question: Question, now: number): Asked {
   return asked;
 }
 
-/** Returns the route entry for a target, with the generation to which the question was first sent. */
+/**
+ * Returns the entry for a recipient in a request's route. It includes the generation that the recipient had when the
+ * request was first sent to it.
+ */
 export function hopTo({ address, generation = 0 }: Target): Hop {
   return { address, below: 0, relaysOnly: false, generation };
 }

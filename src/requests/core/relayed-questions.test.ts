@@ -34,14 +34,14 @@ function answersOf(...answers: readonly Answer[]): Message {
   return { type: "answers", process: PROCESS, id: 1, answers };
 }
 
-/** The messages sent on a link. The first link leads to the asker. */
+/** Returns the messages that `effects` sends on a link. Link 1 leads to the requester. */
 function sentOn(linkId: number, effects): Message[] {
   return effects.flatMap((effect) =>
     effect.type === "send" && effect.linkId === linkId ? [effect.message] : [],
   );
 }
 
-/** The answers sent back to the asker, grouped by frame. */
+/** Returns the answers that `effects` sends back to the requester, grouped by frame. */
 function told(effects): string[][] {
   return sentOn(1, effects).map((message) =>
     message.type === "answers"
@@ -60,7 +60,7 @@ describe("a question that this peer relays", () => {
     lone.link(5, SECOND);
   });
 
-  test("is forwarded to each child with its part of the route and the asker's address", () => {
+  test("a relay forwards a request to each child in the routing tree, with that child's part of the route and the requester's address", () => {
     const effects = lone.hear(requestOf(1, { route: ROUTE }));
     expect(sentOn(3, effects)).toMatchObject([
       { asker: OTHER, route: [hop(CHILD, 1), hop(BELOW)] },
@@ -68,7 +68,7 @@ describe("a question that this peer relays", () => {
     expect(sentOn(5, effects)).toMatchObject([{ asker: OTHER, route: [hop(SECOND)] }]);
   });
 
-  test("returns all answers, including the local handler's, in one frame when the last one arrives", () => {
+  test("a relay returns its own answer and those of the members below it in one frame, when the last answer arrives", () => {
     lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 0 });
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");
@@ -85,7 +85,7 @@ describe("a question that this peer relays", () => {
     expect(lone.core.requests.relayed.size).toBe(0);
   });
 
-  test("returns the answers received so far after ANSWERS_FLUSH_MS, without waiting for slow members", () => {
+  test("a relay returns the answers received so far after ANSWERS_FLUSH_MS, without waiting for slow members", () => {
     lone.hear(requestOf(1, { route: ROUTE }));
     lone.hear(answersOf(answered("")), 5);
     expect(told(lone.wait(ANSWERS_FLUSH_MS - 1))).toEqual([]);
@@ -93,13 +93,13 @@ describe("a question that this peer relays", () => {
     expect(lone.core.requests.relayed.size).toBe(1);
   });
 
-  test("returns large answers in separate frames", () => {
+  test("a relay sends its buffered answers early when the next answer would exceed MAX_WAITING_ANSWER_BYTES", () => {
     lone.hear(requestOf(1, { route: ROUTE }));
     lone.hear(answersOf(answered("", MAX_WAITING_ANSWER_BYTES)), 5);
     expect(told(lone.hear(answersOf(answered(BELOW)), 3))).toEqual([[`${SECOND} answered`]]);
   });
 
-  test("is reported as lost for a child whose link is missing or breaks", () => {
+  test("a relay reports a child in the routing tree as lost if the link to that child is missing or breaks", () => {
     lone.tell("onLinkOver", 5);
     lone.hear(requestOf(1, { route: ROUTE }));
     expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} lost`]]);
@@ -107,19 +107,19 @@ describe("a question that this peer relays", () => {
     expect(lone.core.requests.relayed.size).toBe(0);
   });
 
-  test("is reported as lost for a child whose link is full, and does not overload that link", () => {
+  test("a relay does not forward a request on a link whose buffer is full, and reports that child in the routing tree as lost", () => {
     lone.tell("onLinkFull", 5, true);
     expect(sentOn(5, lone.hear(requestOf(1, { route: ROUTE })))).toEqual([]);
     expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} lost`]]);
   });
 
-  test("ignores a child's answers for members outside its subtree", () => {
+  test("a relay ignores answers that a child in the routing tree sends for members outside its subtree", () => {
     lone.hear(requestOf(1, { route: ROUTE }));
     lone.hear(answersOf(answered(CHILD), answered("10.9.9.9:1"), answered(SECOND)), 5);
     expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} answered`]]);
   });
 
-  test("is cancelled at the children that have not answered", () => {
+  test("a relay forwards the cancellation of a request only to the children in the routing tree that have not answered", () => {
     lone.hear(requestOf(1, { route: ROUTE }));
     lone.hear(answersOf(answered("")), 5);
     const cancel = { type: "cancel", process: PROCESS, id: 1 } as const;
@@ -128,13 +128,13 @@ describe("a question that this peer relays", () => {
     expect(lone.core.requests.relayed.size).toBe(0);
   });
 
-  test("is forgotten when it times out", () => {
+  test("a relay forgets a request when the request times out", () => {
     lone.hear(requestOf(1, { route: ROUTE, timeoutMs: 500 }));
     lone.wait(500);
     expect(lone.core.requests.relayed.size).toBe(0);
   });
 
-  test("is reported as lost if maxRequests are already being relayed", () => {
+  test("a relay that is already relaying maxRequests requests reports its children in the routing tree as lost for a further request", () => {
     lone = new LoneMessagesCore({ maxRequests: 1 });
     for (const [linkId, address] of [OTHER, "", CHILD, "", SECOND].entries()) {
       if (address !== "") lone.link(linkId + 1, address);
@@ -145,7 +145,7 @@ describe("a question that this peer relays", () => {
     ]);
   });
 
-  test("counts towards its sender's maxRequestsPerMember, weighted by its number of hops", () => {
+  test("a relayed request counts towards its sender's maxRequestsPerMember, and counts more if its route is long", () => {
     lone = new LoneMessagesCore({ maxRequestsPerMember: 4 });
     lone.link(1, OTHER);
     lone.link(2, BELOW);
@@ -161,7 +161,7 @@ describe("a question that this peer relays", () => {
     expect(isHandedOn(8, 1, 250)).toBe(true);
   });
 
-  test("counts towards maxRequests across all senders, weighted by its number of hops", () => {
+  test("relayed requests of all senders count towards maxRequests, and a request counts more if its route is long", () => {
     lone = new LoneMessagesCore({ maxRequests: 6 });
     lone.link(3, CHILD);
     const isHandedOn = (linkId: number, hops: number): boolean => {
@@ -175,7 +175,7 @@ describe("a question that this peer relays", () => {
     expect(isHandedOn(7, 250)).toBe(true);
   });
 
-  test("has the local handler's answer sent without batching if the asker retries it directly", () => {
+  test("a relay sends its own answer without waiting for other members' answers, if the requester retries the request directly at the relay", () => {
     lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 0 });
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");
@@ -197,7 +197,7 @@ function relaying(lone = new LoneMessagesCore()): LoneMessagesCore {
   return lone;
 }
 
-test("a relay forgets a partly answered question at its deadline", () => {
+test("a relay forgets a partly answered request at the request's deadline", () => {
   const lone = relaying();
   lone.hear(answersOf(answered("")), 5);
   lone.wait(ANSWERS_FLUSH_MS);
@@ -205,7 +205,7 @@ test("a relay forgets a partly answered question at its deadline", () => {
   expect(lone.core.requests.relayed.size).toBe(0);
 });
 
-test("a relay returns answers that exactly fill a frame together", () => {
+test("a relay returns two answers in one frame if together they have exactly MAX_WAITING_ANSWER_BYTES", () => {
   const lone = relaying();
   const rest = MAX_WAITING_ANSWER_BYTES - SECOND.length - BELOW.length - 1;
   lone.hear(answersOf(answered("", rest)), 5);
@@ -213,7 +213,7 @@ test("a relay returns answers that exactly fill a frame together", () => {
   expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} answered`, `${BELOW} answered`]]);
 });
 
-test("a completed relayed question frees only its own weight from the sender's limit", () => {
+test("when a relayed request completes, only that request stops counting towards its sender's maxRequestsPerMember", () => {
   const lone = relaying(new LoneMessagesCore({ maxRequestsPerMember: 2 }));
   lone.hear(requestOf(2, { route: ROUTE }));
   lone.hear(answersOf(answered(""), answered(BELOW)), 3);

@@ -1,4 +1,5 @@
-// Relays a question to many members: forwards it down the tree, and sends the answers back up in batches.
+// Relays a request that is addressed to many members. The relay forwards it to its children in the routing tree, and
+// sends their answers back towards the requester in batches.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
@@ -19,9 +20,15 @@ interface Relayed extends QuestionId {
   /** The member that sent us the question, and to which the answers are returned. */
   readonly replyTo: string;
   readonly deadlineMs: number;
-  /** The recipients that have not answered, by the child (or our own handler) through which we asked them. */
+  /**
+   * The recipients that have not answered, grouped by the child in the routing tree through which we asked them. This
+   * peer's own address is a key while its own handler has not answered.
+   */
   readonly waiting: Map<string, Set<string>>;
-  /** How many requests this question counts as towards the request limits. */
+  /**
+   * How many requests this relayed request counts as towards `maxRequests` and `maxRequestsPerMember`. A longer route
+   * counts as more.
+   */
   weight: number;
   answers: Answer[];
   byteLength: number;
@@ -29,7 +36,10 @@ interface Relayed extends QuestionId {
   flushAtMs: number;
 }
 
-/** Towards the request limits, a question counts as one request for every this many hops in its route. */
+/**
+ * Towards `maxRequests` and `maxRequestsPerMember`, a relayed request counts once for every this many members in its
+ * route, rounded up.
+ */
 const HOPS_PER_REQUEST = 100;
 
 /** Buffered answers are flushed before their total size would exceed this. */
@@ -39,11 +49,11 @@ export const MAX_WAITING_ANSWER_BYTES = 65_536;
 export class RelayedQuestions {
   readonly #context: ServiceContext;
   /**
-   * Keyed by question, and then by sender. An asker whose route breaks retries on other routes, so one question may
-   * arrive from several senders.
+   * The requests being relayed, keyed by request id and then by the member that sent them to this peer. A requester
+   * whose route breaks retries on other routes, so one request may arrive from several members.
    */
   readonly #relayed = new Map<string, Map<string, Relayed>>();
-  /** The total weight of each sender's questions. */
+  /** For each member that sent us requests to relay, how much they count towards its `maxRequestsPerMember`. */
   readonly #weights = new Map<string, number>();
   #weight = 0;
   /** The number of questions being relayed. */
@@ -75,8 +85,8 @@ export class RelayedQuestions {
   }
 
   /**
-   * Adds the outcome of our own handler to the batched answers. Returns false if it was not added, in which case the
-   * caller must send it.
+   * Adds the outcome of this peer's own handler to the answers that it is buffering as a relay. Returns false if the
+   * outcome was not added, in which case the caller must send it.
    */
   onOwnOutcome(replyTo: string, question: QuestionId, outcome: Outcome, now: number): boolean {
     if (this.size === 0) return false;
@@ -112,8 +122,8 @@ export class RelayedQuestions {
   }
 
   /**
-   * Reports a child as `lost` when its link closes, because questions or answers on that link may be lost. The asker
-   * then finds another route.
+   * When the link to a child in the routing tree closes, reports that child as `lost`, because requests or answers on
+   * that link may not have arrived. The requester then finds another route.
    */
   onLinkOver({ address }: ReadyLink, now: number): void {
     for (const relayed of this.#all()) {
@@ -174,8 +184,8 @@ export class RelayedQuestions {
   }
 
   /**
-   * Called for a request that is addressed only to us. If we are also relaying the same question, our own answer is
-   * taken out of the batch, so that it is sent without waiting for the other answers.
+   * Called for a request that is addressed only to this peer. If this peer is also relaying the same request, its own
+   * answer is excluded from the relayed batch, so that it is sent without waiting for the other members' answers.
    */
   #answerAlone(question: QuestionId): void {
     for (const relayed of this.#ofQuestion(question)) {
@@ -188,8 +198,8 @@ export class RelayedQuestions {
     if (child === undefined) return;
     const { links, hasRoom } = this.#context;
     const link = links.to(child.address);
-    // Do not forward on a full link. A link that stays full is closed, and other peers' questions must not make us lose
-    // a neighbour.
+    // Do not forward on a link whose send buffer is full. A link that stays full is closed, and relaying other peers'
+    // requests must not make us lose a neighbour.
     if (link === undefined || !knowsRequests(link) || !hasRoom(link.linkId)) {
       return this.#add(relayed, lost(child.address), now);
     }
@@ -278,7 +288,7 @@ function lost(address: string): Answer {
   return { address, outcome: { type: "lost" } };
 }
 
-/** The approximate size on the wire. */
+/** Returns the approximate size of an answer on the wire. */
 function bytesOf({ address, outcome }: Answer): number {
   if (outcome.type === "answered") return address.length + outcome.payload.data.length;
   if (outcome.type === "lost") return address.length;

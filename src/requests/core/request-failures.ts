@@ -1,4 +1,5 @@
-// The failures that the asker detects locally. Each failure's reason shows whether the request may have run.
+// Builds the request failures that the sender detects locally. Each failure's reason shows whether the request may have
+// run.
 
 import type { FailureReason } from "../../base/core/errors.js";
 import { bracketsHint } from "../../base/core/members/address.js";
@@ -8,7 +9,7 @@ import type { Target } from "./question-target.js";
 /** Why a request to a target failed. */
 export type Failure = readonly [reason: FailureReason, message: string];
 
-/** The target is not a live member that speaks the native protocol. */
+/** Returns the failure for a recipient that is not a live member, or that speaks only the legacy protocol. */
 export function noMember(address: string, status: PeerStatus): Failure {
   if (status === "legacy") {
     const message = `${address} speaks the legacy protocol, which has no requests`;
@@ -19,12 +20,12 @@ export function noMember(address: string, status: PeerStatus): Failure {
   return ["not-sent", `${address} ${what}: ${advice.join("; ")}`];
 }
 
-/** The target's release lacks a feature. */
+/** Returns the failure for a recipient whose release lacks a feature that the request needs. */
 export function tooOld(address: string, feature: string): Failure {
   return ["unsupported", `${address} runs a version of this package without ${feature}: update it`];
 }
 
-/** The target has sent a leave notice. */
+/** Returns the failure for a recipient that has announced that it is leaving. */
 export function leaving(address: string): Failure {
   return ["not-sent", `${address} is leaving: nothing was sent`];
 }
@@ -48,7 +49,9 @@ export function late({ asked, address, generation, slot }: Target): Failure {
   return ["not-sent", `${why} ${within}: nothing was sent`];
 }
 
-/** The failure for a request that would exceed the asker's limit on pending requests. */
+/**
+ * Returns the failure for a request that would exceed this peer's limit on the number or size of its pending requests.
+ */
 export function excess(limit: string): Failure {
   return [
     "not-sent",

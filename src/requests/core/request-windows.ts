@@ -1,5 +1,5 @@
-// Flow control at the asker. Each member has a window that limits the unanswered requests to it. The rest of a burst is
-// queued here in order, so that the member does not have to refuse it.
+// Flow control on the sending side of requests. For each member, a window limits the number of unanswered requests.
+// Further requests are queued at the sender in order, so that the member does not have to refuse them.
 
 import { LinkedQueue, type QueueNode } from "../../base/core/collections/linked-queue.js";
 import type { Limits } from "../../base/core/limits.js";
@@ -8,20 +8,25 @@ export interface WindowsContext<Item> {
   readonly limits: Pick<Limits, "maxUnsentBytesOfAll">;
   /** How many unanswered requests the member accepts. */
   sizeOf(address: string): number;
-  /** The item has entered its window, and may be sent. */
+  /** Called when a queued request (`item`) has been admitted to its member's flow-control window, and may be sent. */
   onAdmitted(item: Item, now: number): void;
-  /** Called when a member that had no items gets its first. */
+  /** Called when a request is added for a member that had no queued or unanswered requests. */
   onBusy(address: string, now: number): void;
-  /** Called when a member's last item has been released. */
+  /** Called when the last queued or unanswered request to a member has been released. */
   onIdle(address: string): void;
 }
 
-/** An item's place in the queue or in the window of one member. */
+/**
+ * The place of one request (`item`) in the flow control for one member. The request is either queued, or admitted to
+ * the window of requests that may be in flight.
+ */
 export interface Slot<Item> {
   readonly item: Item;
   readonly window: Window<Item>;
   readonly bytes: number;
-  /** The item's node in the queue. Undefined after the item has been admitted to the window. */
+  /**
+   * The request's node in its member's queue. Undefined after the request has been admitted to the flow-control window.
+   */
   node: QueueNode<Slot<Item>> | undefined;
 }
 
@@ -33,8 +38,8 @@ interface Window<Item> {
 }
 
 /**
- * All windows together may use this fraction of `maxUnsentBytesOfAll`, so that our own requests never cause a link to
- * be closed for overflow.
+ * The unanswered requests to all members together may use this fraction of `maxUnsentBytesOfAll`, so that our own
+ * requests never cause a link to be closed for buffer overflow.
  */
 const UNSENT_BYTES_SHARE = 1 / 4;
 
@@ -42,7 +47,7 @@ const UNSENT_BYTES_SHARE = 1 / 4;
 export class RequestWindows<Item> {
   readonly #context: WindowsContext<Item>;
   readonly #windows = new Map<string, Window<Item>>();
-  /** Windows that may have capacity for a queued item. */
+  /** The flow-control windows that may have capacity for a queued request, and that the next `admit` call checks. */
   #changed: Window<Item>[] = [];
   #isAdmitting = false;
 
@@ -50,13 +55,16 @@ export class RequestWindows<Item> {
     this.#context = context;
   }
 
-  /** The number of queued and admitted items of a member. */
+  /** The number of requests to a member that are queued or in flight. */
   loadOf(address: string): number {
     const window = this.#windows.get(address);
     return window === undefined ? 0 : window.admitted + window.queue.size;
   }
 
-  /** Queues an item. A later call of {@link admit} moves it into the window when there is capacity. */
+  /**
+   * Queues a request (`item`) for a member. A later call of {@link admit} releases it for sending when that member's
+   * flow-control window has capacity.
+   */
   add(address: string, item: Item, bytes: number, now: number): Slot<Item> {
     let window = this.#windows.get(address);
     if (window === undefined) {
@@ -82,13 +90,16 @@ export class RequestWindows<Item> {
     }
   }
 
-  /** Call this when the member's window size may have grown. */
+  /** Call this when the number of unanswered requests that a member accepts may have grown. */
   onResized(address: string): void {
     const window = this.#windows.get(address);
     if (window !== undefined) this.#changed.push(window);
   }
 
-  /** Admits queued items while their windows have capacity. `onAdmitted` may release slots and re-enter this method. */
+  /**
+   * Releases queued requests for sending while their members' flow-control windows have capacity. The `onAdmitted`
+   * callback may release slots and re-enter this method.
+   */
   admit(now: number): void {
     if (this.#isAdmitting || this.#changed.length === 0) return;
     this.#isAdmitting = true;

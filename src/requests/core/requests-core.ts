@@ -1,4 +1,5 @@
-// The mesh service for requests. It dispatches frames and events to the asking, serving and relaying sides.
+// The protocol core for requests. It dispatches frames and link events to the parts that send, serve and relay
+// requests.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type {
@@ -21,7 +22,10 @@ import { OutgoingRequests } from "./outgoing-requests.js";
 import type { Reply } from "./question-target.js";
 import { RelayedQuestions } from "./relayed-questions.js";
 
-/** Callbacks to the application's side of requests. They are called after the core's current step, never during it. */
+/**
+ * Callbacks from the request protocol to the code that faces the application. They run after the protocol has finished
+ * handling the current event, never in the middle of it.
+ */
 export interface RequestsListener {
   /** Runs the handler for a request. */
   onServe(served: ServedRequest): void;
@@ -32,8 +36,8 @@ export interface RequestsListener {
 }
 
 /**
- * A leaving peer waits at most this fraction of the drain timeout for its leave notices to be acknowledged, so that a
- * stalled member cannot use up all of it.
+ * A leaving peer waits at most this fraction of the drain timeout for other members to acknowledge that it is leaving,
+ * so that a stalled member cannot use up the whole timeout.
  */
 const ACKNOWLEDGEMENT_SHARE = 1 / 5;
 
@@ -86,8 +90,8 @@ export class RequestsCore implements Service<RequestMessage> {
     this.relayed = new RelayedQuestions(context);
     this.outgoing = new OutgoingRequests({
       ...context,
-      // A leaving member stays up while it waits for one of our handlers, so requests to it are still allowed then.
-      // That handler may need to call it.
+      // A leaving member keeps running while it waits for an answer from one of our handlers. Requests to it are still
+      // allowed during that time, because that handler may need to call it.
       isLeaving: ({ linkId, address }) =>
         this.#notices.isLeaving(linkId) && !this.incoming.isAwaited(address),
       sendToSelf: (message, now) => this.#onMessage(membership.address, message, now),
@@ -179,8 +183,8 @@ export class RequestsCore implements Service<RequestMessage> {
   }
 
   /**
-   * Sends an outcome to the asker. If there is no link, nothing is sent: the asker retries on the next link, and then
-   * gets the cached outcome.
+   * Sends a request's outcome back towards the requester. If there is no link, nothing is sent: the requester retries
+   * on the next link, and then gets the cached outcome.
    */
   #reply(replyTo: string, question: QuestionId, outcome: Outcome, now: number): void {
     if (this.relayed.onOwnOutcome(replyTo, question, outcome, now)) return;

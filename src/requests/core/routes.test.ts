@@ -8,12 +8,12 @@ const ALL = Array.from({ length: 1_000 }, (_, index) => `10.0.${index >> 8}.${in
 const [OWN = "", ...OTHERS] = ALL;
 const OVERLAY = overlayOf(ALL.map((address) => ({ address, positions: ringPositions(address) })));
 
-/** The number of links between the asker and each hop of the tree. */
+/** Returns, for each member of a routing tree, the number of links between it and the requester. */
 function depthsOf(tree: readonly Hop[], depth = 1): number[] {
   return [depth, ...treesBelow(tree).flatMap((below) => depthsOf(below, depth + 1))];
 }
 
-test("the routing trees reach each of 1,000 members exactly once, in at most five hops", () => {
+test("the routing trees of a request in a 1,000-member cluster reach each other member exactly once, in at most five hops", () => {
   const linked = OVERLAY.get(OWN) ?? [];
   const ways = shortestRoutes(linked, OVERLAY, (address) => address !== OWN);
   const trees = treesOf(new Set(OTHERS), ways);
@@ -24,7 +24,7 @@ test("the routing trees reach each of 1,000 members exactly once, in at most fiv
   expect(Math.max(...trees.flatMap((tree) => depthsOf(tree)))).toBeLessThanOrEqual(5);
 });
 
-test("no route leads to or through an avoided member", () => {
+test("the routes of a relayed request neither lead to nor pass through a member that is excluded", () => {
   const overlay = new Map([
     ["a", ["b", "c"]],
     ["b", ["d"]],
@@ -42,7 +42,7 @@ test("no route leads to or through an avoided member", () => {
   ]);
 });
 
-test("treesBelow stops at the end of a route whose hops claim more descendants than it contains", () => {
+test("treesBelow stops at the end of a malformed route whose entries claim more descendants than the route contains", () => {
   const hop = (address: string, below: number) => ({
     address,
     below,

@@ -5,8 +5,8 @@ import type { Way } from "../../mesh/core/ways.js";
 import type { Hop } from "./message.js";
 
 /**
- * Returns the route to send to each first hop. A route lists a tree in pre-order: each hop is followed by its subtree.
- * The trees are built from the farthest hops inwards.
+ * Builds one routing tree for each directly linked member through which recipients are reached. Each tree is a list in
+ * pre-order: each member is followed by its subtree. The trees are built from the farthest members inwards.
  */
 export function treesOf(targets: ReadonlySet<string>, ways: ReadonlyMap<string, Way>): Hop[][] {
   const trees: Hop[][] = [];

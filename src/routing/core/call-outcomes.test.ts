@@ -9,7 +9,7 @@ test.each([
   ["++++++---", "failed", [0, 8]],
   ["--------+++", "ok", [0, 10]],
 ])(
-  "the call sequence %s (+ is a success, - a failure) gives the verdict %s",
+  "after the calls %s to a member (+ is a success, - a failure), the caller reports that member as %s",
   (calls, result, changedBy) => {
     const outcomes = new CallOutcomes();
     const changes = [...calls].flatMap((call, index) =>
@@ -20,7 +20,7 @@ test.each([
   },
 );
 
-test("a member's call outcomes expire OUTCOME_KEPT_MS after the last call, or when the member is forgotten", () => {
+test("a caller discards the outcomes of its calls to a member OUTCOME_KEPT_MS after the last call, or when forget() is called", () => {
   const outcomes = new CallOutcomes();
   for (const address of ["a:1", "b:1"]) outcomes.add(address, "failed", 5);
   outcomes.forget("b:1");

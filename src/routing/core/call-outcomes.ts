@@ -3,7 +3,7 @@
 import type { CallOutcome } from "../../membership/core/table/availability.js";
 import { OUTCOME_KEPT_MS } from "./routing-timing.js";
 
-/** The verdict on a member is based on this many of the latest calls to it. */
+/** Whether a member counts as failing is decided by this many of the latest calls to it. */
 const COUNTED_CALLS = 5;
 
 interface Calls {
@@ -14,7 +14,10 @@ interface Calls {
 export class CallOutcomes {
   readonly #calls = new Map<string, Calls>();
 
-  /** Counts one call. Returns whether it changed this peer's verdict on the member. */
+  /**
+   * Records the outcome of one call to a member. Returns true if it is the first recent call, or if it changed the
+   * majority outcome of the latest calls.
+   */
   add(address: string, outcome: CallOutcome, now: number): boolean {
     const before = this.#recent(address, now);
     const outcomes = [...before.slice(1 - COUNTED_CALLS), outcome];

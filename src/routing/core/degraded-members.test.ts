@@ -27,7 +27,7 @@ test.each([
   },
 );
 
-test("each caller's report counts once, a member's report on itself is ignored, and each change of the result is returned once", () => {
+test("DegradedMembers counts each caller's report once, ignores a member's report on itself, and returns a member only when it becomes degraded or recovers", () => {
   const degraded = new DegradedMembers();
   const failed = { [SICK]: "failed" } as const;
   for (const caller of ["a:1", "a:1", SICK]) expect(degraded.set(caller, failed)).toEqual([]);
@@ -47,7 +47,7 @@ test("whether a member is degraded does not depend on the order in which reports
   );
 });
 
-test("a caller reports ok only to counter another caller's failure report", () => {
+test("a caller publishes that its calls to a member succeed only if another caller has reported that member as failing", () => {
   expect(reportedBy([]).isWanted("a:1", SICK, "ok")).toBe(false);
   const degraded = reportedBy([..."-+"].entries());
   expect(degraded.isWanted("a:1", SICK, "ok")).toBe(true);
@@ -58,7 +58,7 @@ test.each([
   [950, true],
   [50, false],
 ])(
-  "when %i of 1,000 callers see failures and report first, fewer than 100 reports give the right verdict",
+  "when %i of a member's 1,000 callers see failures and report first, fewer than 100 published reports decide correctly whether it is degraded",
   (failing, isDegraded) => {
     const degraded = new DegradedMembers();
     const spoken = new Map<string, CallOutcome>();
@@ -75,7 +75,7 @@ test.each([
   },
 );
 
-test("degraded members are excluded unless they are more than half of all members", () => {
+test("withoutDegraded excludes degraded members, unless they are more than half of all members", () => {
   const [well, sick] = [{ health: "serving" }, { health: "degraded" }] as const;
   expect(withoutDegraded([well, sick])).toEqual([well]);
   expect(withoutDegraded([well, sick, sick])).toEqual([well, sick, sick]);

@@ -13,8 +13,8 @@ import { majorityOf } from "./call-outcomes.js";
 /** One caller alone cannot degrade a member, because the problem may be on the caller's side. */
 const MIN_CALLERS = 2;
 /**
- * Only a sample of this many callers counts for each member, so that with a thousand callers most need not publish a
- * report.
+ * Whether a member is degraded is decided by a sample of this many of its callers, so that with a thousand callers most
+ * need not publish a report.
  */
 const SAMPLE_SIZE = 9;
 const SAMPLE_SEED = 0x27d4_eb2f;
@@ -22,14 +22,20 @@ const SAMPLE_SEED = 0x27d4_eb2f;
 interface Report {
   readonly caller: string;
   readonly outcome: CallOutcome;
-  /** A hash of the caller and the called member. The reports with the lowest ranks form the sample. */
+  /**
+   * A hash of the caller's and the called member's addresses. Only the `SAMPLE_SIZE` reports with the lowest ranks
+   * decide whether the member is degraded.
+   */
   readonly rank: number;
 }
 
-/** The reports of all live members. */
+/**
+ * Collects the reports in which live members state whether their calls to other members fail, and decides which members
+ * are degraded.
+ */
 export class DegradedMembers {
   readonly #byCaller = new Map<string, CallReports>();
-  /** The reports about each called member, sorted by rank. */
+  /** The callers' reports about each called member, sorted by their hash (`rank`). */
   readonly #byMember = new Map<string, readonly Report[]>();
 
   has(address: string): boolean {
@@ -58,15 +64,15 @@ export class DegradedMembers {
   }
 
   /**
-   * Whether a caller should publish its report, because the report could affect the result. `ok` is published only for
-   * a member that another caller reports as failing.
+   * Whether a caller should publish the outcome of its calls to a member, because it could affect whether that member
+   * is degraded. `ok` is published only for a member that another caller reports as failing.
    */
   isWanted(caller: string, address: string, outcome: CallOutcome): boolean {
     const reports = this.#byMember.get(address) ?? [];
     const others = reports.filter((report) => report.caller !== caller);
     if (outcome === "ok" && others.every((report) => report.outcome === "ok")) return false;
-    // Keep a published report even if it has dropped out of the sample. Withdrawing it would also withdraw the `ok`
-    // reports that counter it, and the reports would oscillate.
+    // Keep an already published report, even if it is not among the `SAMPLE_SIZE` reports that count any more. If it
+    // were withdrawn, other callers would withdraw the `ok` reports that counter it, and the reports would oscillate.
     if (others.length < reports.length) return true;
     return rankOf(caller, address) < (others[SAMPLE_SIZE - 1]?.rank ?? Number.POSITIVE_INFINITY);
   }

@@ -7,14 +7,14 @@ import { isTakingWork, workingMembers } from "./working-members.js";
 
 const MAX_WEIGHT = 1_000_000;
 
-/** The inputs for choosing candidates, other than the member list. */
+/** The inputs, other than the member list, that decide which members may own keys. */
 export interface CandidateRules {
   readonly isPicked: (member: Member) => boolean;
   /** No member owns a key while fewer than this many take work. */
   readonly minMembers: number;
   /**
-   * Whether a live member runs a release without `ownerId` and `ownsKeys`. Such a member refuses requests unless we
-   * compute owners by its rules.
+   * Whether some live member runs a release without `ownerId` and `ownsKeys`. Such a member refuses requests for keys
+   * unless we compute the key owners by that release's rules.
    */
   readonly hasOlderMember: boolean;
 }
@@ -33,12 +33,18 @@ export function ownerCandidates(
   return withoutDegraded(workingMembers(eligibleOwners(members.filter(isPicked)))).map(candidateOf);
 }
 
-/** Whether at least `minMembers` members take work. Observers do not count if the cluster has an application member. */
+/**
+ * Whether at least `minMembers` members take work. Members with `ownsKeys: "never"` do not count, and members with
+ * `ownsKeys: "auto"`, such as agents, count only if no ordinary application member exists.
+ */
 export function hasMinMembers(members: readonly Member[], minMembers: number): boolean {
   return workingMembers(eligibleOwners(members)).length >= minMembers;
 }
 
-/** Whether the member is an application that takes work, and not an observer. */
+/**
+ * Whether the member takes work, has a weight above 0, and is an ordinary application member, that is, announces no
+ * `ownsKeys` restriction.
+ */
 export function isWorker(member: Member): boolean {
   return member.ownsKeys === undefined && isTakingWork(member) && weightOf(member) > 0;
 }
@@ -55,8 +61,9 @@ function candidateOf(member: Member): OwnerCandidate {
 }
 
 /**
- * Filters members by `ownsKeys`. Members with `auto` are excluded if any application member exists, even one that is
- * not ready, so that requests wait for the application instead of failing at an observer.
+ * Returns the members whose `ownsKeys` setting lets them own keys. Members with `auto`, such as agents, are excluded if
+ * any ordinary application member exists, even one that is not ready. Requests then wait for the application, instead
+ * of failing at a member without handlers.
  */
 function eligibleOwners(members: readonly Member[]): readonly Member[] {
   const hasApplication = members.some((each) => each.ownsKeys === undefined && weightOf(each) > 0);

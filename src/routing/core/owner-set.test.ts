@@ -1,4 +1,5 @@
-// Rendezvous hashing: all peers compute the same owner, shares are even, and no key moves unnecessarily.
+// Tests rendezvous hashing: all peers compute the same owner for a key, keys are spread evenly, and no key moves
+// unnecessarily.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -10,7 +11,7 @@ function candidates(count: number, weight = 1) {
 
 const KEYS = Array.from({ length: 20_000 }, (_, index) => keyHashOf(`key-${index}`));
 
-test("owners do not depend on the order of the members", () => {
+test("the owner of a key does not depend on the order of the member list", () => {
   const members = candidates(20);
   const [one, other] = [new OwnerSet(members), new OwnerSet([...members].reverse())];
   expect(one.epoch).toBe(other.epoch);
@@ -70,7 +71,7 @@ test("every key has an owner for any positive weights, unless the set is empty",
   );
 });
 
-test("if two members have the same score, the one with the lower address owns the key", () => {
+test("if two members have the same rendezvous hash score for a key, the member with the lower address owns the key", () => {
   // These two addresses have the same hash.
   const addresses = ["10.0.1.253:7946", "10.1.99.40:7946"];
   for (const order of [addresses, addresses.toReversed()]) {

@@ -1,8 +1,12 @@
-// The timing of call reports. docs/guides/routing.md explains it.
+// Timing constants for detecting degraded members from their callers' reports of failed calls. docs/guides/routing.md
+// explains them.
 
 /** How long a caller remembers the outcomes of its calls to a member, counted from the last call. */
 export const OUTCOME_KEPT_MS = 10_000;
-/** The minimum interval between changes of a caller's reports, since each change goes to every member. */
+/**
+ * The minimum interval between two updates of the call outcomes that a peer publishes, since each update is sent to
+ * every member.
+ */
 export const REPORT_PERIOD_MS = 200;
-/** The interval between a router's trial calls to a degraded member. */
+/** The interval at which a router sends a trial call to a degraded member, to find out whether it has recovered. */
 export const TRIAL_PERIOD_MS = 400;

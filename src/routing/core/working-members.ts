@@ -7,7 +7,10 @@ export const BLOCKED_REASON = "its event loop is blocked";
 /** The reason for the cordon that precedes a leave. */
 export const SHUTDOWN_REASON = "it shuts down";
 
-/** Whether a member announces that it takes work. Its callers' reports are not considered. */
+/**
+ * Whether a member announces that it takes work. Failures that its callers have reported (the health `degraded`) are
+ * not considered.
+ */
 export function isTakingWork({ phase, health }: Availability): boolean {
   return phase === "ready" && health !== "not-serving";
 }
