@@ -39,7 +39,7 @@ export interface PatternOptions<
 
 export interface PeerTopicsContext extends FeatureContext {
   readonly registry: PeerRegistry;
-  /** Whether the peer's data directory lists members from an earlier run. */
+  /** Whether the peer's data directory lists members that it knew before its process restarted. */
   readonly hasFormerMembers: boolean;
   readonly hasFixedPort: boolean;
   members(): MemberMap;
@@ -52,7 +52,7 @@ export type TopicQueue =
   /** The size of all held messages, in bytes. */
   | "retainedBytes";
 
-/** The topics of one peer. */
+/** Implements the topic API of one peer: opening topics, pattern subscriptions, `flush` and statistics. */
 export class PeerTopics implements Feature {
   readonly core: Topics;
   readonly publisher: Publisher;
@@ -128,8 +128,8 @@ export class PeerTopics implements Feature {
     name: string,
     options: TopicOptions<Schema, Value>,
   ): Topic<Schema, Value> {
-    // `#isLeaving` is set only in the last stage of a leave. Until then, handlers that are still running may open
-    // topics and publish.
+    // `#isLeaving` is set only when a leave reaches its final flush of messages. Until then, the application's handlers
+    // that are still running may open topics and publish.
     if (this.#isLeaving || this.#isStopped) throw stopped();
     return new Topic(this.#parts, name, options);
   }
@@ -161,8 +161,8 @@ export class PeerTopics implements Feature {
     };
     this.publisher.release();
     const cancel = this.#context.mesh.run((now) => {
-      // Wait at most half the timeout for other members to find this peer. With a signal, do not wait at all, since its
-      // timeout is unknown.
+      // Published messages may be held back in case an existing cluster still discovers this peer. Limit that wait to
+      // half of the timeout. If the caller gave a signal, do not wait at all, since the signal's timeout is unknown.
       const { signal, timeoutMs = Infinity } = options;
       this.core.queue.listenAtMostUntil(signal === undefined ? now + timeoutMs / 2 : now);
       return this.core.queue.flush("all", onDone);
@@ -229,7 +229,10 @@ export class PeerTopics implements Feature {
     return subscription;
   }
 
-  /** Commits the staged messages, so that they appear in the logs. Returns the current time. */
+  /**
+   * Appends the messages that `publish` has buffered to their logs, so that statistics and flushes include them.
+   * Returns the current time.
+   */
   #commit(): number {
     return this.#context.mesh.run((now) => {
       this.core.commit(now);
@@ -240,7 +243,8 @@ export class PeerTopics implements Feature {
   async #ready(options: WaitOptions, reader: SubscriberQueue | undefined): Promise<Confirmation> {
     const { registry, join, logger, environment } = this.#context;
     knownOptions("ready", options, WAIT_OPTIONS, logger);
-    // A peer that is still joining does not yet list the members that must confirm.
+    // Also wait for the join to finish. A peer that is still joining does not yet know all the members that must
+    // confirm the subscription.
     await registry.confirmed(options, { isJoined: () => !join.isLearning });
     if (reader !== undefined) reader.readyAtMs = Math.min(reader.readyAtMs, environment.now());
     return this.#confirmation();

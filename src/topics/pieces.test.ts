@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { Assembly, piecesOf } from "./pieces.js";
 
-test("reassembles several messages from their pieces in any order", () => {
+test("several messages that were split into pieces are reassembled from those pieces in any order", () => {
   const messages = fc.array(fc.uint8Array({ maxLength: 100 }), { minLength: 1, maxLength: 5 });
   fc.assert(
     fc.property(messages, fc.integer({ min: 9, max: 40 }), fc.nat(), (given, maxBytes, salt) => {
@@ -19,7 +19,7 @@ test("reassembles several messages from their pieces in any order", () => {
   );
 });
 
-test("ignores malformed and duplicate pieces, and keeps the pieces of different senders apart", () => {
+test("message reassembly ignores malformed and duplicate pieces, and keeps the pieces of different senders apart", () => {
   const assembly = new Assembly();
   const [first, second] = piecesOf(Buffer.from("ab"), 1, 9);
   if (first === undefined || second === undefined) throw new Error("there are two");

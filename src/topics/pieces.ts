@@ -2,12 +2,21 @@
 
 import { GossipError } from "../base/core/errors.js";
 
-/** The header of a piece holds the message ID, the index of the piece, and the number of pieces. */
+/**
+ * The size of the header that precedes each piece of a split message. The header holds the message ID, the index of the
+ * piece, and the number of pieces.
+ */
 const HEAD_BYTES = 8;
 const MOST_PIECES = 65_535;
-/** The memory limit for incomplete messages. Above it, the oldest are dropped first. */
+/**
+ * The memory limit for the pieces of messages that have not completely arrived. Above it, the oldest incomplete
+ * messages are dropped first.
+ */
 const MAX_HELD_BYTES = 512 * 1_048_576;
-/** The sender rejects larger messages, because a receiver might drop them before they are complete. */
+/**
+ * The size of the largest message that can be split into pieces. The sender rejects a larger message, because a
+ * receiver might evict its pieces before all have arrived.
+ */
 const MAX_MESSAGE_BYTES = MAX_HELD_BYTES / 2;
 
 /** Splits `bytes` into pieces of at most `maxBytes`. `id` must be unique among the sender's messages. */
@@ -33,11 +42,11 @@ export function piecesOf(bytes: Uint8Array, id: number, maxBytes: number): Uint8
   return pieces;
 }
 
-/** The approximate memory overhead of one buffered piece. */
+/** The approximate memory overhead of buffering one piece of a split message. */
 const PIECE_COST_BYTES = 256;
 
 interface Unfinished {
-  /** Keyed by piece index. */
+  /** The pieces of the message that have arrived so far, by their index. */
   readonly pieces: Map<number, Uint8Array>;
   byteLength: number;
 }

@@ -16,13 +16,13 @@ import { messageId } from "./topic-events.js";
 import type { TopicCounters } from "./topic-stats.js";
 
 /**
- * `send` yields to the event loop after this much time in one iteration. Otherwise a loop that awaits `send` would
- * starve the event loop.
+ * `send` yields to the event loop once this much time has passed since the first message of the current event-loop
+ * iteration. Otherwise a loop that awaits `send` would starve the event loop.
  */
 const YIELD_AFTER_MS = 20;
 /**
- * `send` also yields after this many bytes, about what a link writes in one event-loop iteration. Otherwise subscribers
- * would sit idle.
+ * `send` yields to the event loop after this many bytes were published in one event-loop iteration, which is about what
+ * a link writes per iteration. Otherwise subscribers would sit idle while the messages pile up here.
  */
 const YIELD_AFTER_BYTES = 110_000;
 
@@ -40,7 +40,7 @@ interface LoopIteration {
   bytes: number;
 }
 
-/** Publishes for all topics of one peer. */
+/** Implements `publish` and `send` for all topics of one peer, including their backpressure and their rate limit. */
 export class Publisher {
   /**
    * Callbacks that run before a flush or a leave, so that adapters can publish the messages that they have buffered.
@@ -49,7 +49,9 @@ export class Publisher {
   readonly #context: FeatureContext;
   readonly #counters: TopicCounters;
   readonly #topics: Topics;
-  /** Undefined unless the application has lowered `limits.maxPublishedPerSecond`. */
+  /**
+   * The rate limit on published messages. Undefined unless the application has lowered `limits.maxPublishedPerSecond`.
+   */
   readonly #rate: RateLimit | undefined;
   /** The waiting `send` calls by topic. The map's order is the round-robin order in which topics are served. */
   readonly #waiting = new Map<string, Set<WaitingSend>>();
@@ -72,7 +74,8 @@ export class Publisher {
   publish(topic: string, content: MessageContent, retention: Retention | undefined): string {
     const { limits } = this.#context;
     const now = this.#admit(topic);
-    // Before rejecting the message, run an update: it frees the queued messages that need no member's confirmation.
+    // Before rejecting the message because the publish queue is full, update the topics core. That removes the queued
+    // messages that need no member's confirmation.
     if (this.#isFull(topic, content, retention === undefined)) this.#topics.update(now);
     if (this.#isFull(topic, content, retention === undefined)) {
       throw tooMany(
@@ -137,7 +140,10 @@ export class Publisher {
     return waits.length > 0 ? Promise.all(waits) : this.#pauseAt(now);
   }
 
-  /** Publishes all waiting messages, even beyond the queue's limit, so that a flush covers them. */
+  /**
+   * Publishes the messages of all waiting `send` calls, even beyond the limit of the publish queue, so that a flush
+   * covers them.
+   */
   release(): void {
     for (const handOver of this.beforeRelease) handOver();
     for (const waiting of this.#allWaiting) this.#context.mesh.run(waiting.publish);
@@ -147,7 +153,7 @@ export class Publisher {
     this.#wakeIn(0);
   }
 
-  /** Rejects all waiting messages, and any later ones, with STOPPED. */
+  /** Rejects all waiting `send` calls with STOPPED, and makes later `publish` and `send` calls fail in the same way. */
   close(): void {
     this.#isClosed = true;
     this.#cancelWake?.();
@@ -262,7 +268,7 @@ export class Publisher {
           if (this.#isPressed(topic, waiting.isDirect)) break;
           if (this.#rate?.take(now) === false) return this.#wakeIn(this.#rate.nextAtMs(now) - now);
           this.#context.mesh.run(waiting.publish);
-          // Round-robin: move the topic that was just served to the back.
+          // Serve the waiting topics round-robin: move the topic that was just served to the end of the map.
           if (this.#waiting.delete(topic)) this.#waiting.set(topic, line);
         }
       }

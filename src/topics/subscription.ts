@@ -30,7 +30,10 @@ export type { ReceivedMessage, TopicEvent, TopicGap, UnreadableMessage } from ".
 
 /** The result of {@link Peer.flush} and {@link Subscription.ready}. */
 export interface Confirmation {
-  /** Live members of older releases and legacy peers. They cannot confirm, and take no part in topics without retention. */
+  /**
+   * The addresses of the live members that are legacy peers or run an older release. They cannot send confirmations,
+   * and neither send nor receive messages on topics without retention.
+   */
   readonly unsupported: readonly string[];
 }
 
@@ -64,7 +67,10 @@ type Result = IteratorResult<TopicEvent<unknown>, undefined>;
 
 const DONE = { value: undefined, done: true } as const;
 
-/** Reads a subscriber's queue. */
+/**
+ * Implements `Subscription`: takes messages and gaps from a subscriber's queue, and converts them into the events that
+ * the application iterates over.
+ */
 export class TopicSubscription implements Subscription<unknown> {
   readonly #parts: SubscriptionParts;
   /** The subscriber's queue. It is released when the application stops reading, and only `#finalCursor` is kept. */
@@ -113,7 +119,10 @@ export class TopicSubscription implements Subscription<unknown> {
     return this;
   }
 
-  /** Resolves pending `next` calls in a microtask, so that a codec or schema never runs inside a step of the core. */
+  /**
+   * Resolves pending `next` calls in a microtask, so that the application's codec or schema never runs while the topics
+   * core is in the middle of handling an event.
+   */
   #wakeSoon(): void {
     if (this.#isWaking || this.#waiting.length === 0) return;
     this.#isWaking = true;
@@ -146,8 +155,9 @@ export class TopicSubscription implements Subscription<unknown> {
     const { encoding, end } = message;
     if (codec === undefined && schema !== undefined && encoding === "json")
       return jsonIn(batch.bytes, end - message.payloadLength, end);
-    // The batch is shared, so the application gets a copy. Raw bytes of a retained topic get their own buffer, because
-    // programs written for release 070bc21 may assume that `value.buffer` contains only the value.
+    // The batch is shared with other subscribers, so the application gets a copy of the payload. A raw payload of a
+    // retained topic gets its own `ArrayBuffer`, because programs written for release 070bc21 may assume that
+    // `value.buffer` contains only the value.
     const mayBeView = codec !== undefined || log.isDirect === true;
     const data = mayBeView ? message.viewOfCopy() : message.copyPayload();
     const isRaw = schema === undefined && codec === undefined;

@@ -153,7 +153,7 @@ function theirKind(frame: TopicFrame): TheirKind {
   }
 }
 
-it("the codec and the generated code read each other's frames", () => {
+it("the hand-written topic codec and the generated protobuf code decode each other's topic frames", () => {
   fc.assert(
     fc.property(frames, (frame) => {
       const bytes = new Uint8Array(encodeMessage(frame));
@@ -166,7 +166,10 @@ it("the codec and the generated code read each other's frames", () => {
   );
 });
 
-/** The reason for which a run of messages is rejected, if any. */
+/**
+ * Encodes and decodes a frame with one topic message, using these fields. Returns the reason for which the decoder
+ * rejects the message, or undefined if it accepts the message.
+ */
 function rejectionOf(run: {
   readonly topic?: string;
   readonly origin?: string;
@@ -198,7 +201,7 @@ function rejectionOf(run: {
   return rejection?.reason;
 }
 
-it("a malformed run is dropped with its reason", () => {
+it("the topic codec drops messages with an invalid topic, publisher address, sequence number or payload size, and reports the matching rejection reason", () => {
   expect(rejectionOf({})).toBe(undefined);
   expect(rejectionOf({ topic: "" })).toBe("topic-malformed");
   expect(rejectionOf({ topic: "t".repeat(MAX_TOPIC_BYTES) })).toBe(undefined);
@@ -211,7 +214,7 @@ it("a malformed run is dropped with its reason", () => {
   expect(rejectionOf({ payload: new Uint8Array(MAX_PAYLOAD_BYTES + 1) })).toBe("payload-too-long");
 });
 
-it("a head whose base is beyond its next sequence number is rejected", () => {
+it("the topic codec rejects a log announcement whose lowest available sequence number is more than one above its highest", () => {
   const rejections = new RejectionCounter();
   const head = { topic: "t", origin: "10.0.0.1:7946", generation: 1, lostAgeMs: 0, bornAgeMs: 0 };
   const heads = [8, 9].map((lowest) => ({ ...head, head: 7, base: lowest }));
@@ -222,7 +225,7 @@ it("a head whose base is beyond its next sequence number is rejected", () => {
   expect(rejections.take()).toMatchObject([{ reason: "sequence-out-of-range", count: 1 }]);
 });
 
-it("caps an excessive age when decoding, so that a relay can still add to it and encode it", () => {
+it("the topic codec caps an excessive message age at 2^40 ms when decoding", () => {
   const ageMs = Number.MAX_SAFE_INTEGER;
   const run = {
     ...{ topic: "t", origin: "10.0.0.1:7946", generation: 1, first: 1, base: 1, isSpare: false },
@@ -236,7 +239,7 @@ it("caps an excessive age when decoding, so that a relay can still add to it and
   });
 });
 
-it("encodes messages one by one and without headers for release 070bc21, and decodes that format into batches", () => {
+it("the topic codec encodes messages one by one and without headers for release 070bc21, and decodes that format into batches", () => {
   const sent = {
     ageMs: 0,
     encoding: "json",
@@ -264,7 +267,7 @@ it("encodes messages one by one and without headers for release 070bc21, and dec
   expect(read).toEqual([5, 7, 3].map((clock) => [clock, undefined]));
 });
 
-it("a batch whose last message is truncated is refused", () => {
+it("the topic codec rejects a batch whose last message is truncated as undecodable", () => {
   const run = runOf();
   const batches = run.batches.map(({ entries }) => ({
     entries: { ...entries, bytes: entries.bytes.subarray(0, -1) },
@@ -278,7 +281,7 @@ it("a batch whose last message is truncated is refused", () => {
   expect(rejections.take()).toMatchObject([{ reason: "undecodable" }]);
 });
 
-it("decodes at most 1,024 logs from one frame, and reports the excess as a rejection", () => {
+it("the topic codec decodes at most 1,024 log IDs from one frame, and reports the excess as a rejection", () => {
   const rejections = new RejectionCounter();
   const bytes = encodeMessage({
     type: "topic-prune",

@@ -25,7 +25,10 @@ import { writeTopicFrame } from "./topic-writer.js";
 const MAX_LOGS = 1_024;
 /** Received ages are capped at this value, so that a relay can add its own delay and still encode the sum. */
 const MAX_AGE_MS = 2 ** 40;
-/** The maximum number of batches, or of unpacked messages, in one run. */
+/**
+ * The maximum number of batches in one log's entry of a frame. If the messages are not packed into batches, it limits
+ * the number of messages instead.
+ */
 const MAX_RUN_PARTS = 16_384;
 /** The size of the cache of publisher addresses that have passed validation. */
 const MAX_CHECKED_ORIGINS = 1_024;
@@ -101,7 +104,10 @@ class TopicFrameReader {
     }
   }
 
-  /** Decodes a frame's list of logs. Every frame type has that list in its first field, so one tag serves for all. */
+  /**
+   * Decodes a frame's list of entries, each of which is about one log. Every frame type has that list in its first
+   * field, so the same protobuf tag works for all types.
+   */
   #logs<About extends object>(
     frame: NativeFields,
     hasOrigin: boolean,
@@ -131,8 +137,8 @@ class TopicFrameReader {
   }
 
   /**
-   * Validates a publisher's address. Valid addresses are cached, because parsing one costs more than decoding the rest
-   * of a head.
+   * Validates a publisher's address, and returns the rejection reason if it is invalid. Valid addresses are cached,
+   * because parsing an address costs more than decoding the rest of a log's announcement.
    */
   #originFault(origin: string): RejectionReason | undefined {
     if (this.#checkedOrigins.has(origin)) return undefined;
@@ -211,7 +217,10 @@ function readTexts(fields: NativeFields, tag: number): string[] {
   return texts;
 }
 
-/** Decodes a run's batches as views of the frame's bytes. The core later copies those that it keeps. */
+/**
+ * Decodes the message batches in one log's entry of a frame. They are views of the frame's bytes, and the topics core
+ * later copies the batches that it keeps.
+ */
 function readBatches(run: NativeFields, tag: number): SentBatch[] {
   const batches: SentBatch[] = [];
   run.each(tag, (reader, end) => {
@@ -245,8 +254,8 @@ function readUnpacked(run: NativeFields): SentBatch[] | RejectionReason {
       fields.safeInteger(tags.TOPIC_MESSAGE.clock),
       ageOf(fields, tags.TOPIC_MESSAGE.ageMs),
     ];
-    // Use the protocol's fixed limit, not our configured limit, so that peers with different limits accept the same
-    // messages.
+    // Check against the protocol's fixed payload limit, not our configured limit, so that peers with different
+    // configurations accept the same messages.
     if (content.payload.length > MAX_PAYLOAD_BYTES) fault = "payload-too-long";
     if (++count > MAX_RUN_PARTS) fault = "too-many-records";
     if (fault !== undefined) return false;
@@ -271,7 +280,8 @@ function readHead(
 ): TopicHead | RejectionReason {
   const base = Math.max(1, fields.safeInteger(tags.TOPIC_HEAD.base));
   const head = fields.safeInteger(tags.TOPIC_HEAD.head);
-  // Reject a base beyond the head, because all messages below the base would be treated as lost.
+  // Reject an announcement whose lowest available sequence number (`base`) lies beyond the log's end (`head`).
+  // Otherwise all messages below `base` would be treated as lost.
   if (base > head + 1) return "sequence-out-of-range";
   const lostAgeMs = ageOf(fields, tags.TOPIC_HEAD.lostAgeMs);
   return {

@@ -2,11 +2,12 @@ import { expect, test } from "vitest";
 import { LoneMessagesCore, runOf } from "../../test/support/lone-messages-core.js";
 import { messageId, openMessage } from "./topic-events.js";
 
-test("headersLost is set only on a message whose headers an older relay dropped", () => {
+test("a topic message that passed through an older relay has headersLost set if it was published with headers, and not otherwise", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const reader = lone.subscribe("t", "retained");
-  // A publisher marks the presence of headers by an odd clock.
+  // A publisher gives a message an odd `clock` value if it has headers. So only the first of these messages had
+  // headers.
   const messages = [3, 4].map((clock) => ({
     clock,
     ageMs: 0,
@@ -19,7 +20,7 @@ test("headersLost is set only on a message whose headers an older relay dropped"
 });
 
 test.each([1, 99, 100, 105, 1_000, 2 ** 53 - 1])(
-  "a message ID ends with its sequence number, for the number %d",
+  "a topic message's ID ends with its sequence number, for the sequence number %d",
   (sequence) => {
     expect(messageId({ origin: "a:1", generation: 36 }, sequence)).toBe(`a:1/10/${sequence}`);
   },

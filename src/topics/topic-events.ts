@@ -21,8 +21,8 @@ interface EventHead {
 /** The fields that valid and invalid messages both have. */
 interface MessageHead extends EventHead {
   /**
-   * The message's ID, unique within the topic. It consists of the publisher's address, its log, and the message's
-   * sequence number in that log.
+   * The message's ID, unique within the topic. It consists of the publisher's address, a generation that changes when
+   * the publisher restarts, and the message's sequence number.
    */
   readonly id: string;
   /**
@@ -57,8 +57,8 @@ export interface TopicGap extends EventHead {
   /** The number of messages that are known to have been missed. */
   readonly missed: number;
   /**
-   * True if more messages than `missed` may have been missed, for example after the publisher crashed or its log was
-   * forgotten.
+   * True if the subscriber may have missed more messages than `missed` says. That happens, for example, after the
+   * publisher crashed, or after the peers have forgotten how many messages it published.
    */
   readonly countUnknown: boolean;
   /** Why the messages were missed. */
@@ -71,7 +71,10 @@ export interface TopicGap extends EventHead {
 /** An event that a subscriber reads: a message, an invalid message or a gap. Check `type` to tell them apart. */
 export type TopicEvent<Value> = ReceivedMessage<Value> | UnreadableMessage | TopicGap;
 
-/** The size of the cache of generations formatted in base 36. Formatting one costs more than the rest of a delivery. */
+/**
+ * The size of the cache of publisher generations that are already formatted in base 36 for message IDs. Formatting a
+ * generation costs more than the rest of a message's delivery.
+ */
 const MAX_GENERATION_TEXTS = 1_024;
 const GENERATION_TEXTS = new Map<number, string>();
 let latestLog: LogId | undefined;
@@ -142,7 +145,8 @@ export function openMessage(
     typeof place === "string"
       ? { type: "message", topic, from, id, clock, value: undefined, cursor: place }
       : withCursor({ type: "message", topic, from, id, clock, value: undefined }, place);
-  // A publisher marks the presence of headers by an odd clock.
+  // A publisher gives a message an odd `clock` value if it has headers. So an odd value in a batch whose headers were
+  // stripped means that this message has lost its headers.
   if (batch.isStripped && clock % 2 === 1) event.headersLost = true;
   return event;
 }

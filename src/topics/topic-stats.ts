@@ -9,13 +9,13 @@ import { messageId } from "./topic-events.js";
 /** The maximum number of messages that {@link Topic.inspect} returns. */
 const LATEST_MESSAGES = 20;
 /**
- * The limit on topics that are counted separately. Counters are never removed, so short-lived topic names would
- * otherwise accumulate.
+ * The maximum number of topics that get their own counters. Counters are never removed, so short-lived topic names
+ * would otherwise accumulate.
  */
 const MAX_COUNTED_TOPICS = 1_024;
 /**
- * The prefix of the per-member topics of `gossip/pubsub`. They are counted together, because each deployment may bring
- * new addresses.
+ * The name prefix of the topics that `gossip/pubsub` creates, one for each member's address. These topics share one set
+ * of counters, because each deployment may bring new addresses.
  */
 export const INBOX_PREFIX = "gossip/pubsub/";
 const ALL_INBOXES = `${INBOX_PREFIX}all`;
@@ -23,8 +23,8 @@ const ALL_INBOXES = `${INBOX_PREFIX}all`;
 /** The statistics of one topic at one peer; see {@link Peer.topicStats}. */
 export interface TopicStats {
   /**
-   * The topic. A peer counts separately for the first 1,024 topics that it publishes on or reads from. It adds
-   * the counts of later topics to one entry with an empty name. The topics of `gossip/pubsub` share the entry
+   * The name of the topic. A peer keeps separate counts for the first 1,024 topics that it publishes on or reads from.
+   * It adds the counts of later topics to one entry with an empty name. The topics of `gossip/pubsub` share the entry
    * `gossip/pubsub/all`.
    */
   readonly name: string;
@@ -35,11 +35,11 @@ export interface TopicStats {
    * subscriber.
    */
   readonly delivered: number;
-  /** Gaps that this peer's subscribers read. */
+  /** The number of gap events that this peer's subscribers have read on the topic. */
   readonly gaps: number;
-  /** The total number of missed messages that those gaps reported. */
+  /** The total number of missed messages that gap events have reported to this peer's subscribers. */
   readonly missed: number;
-  /** Members that this peer remembers as publishers. */
+  /** The number of members that this peer remembers as publishers on the topic. */
   readonly publishers: number;
   /**
    * Messages published by all known publishers, as far as this peer knows. The number falls when the peer forgets a
@@ -48,7 +48,10 @@ export interface TopicStats {
   readonly messages: number;
   /** Messages that this peer retains for later subscribers. */
   readonly retainedMessages: number;
-  /** The approximate memory of the topic's messages, those kept for repairs included. */
+  /**
+   * The approximate memory that the topic's messages use at this peer, in bytes. It includes messages beyond the
+   * retention that are kept briefly for neighbours that may have missed them.
+   */
   readonly retainedBytes: number;
 }
 

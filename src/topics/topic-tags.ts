@@ -13,7 +13,9 @@ export const TOPIC_KIND = {
   "topic-confirm": 0x7a,
 } as const;
 
-/** Every message about a log identifies it with these fields. */
+/**
+ * The protobuf tags of the fields that identify a topic log. Every protobuf message about a log uses these same tags.
+ */
 export const LOG_ID = { topic: 0x0a, origin: 0x12, generation: 0x18 } as const;
 export const TOPIC_MESSAGES = { runs: 0x0a } as const;
 export const TOPIC_RUN = {
@@ -31,7 +33,10 @@ export const TOPIC_RUN = {
 export const TOPIC_BATCH = { clock: 0x08, ageMs: 0x10, stripped: 0x18, entries: 0x22 } as const;
 export const TOPIC_MESSAGE = { clock: 0x08, ageMs: 0x10, encoding: 0x18, data: 0x22 } as const;
 export const TOPIC_HEADS = { heads: 0x0a, urgent: 0x10, asking: 0x18 } as const;
-/** The fields of a head. `base` has the same tag as in a run. */
+/**
+ * The protobuf tags of `TopicHead`, which announces how many messages of a log the sender has. `base` has the same tag
+ * as in `TOPIC_RUN`.
+ */
 export const TOPIC_HEAD = { head: 0x20, base: 0x28, lostAgeMs: 0x30, bornAgeMs: 0x38 } as const;
 export const TOPICS_HASH = { hash: 0x08 } as const;
 export const TOPIC_REQUEST = { wanted: 0x0a } as const;
@@ -43,7 +48,10 @@ export const TOPIC_DIRECT = {
   isFarewell: 0x18,
   unconfirmed: 0x22,
 } as const;
-/** The fields of a direct run. Its topic, origin and generation use the tags in `LOG_ID`. */
+/**
+ * The protobuf tags of `DirectRun`, which carries messages without retention. Its topic, origin and generation use the
+ * tags in `LOG_ID`.
+ */
 export const DIRECT_RUN = {
   first: 0x20,
   missed: 0x28,

@@ -13,7 +13,7 @@ import type {
 } from "./core/model/topic-frames.js";
 import * as tags from "./topic-tags.js";
 
-/** Writes the fields of a frame. */
+/** Encodes the fields of a topic frame as protobuf into `writer`. */
 export function writeTopicFrame(writer: ByteWriter, frame: TopicFrame): void {
   switch (frame.type) {
     case "topic-messages":

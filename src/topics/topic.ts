@@ -66,13 +66,13 @@ export interface PublishOptions {
 /** Options of {@link Topic.send}. If the call times out or is aborted while it waits, the message is not published. */
 export interface SendOptions extends PublishOptions, WaitOptions {}
 
-/** All options of one subscription. */
+/** The options of one subscription, together with the schema and the codec that decode its messages. */
 export interface SubscriptionSettings extends SubscriptionOptions {
   readonly schema?: StandardSchema | undefined;
   readonly codec?: Codec | undefined;
 }
 
-/** What the topics of one peer share. */
+/** The limits and services of a peer that all its `Topic` objects share. */
 export interface TopicParts {
   readonly maxPayloadBytes: number;
   readonly logger: Logger;

@@ -5,7 +5,10 @@ import { parseAddress } from "../base/core/members/address.js";
 import { type GrpcStatus, STATUS, statusName } from "./grpc-status.js";
 import type { LinkEnd } from "./transport.js";
 
-/** Longer reasons from the other side, or from gRPC, are truncated. */
+/**
+ * The maximum length of a failure reason that is quoted in an error message. Longer reasons from the remote side, or
+ * from gRPC, are truncated.
+ */
 const MAX_REASON_LENGTH = 200;
 
 /** The error of a call that ended with a gRPC status other than OK. */
@@ -38,7 +41,10 @@ function callFailure(address: string, cause: GrpcStatus): string {
   return cause.code === STATUS.UNAVAILABLE ? reason : `${name}: ${reason}`;
 }
 
-/** Cleans and truncates the details, which are arbitrary text if the other side wrote them. */
+/**
+ * Makes the details of a gRPC status fit for an error message, by removing control characters and truncating them. The
+ * details may be arbitrary text from the remote side.
+ */
 function shortReason(address: string, details: string): string {
   const text = details.replace(/[\s\p{Cc}]+/gu, " ").trim();
   const reason = withoutAddress(text, address);

@@ -42,6 +42,9 @@ export function statusName(code: StatusCode): string {
 export interface GrpcStatus {
   readonly code: StatusCode;
   readonly details: string;
-  /** The status was derived from an HTTP status: the other side may not speak gRPC at all. */
+  /**
+   * True if this status was derived from an HTTP status code, because the response had no gRPC status. The remote side
+   * may then not speak gRPC at all.
+   */
   readonly isOfHttp?: boolean;
 }

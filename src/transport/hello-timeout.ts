@@ -4,8 +4,8 @@ import { waitInSteps } from "../base/time/stepped-wait.js";
 import type { LinkRequest } from "./transport.js";
 
 /**
- * A stall of this process restarts the timeout, up to this many times. Otherwise a slow process would time out its
- * links faster than it can open them.
+ * How many times a stall of this process may restart the timeout for a link's first frame. Without such restarts, a
+ * slow process would time out its links faster than it can open them.
  */
 const MAX_STALLS = 4;
 

@@ -33,9 +33,9 @@ export interface KubernetesOptions {
 /** The names of {@link KubernetesOptions}, for `knownOptions`. */
 export const KUBERNETES_OPTIONS: readonly string[] = ["namespace", "server", "serviceAccountDir"];
 
-/** One call on a resource of the client's namespace. */
+/** One request to the Kubernetes API, for a resource in the client's namespace. */
 export interface KubernetesCall {
-  /** Default GET. */
+  /** The HTTP method. Default GET. */
   readonly method?: "GET" | "POST" | "PUT";
   /** The API's path prefix, such as `api/v1` or `apis/coordination.k8s.io/v1`. */
   readonly api: string;
@@ -84,7 +84,7 @@ export class KubernetesClient {
    * @throws GossipError CALL_TIMEOUT, CALL_UNREACHABLE or CALL_FAILED
    */
   async call<Result>(call: KubernetesCall): Promise<Result | undefined> {
-    // The files are read for each call, because the kubelet replaces the token before it expires.
+    // Read the service account's files again for each call, because the kubelet replaces the token before it expires.
     const [token, ca, namespace] = await Promise.all([
       this.#read("token"),
       this.#read("ca.crt"),
@@ -143,7 +143,7 @@ export class KubernetesClient {
   #slowDown(status: number, retryAfter: string | undefined): void {
     if (status !== TOO_MANY_REQUESTS && (status < 500 || retryAfter === undefined)) return;
     const seconds = Math.min(Math.max(Number(retryAfter) || 0, 1), MAX_RETRY_AFTER_S);
-    // The jitter keeps pods that were refused together from returning together.
+    // Add jitter, so that pods whose requests were refused at the same time do not all retry at the same time.
     const untilMs = monotonicMs() + 1_000 * seconds * (1 + Math.random() / 4);
     if (untilMs > this.#backoff.untilMs) this.#backoff = { untilMs, status };
   }

@@ -5,8 +5,8 @@ function texts(name: string, count: number, from = 1): string[] {
   return Array.from({ length: count }, (_, index) => `${name}${index + from}`);
 }
 
-describe("Topics", () => {
-  it("delivers each message once to every subscriber, in its publisher's order", () => {
+describe("Topics in a simulated network of peers", () => {
+  it("a topic delivers each message once to each of 20 subscribers, in the publisher's order", () => {
     const net = new MessagesNet(20, "overlay", { seed: 1 });
     const readers = net.nodes.map((_, index) => net.subscribe(index));
     for (const text of texts("a", 50)) {
@@ -17,7 +17,7 @@ describe("Topics", () => {
     for (const reader of readers) expect(heardBy(reader)).toEqual(texts("a", 50));
   });
 
-  it("gives a late subscriber the retained messages, in order", () => {
+  it('a late subscriber that starts from "retained" receives the retained messages in order, and one that starts from "now" receives none', () => {
     const net = new MessagesNet(5, "overlay", { seed: 2 });
     const retention = { messages: 5, bytes: 1_000, forMs: 60_000 };
     for (const text of texts("a", 20)) net.publish(0, text, retention);
@@ -32,7 +32,7 @@ describe("Topics", () => {
     expect(heardBy(net.subscribe(4, "retained"))).toEqual(texts("a", 5, 16));
   });
 
-  it("delivers a first burst that exceeds the retention to existing subscribers", () => {
+  it("existing subscribers receive all of a publisher's first burst of messages, even if the burst exceeds the topic's retention", () => {
     const net = new MessagesNet(5, "overlay", { seed: 2 });
     const readers = net.nodes.map((_, index) => net.subscribe(index));
     net.run(1_000);
@@ -43,7 +43,7 @@ describe("Topics", () => {
     for (const reader of readers) expect(heardBy(reader)).toEqual(texts(large, 40));
   });
 
-  it("delivers the messages from both sides of a split after it heals", () => {
+  it("subscribers receive the topic messages from both sides of a network split after it heals", () => {
     const net = new MessagesNet(10, "overlay", { seed: 3 });
     const readers = net.nodes.map((_, index) => net.subscribe(index));
     const retention = { messages: 256, bytes: 100_000, forMs: 3_600_000 };
@@ -63,7 +63,7 @@ describe("Topics", () => {
     }
   });
 
-  it("reports the number of missed messages to a subscriber that was away too long", () => {
+  it("a subscriber that was cut off while messages fell out of the topic's retention gets a gap with the number of missed messages", () => {
     const net = new MessagesNet(4, "ring", { seed: 4 });
     const reader = net.subscribe(3);
     const retention = { messages: 10, bytes: 100_000, forMs: 60_000 };
@@ -77,7 +77,7 @@ describe("Topics", () => {
     expect(heardBy(reader)).toEqual(["a1", "n0!39", ...texts("a", 10, 41)]);
   });
 
-  it("leaves all survivors with the same messages when the publisher crashes in a burst", () => {
+  it("all surviving subscribers end up with the same messages when the publisher crashes during a burst", () => {
     const net = new MessagesNet(30, "overlay", { seed: 5, loss: 0.25 });
     const readers = net.nodes.map((_, index) => net.subscribe(index));
     for (const text of texts("a", 200)) {
@@ -92,7 +92,7 @@ describe("Topics", () => {
     expect(heard[0]?.length).toBeGreaterThan(100);
   });
 
-  it("sends only one frame each way on a new link between peers with equal logs", () => {
+  it("two peers whose topic logs are equal exchange only two topic frames on a new link", () => {
     const net = new MessagesNet(3, "ring", { seed: 7 });
     for (const text of texts("a", 20)) net.publish(0, text);
     net.run(1_000);
@@ -104,7 +104,7 @@ describe("Topics", () => {
     expect(net.frames.filter(({ type }) => type.startsWith("topic"))).toHaveLength(2);
   });
 
-  it("gives a newcomer all retained messages of a restarted publisher, in order", () => {
+  it("a new member receives the retained messages from before and after a publisher's restart in order, with a gap that marks the restart", () => {
     const net = new MessagesNet(3, "overlay", { seed: 2 });
     const retention = { messages: 500, bytes: 1_000_000, forMs: 60_000 };
     const long = "x".repeat(1_000);
@@ -123,7 +123,7 @@ describe("Topics", () => {
     expect(heardBy(reader)).toEqual([...texts(`${long}a`, 100), "n0!0", ...texts("b", 10)]);
   });
 
-  it("a new member waits for missing messages, rather than reporting a gap, while the link that offered them is replaced", () => {
+  it("a new member receives all retained topic messages without a gap, although its link to the publisher closes and is replaced during the transfer", () => {
     const net = new MessagesNet(1);
     for (const text of texts("a", 5)) net.publish(0, text);
     const reader = net.subscribe(net.add(), "retained");
@@ -138,7 +138,7 @@ describe("Topics", () => {
     expect(heardBy(reader)).toEqual(texts("a", 6));
   });
 
-  it("reports a publisher's restart to subscribers", () => {
+  it("a subscriber gets a gap between the messages from before and after a publisher's restart", () => {
     const net = new MessagesNet(4, "overlay", { seed: 6 });
     const reader = net.subscribe(3);
     net.publish(0, "a1");
@@ -152,7 +152,7 @@ describe("Topics", () => {
     expect(heardBy(reader)).toEqual(["a1", "n0!0", "b1"]);
   });
 
-  it("a publisher starts a new log when its member generation changes after a clock correction", () => {
+  it("a subscriber gets a gap, as after a restart, and then the next message when the publisher's member generation changes", () => {
     const net = new MessagesNet(3, "overlay", { seed: 8 });
     const reader = net.subscribe(2);
     net.publish(0, "a1");
@@ -164,7 +164,7 @@ describe("Topics", () => {
   });
 });
 
-it("the retained messages of several publishers are delivered in the order of their clocks", () => {
+it("a late subscriber receives the retained messages of two publishers interleaved in the order of their hybrid-clock timestamps", () => {
   const net = new MessagesNet(2, "overlay", { seed: 1 });
   const values = ["a", "b", "c", "d"];
   for (const [index, value] of values.entries()) {

@@ -40,7 +40,8 @@ export interface MessageId {
 }
 
 /**
- * A staging buffer for messages that the application has just published, and that are not yet committed to their log.
+ * A buffer in which the messages that the application has just published on one topic are collected, until they are
+ * appended to their log as one batch.
  */
 interface Stage<Log = HeldLog | DirectLog> {
   readonly target: Log;
@@ -49,12 +50,12 @@ interface Stage<Log = HeldLog | DirectLog> {
 }
 
 /**
- * The limit on idle batch writers that are kept until the next sweep, so that each batch of a burst need not grow a new
- * buffer.
+ * The maximum number of idle batch writers that are kept for reuse until the next periodic cleanup. Reusing them saves
+ * growing a new buffer for each batch of a burst.
  */
 const MAX_SPARE_WRITERS = 64;
 
-/** All topics of a peer. */
+/** The state machine for all topics of one peer. It publishes, relays, retains and delivers their messages. */
 export class Topics implements Service<TopicFrame> {
   readonly capability = CAPABILITIES.topics;
   readonly table: LogTable;
@@ -69,17 +70,23 @@ export class Topics implements Service<TopicFrame> {
   readonly #checks: DeliveryChecks;
   readonly #groups: ArrivingGroups;
   readonly #clock = new HybridClock();
-  /** The staging buffers by topic, for retained logs and for logs without retention. */
+  /**
+   * For each topic, the buffer of messages that have been published but not yet appended to the log. One map is for
+   * topics with retention, and the other for topics without.
+   */
   readonly #retainedStages = new Map<string, Stage<HeldLog>>();
   readonly #directStages = new Map<string, Stage<DirectLog>>();
-  /** Full batches without retention. They wait to be committed together with the staged messages of other topics. */
+  /**
+   * Full batches of topics without retention. They are not sent yet, but wait to be committed together with the
+   * buffered messages of other topics, which preserves the order across topics.
+   */
   readonly #fullBatches: LogBatch[] = [];
   readonly #spareWriters: BatchWriter[] = [];
   #joinedAtMs = Number.POSITIVE_INFINITY;
   #sweepAtMs = Number.POSITIVE_INFINITY;
   /**
-   * The wall clock minus the monotonic clock `now` at the latest step. A decrease means that the wall clock was set
-   * back.
+   * The wall-clock time minus the monotonic time `now`, as of the latest `update`. A decrease means that the wall clock
+   * was set back.
    */
   #wallOffsetMs = Number.NEGATIVE_INFINITY;
   #olderMembers: { readonly among: unknown; readonly exist: boolean } | undefined;
@@ -98,8 +105,8 @@ export class Topics implements Service<TopicFrame> {
       for (const run of runs) {
         const origin = run.origin ?? address;
         if (origin === address) this.#onDirect(linkId, origin, backdated(run), now);
-        // In a farewell, do not deliver other publishers' positions: the leaving member has already sent us those that
-        // it inherited.
+        // If the sender is leaving (`farewell`), do not tell local subscribers the sequence numbers that it reports for
+        // other publishers' logs. It has already sent us those reports earlier.
         else if (farewell === undefined) this.#onDirect(linkId, origin, run, now);
         if (farewell !== undefined) this.positions.inherit(run, origin, farewell.unconfirmed, now);
       }
@@ -107,8 +114,8 @@ export class Topics implements Service<TopicFrame> {
       for (const topic of queries) this.#answerQuery(address, topic, now);
     }),
     "topic-check": this.#handler(({ linkId, address }, frame, now) => {
-      // Deliver any incomplete group. A publisher that has marked us as lagging sends a check instead of the rest of
-      // the group.
+      // Deliver the batches that are buffered for this link while they wait for the rest of their group. The rest will
+      // not come: a publisher that has marked us as lagging sends this delivery check instead.
       this.#groups.end(linkId, now);
       this.#checks.onCheck(linkId, address, frame, now);
     }),
@@ -194,7 +201,7 @@ export class Topics implements Service<TopicFrame> {
     return Math.min(atMs, this.queue.nextAtMs, this.#checks.nextAtMs, this.#local.nextAtMs);
   }
 
-  // Calls from the application.
+  // The methods below are called on behalf of the application.
 
   /** Whether the application may use the topic without exceeding `limits.maxTopics`. */
   admits(topic: string, now: number): boolean {
@@ -206,8 +213,8 @@ export class Topics implements Service<TopicFrame> {
   }
 
   /**
-   * Stages a message, which the next {@link update} commits. Without a `retention`, the message is sent directly to
-   * subscribers and not retained.
+   * Buffers a message, which the next {@link update} appends to its log and sends. Without a `retention`, the message
+   * is sent directly to subscribers and not retained.
    */
   publish(
     topic: string,
@@ -225,7 +232,7 @@ export class Topics implements Service<TopicFrame> {
   }
 
   /**
-   * Returns a subscriber's queue; `onItem` is called whenever it grows.
+   * Creates a local subscriber and returns its queue. `onItem` is called whenever the queue grows.
    *
    * @throws GossipError REGISTRY_FULL
    */
@@ -240,7 +247,10 @@ export class Topics implements Service<TopicFrame> {
     this.#local.delete(reader, now);
   }
 
-  /** Moves the staged messages into their logs, delivers them to local subscribers, and queues them for sending. */
+  /**
+   * Appends the messages that `publish` has buffered to their logs, delivers them to local subscribers, and queues them
+   * for sending.
+   */
   commit(now: number): void {
     if (this.#retainedStages.size + this.#directStages.size === 0) return;
     for (const stage of this.#retainedStages.values()) this.#commitRetained(stage, now);
@@ -248,7 +258,7 @@ export class Topics implements Service<TopicFrame> {
     this.#spread.flush(now);
   }
 
-  // Events from the network and the clock.
+  // The methods below handle events from the network and from timers.
 
   onTimeout(now: number): void {
     this.commit(now);
@@ -277,7 +287,10 @@ export class Topics implements Service<TopicFrame> {
     if (this.#remote.hasAbsent || this.positions.size > 0) this.#scheduleSweep(now);
   }
 
-  /** Wraps a frame handler so that staged messages are committed to their logs before the frame is handled. */
+  /**
+   * Wraps a frame handler so that the messages that `publish` has buffered are appended to their logs before the frame
+   * is handled.
+   */
   #handler<Frame>(handle: (link: ReadyLink, frame: Frame, now: number) => void) {
     return (link: ReadyLink, frame: Frame, now: number): void => {
       this.commit(now);
@@ -285,13 +298,17 @@ export class Topics implements Service<TopicFrame> {
     };
   }
 
-  /** Returns a staging buffer that can accept the message. A full buffer is committed and replaced. */
+  /**
+   * Returns the buffer to which a new message of a retained topic is added. If the topic's current buffer is full, it
+   * is first appended to the log and replaced.
+   */
   #retainedStage(topic: string, content: MessageContent, retention: Retention, now: number): Stage {
     let stage = this.#retainedStages.get(topic);
     if (stage?.writer.fits(content, this.#clock.maxNext) !== true) {
       if (stage !== undefined) this.#commitRetained(stage, now);
       const held = this.#own.retained(topic, now);
-      // The pin also keeps an empty log from being evicted before the commit.
+      // Mark the coming messages as unconfirmed now. That also keeps a still empty log from being evicted before the
+      // buffered messages are appended to it.
       held.log.pinnedFrom ??= held.log.head + 1;
       stage = this.#newStage(held, held.log.head, now);
       this.#retainedStages.set(topic, stage);
@@ -340,8 +357,8 @@ export class Topics implements Service<TopicFrame> {
   }
 
   /**
-   * Commits the staged messages of all topics without retention together, so that their order across topics is
-   * preserved.
+   * Sends and delivers the buffered messages of all topics without retention together, so that their order across
+   * topics is preserved.
    */
   #commitDirect(now: number): void {
     if (this.#directStages.size === 0) return;
@@ -408,7 +425,10 @@ export class Topics implements Service<TopicFrame> {
       this.queue.addFor(origin, { type: "query", topic }, now);
   }
 
-  /** Sends our position in a log without retention, from which a resumed subscriber counts what it missed. */
+  /**
+   * Sends a member the latest sequence number of our log on a topic without retention. A subscriber that resumed from a
+   * cursor uses that number to count the messages that it missed.
+   */
   #answerQuery(address: string, topic: string, now: number): void {
     const own = this.#own.findDirect(topic);
     if (own === undefined) return;
@@ -419,8 +439,9 @@ export class Topics implements Service<TopicFrame> {
   }
 
   /**
-   * Whether a log's head must be kept, because a subscriber would mistake a reopened log for a restart of its
-   * publisher. Members of older releases do not announce their subscriptions, so they are assumed to subscribe.
+   * Whether a log must be kept although its messages have expired. If it were dropped, a subscriber would mistake the
+   * publisher's next log on the topic for a restart of the publisher. Members of older releases do not announce their
+   * subscriptions, so they are assumed to subscribe.
    */
   #isFollowed({ id, isOwn, publisher }: HeldLog): boolean {
     if (isOwn) return this.#remote.isNamed(id.topic) || this.#hasOlderMembers();

@@ -24,14 +24,17 @@ export class AddressFilter {
     return isIP(bare) !== 0 && this.#allowed.check(bare, familyOf(bare));
   }
 
-  /** Whether a member may have this `host:port`. Names pass, because their addresses are checked when dialled. */
+  /**
+   * Whether the allowlist permits a member to have this `host:port`. A host name is always permitted here, because its
+   * IP addresses are checked when it is dialled.
+   */
   allowsMember(address: string): boolean {
     const { host = "", hostType } = parseAddress(address) ?? {};
     return hostType === "name" || this.allows(host);
   }
 }
 
-/** A network, or one address. */
+/** An IP network in CIDR form. A single address has a prefix of the full length. */
 interface Network {
   readonly ip: string;
   readonly prefix: number;

@@ -11,7 +11,10 @@ import type { Connecting } from "./dial.js";
 import { WINDOW_BYTES } from "./flow-control.js";
 import { forgetOnceClosed } from "./session-end.js";
 
-/** Only the scheme matters: the socket decides where we connect, and each request sets its own authority. */
+/**
+ * The placeholder URL that is passed to `http2.connect`. Only its scheme matters: we supply the connected socket
+ * ourselves, and each request sets its own `:authority`.
+ */
 const ORIGIN = "http://peer";
 const SETTINGS = {
   settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },
@@ -19,7 +22,7 @@ const SETTINGS = {
   maxSessionMemory: Number.MAX_SAFE_INTEGER,
 } as const;
 
-/** The session's target and its TLS settings. */
+/** The address that an HTTP/2 session connects to, and the certificates or the shared key that secure it. */
 export interface SessionSetup {
   readonly target: TlsTarget;
   readonly tls?: TransportTls | undefined;
@@ -30,20 +33,20 @@ export interface SessionSetup {
 export class ClientSession {
   readonly session: ClientHttp2Session;
   readonly #socket: Socket;
-  /** Undefined without certificates. */
+  /** The TLS dial and its socket. Undefined if the session does not use certificates. */
   readonly #secure: { readonly dial: TlsDial; readonly socket: TLSSocket } | undefined;
   #failure: Error | undefined;
 
   /**
-   * Starts a session on a connecting socket. `onConnected` is called when the other side's settings arrive, which give
-   * its stream limit and prove that it speaks HTTP/2.
+   * Starts an HTTP/2 session on a socket that is still connecting. `onConnected` is called when the other side's
+   * SETTINGS frame arrives. That frame gives its limit on streams, and proves that it speaks HTTP/2.
    */
   constructor(
     connection: Socket,
     { target, tls, offer }: SessionSetup,
     { onConnected, onFailed }: Connecting,
   ) {
-    // The first error is the cause; later ones are its consequences.
+    // Keep only the first error. It is the cause of the failure, and later errors are its consequences.
     const onError = (error: Error): void => {
       this.#failure ??= error;
     };
@@ -83,7 +86,7 @@ export class ClientSession {
     return this.#failure ?? new Error("the connection was closed");
   }
 
-  /** The identity in the other side's certificate, available once it has sent data. */
+  /** The identity in the remote side's TLS certificate. It is available once that side has sent data. */
   get holder(): TlsIdentity | undefined {
     return this.#secure === undefined ? undefined : holderOf(this.#secure.socket);
   }
@@ -93,13 +96,17 @@ export class ClientSession {
     return this.#socket.remoteAddress;
   }
 
-  /** Reports that the other side closed the connection before sending anything. See {@link TlsDial.tellEnded}. */
+  /**
+   * Call this when the remote side closed the connection before sending anything. If a TLS handshake had succeeded,
+   * reports the close as a TLS failure and returns the reason. See {@link TlsDial.tellEnded}.
+   */
   tellEnded(): string | undefined {
     return this.#secure?.dial.tellEnded();
   }
 
   /**
-   * Destroys the socket immediately, without ending the streams first, which the other side would see as a clean close.
+   * Destroys the socket immediately. The streams are deliberately not ended first, because the remote side would take
+   * that for a clean close.
    */
   destroy(): void {
     this.#socket.destroy();

@@ -5,7 +5,7 @@ import { callerAt } from "../../base/core/throttling/caller-accounts.js";
 import type { CallerShares, Holder } from "../../base/core/throttling/caller-shares.js";
 import type { InboundConnection } from "./inbound-connection.js";
 
-/** One connection's slot, held from before its handshake until it closes. */
+/** Counts one inbound connection against the limit on connections, from before its handshake until it closes. */
 export class ConnectionSlot implements Holder {
   readonly #socket: Socket;
   readonly #places: CallerShares;
@@ -21,14 +21,17 @@ export class ConnectionSlot implements Holder {
   }
 
   /**
-   * Whether the connection may be closed to free its slot. An idle connection must not lock out a caller that has work
-   * to do, and its own caller can reconnect.
+   * Whether the connection may be closed to make space for another, which is the case while it has no call in progress.
+   * An idle connection must not lock out a client that has work to do, and the idle connection's client can reconnect.
    */
   get isSpare(): boolean {
     return this.#connection?.isBusy !== true;
   }
 
-  /** Called when the connection is ready for calls. Its certificate may now identify the caller. */
+  /**
+   * Called when the connection is ready for calls. From then on it is counted under the name in its certificate, if it
+   * has one, instead of under its IP address.
+   */
   serve(connection: InboundConnection): void {
     this.#connection = connection;
     if (this.#socket.destroyed) return;

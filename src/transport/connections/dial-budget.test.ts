@@ -4,7 +4,7 @@ import { DialBudget } from "./dial-budget.js";
 const PER_SECOND = 100;
 const VICTIM = "192.0.2.1";
 
-/** Creates a budget with a manual clock. */
+/** Creates a `DialBudget` whose clock the test advances by hand. */
 function budget() {
   const clock = { ms: 1_000 };
   return { clock, dials: new DialBudget(() => clock.ms) };
@@ -20,7 +20,7 @@ function taken(dials: DialBudget, count: number, hostOf: (index: number) => stri
 }
 
 describe("unanswered dials", () => {
-  test("are rate-limited across all addresses", () => {
+  test("unanswered dials to different IP addresses are limited to 100 per second in total", () => {
     const { clock, dials } = budget();
     const hostOf = (index: number) => `192.0.2.${index}`;
     expect(taken(dials, 250, hostOf)).toBe(PER_SECOND);
@@ -29,13 +29,13 @@ describe("unanswered dials", () => {
     expect(taken(dials, 250, hostOf)).toBe(PER_SECOND);
   });
 
-  test("to one IP address may use only half of the total budget, even on different ports", () => {
+  test("unanswered dials to one IP address may use only half of the total rate limit for dials, even if they go to different ports", () => {
     const { dials } = budget();
     expect(taken(dials, 250, () => VICTIM)).toBe(PER_SECOND / 2);
     expect(taken(dials, 250, () => "192.0.2.2")).toBe(PER_SECOND / 2);
   });
 
-  test("to the same port are retried with increasing backoff", () => {
+  test("unanswered dials to the same port are retried with a backoff that grows to 5 seconds", () => {
     const { clock, dials } = budget();
     const madeIn = (seconds: number): number => {
       let made = 0;
@@ -51,7 +51,7 @@ describe("unanswered dials", () => {
   });
 });
 
-test("answered dials do not use up the budget", () => {
+test("dials that are answered do not count against the rate limit on unanswered dials", () => {
   const { dials } = budget();
   for (let count = 0; count < 10 * PER_SECOND; count += 1) {
     const endpoint = { host: VICTIM, port: count % 3 };
@@ -61,7 +61,7 @@ test("answered dials do not use up the budget", () => {
   expect(taken(dials, 250, () => VICTIM)).toBe(PER_SECOND / 2);
 });
 
-test("dials to a host that has linked to us get a larger burst, but are still rate-limited across its ports", () => {
+test("unanswered dials to a host that has opened a link to us may burst to 2,000, and are then rate-limited across all ports of that host", () => {
   const { clock, dials } = budget();
   dials.onLinkFrom(VICTIM);
   const ports = Array.from({ length: 5_000 }, (_, index) => ({ host: VICTIM, port: 1 + index }));
@@ -73,7 +73,7 @@ test("dials to a host that has linked to us get a larger burst, but are still ra
 });
 
 test.each(["we had linked to", "had linked to us"])(
-  "after a host dies, its peers (which %s) may be redialled many times before backoff starts",
+  "after a host dies, the dial rate limit lets us redial each of its 100 peers (which %s) 20 times in quick succession, and applies backoff later",
   (who) => {
     const { clock, dials } = budget();
     const others = Array.from({ length: 100 }, (_, index) => ({ host: VICTIM, port: 1 + index }));

@@ -18,28 +18,31 @@ const TO_ONE_IP_PER_SECOND = 50;
  * that machine may have died together.
  */
 const LINKED_HOST_BURST = 2_000;
-/** Consecutive attempts at a port before backoff starts. */
+/** The number of consecutive unanswered dials to one port that are allowed before backoff starts. */
 const FREE_ATTEMPTS = 8;
 /**
- * Replaces `FREE_ATTEMPTS` for a port at which a peer has answered before, or on a machine from which a peer has linked
- * to us. These attempts are not charged to the general rate limits, because after a host fails, a survivor must check
- * each of its peers repeatedly before it may declare them failed.
+ * The number of consecutive unanswered dials before backoff starts, for a port that is known to belong to a peer. That
+ * is a port at which a peer has answered before, or any port of a machine from which a peer has linked to us. These
+ * dials are not charged to the general rate limits. After a host fails, a survivor must probe each peer on that host
+ * repeatedly before it may declare the peer failed.
  */
 const FREE_ATTEMPTS_AT_PEER = 48;
 const FIRST_BACKOFF_MS = 250;
-/** The maximum backoff. Failed members may come back, so they are retried at least this often. */
+/**
+ * The maximum backoff between dials to one port. Failed members may come back, so they are retried at least this often.
+ */
 const MAX_BACKOFF_MS = 5_000;
 /** Maximum number of IP addresses, and of ports, to remember. */
 const MAX_REMEMBERED = 4_096;
 
-/** The error message for a dial that the budget forbids. */
+/** The error message for a dial that is refused because too many recent dials went unanswered. */
 export const TOO_OFTEN = "too many dials went unanswered";
 
 interface Attempts {
   readonly count: number;
   /** How many of the attempts were charged to the per-IP and total rates. */
   readonly charged: number;
-  /** The end of the port's backoff. */
+  /** The time before which this port may not be dialled again. */
   readonly untilMs: number;
   /** Whether a peer has ever answered at this endpoint. */
   readonly isPeer: boolean;
@@ -47,7 +50,10 @@ interface Attempts {
 
 const UNTRIED: Attempts = { count: 0, charged: 0, untilMs: 0, isPeer: false };
 
-/** A peer's budget for dials that have not been answered yet. */
+/**
+ * Rate-limits a peer's outbound connection attempts. Each dial is charged when it starts, and refunded if a gRPC server
+ * answers it.
+ */
 export class DialBudget {
   readonly #now: () => number;
   readonly #all: RateLimit;
@@ -62,7 +68,10 @@ export class DialBudget {
     this.#all = new RateLimit(UNANSWERED_PER_SECOND, now());
   }
 
-  /** Whether the endpoint may be dialled now. If so, charges the attempt. */
+  /**
+   * Whether the rate limits and the port's backoff allow the endpoint to be dialled now. If so, counts the dial against
+   * those limits.
+   */
   take({ host, port }: Endpoint): boolean {
     const now = this.#now();
     const endpoint = `${host} ${port}`;
@@ -89,7 +98,10 @@ export class DialBudget {
     setLatest(this.#linkers, callerAt(ip), this.#linkerRate(ip, now), MAX_REMEMBERED);
   }
 
-  /** Refunds the attempts, because a gRPC server answered at the endpoint. */
+  /**
+   * Called when a gRPC server has answered at the endpoint. Refunds the endpoint's recent dials to the rate limits, and
+   * resets its backoff.
+   */
   onAnswered({ host, port }: Endpoint): void {
     const endpoint = `${host} ${port}`;
     const { charged } = this.#attempts.get(endpoint) ?? UNTRIED;
@@ -120,7 +132,10 @@ export class DialBudget {
   }
 }
 
-/** A port's backoff after this number of consecutive attempts. */
+/**
+ * Returns how long to wait before dialling a port again after `attempts` consecutive unanswered dials. There is no wait
+ * until `attempts` reaches `free`.
+ */
 function portBackoffMs(attempts: number, free: number): number {
   if (attempts < free) return 0;
   return backoffMs(attempts - free + 1, { baseMs: FIRST_BACKOFF_MS, maxMs: MAX_BACKOFF_MS });

@@ -16,7 +16,7 @@ import { connectSocket, Dial, type DialEnd, type DialSetup } from "./dial.js";
 
 const MAX_ATTEMPTS = 16;
 
-/** Dials, and records the result. */
+/** A test helper that starts a `Dial` to an address and records how it ends. */
 class TestDial {
   readonly ends: DialEnd<Socket>[] = [];
   readonly #dial: Dial<Socket>;
@@ -66,14 +66,14 @@ async function listenAtPort(port: number): Promise<Set<Socket>> {
 }
 
 describe("a dial", () => {
-  test("connects to an IP address without a look-up", async () => {
+  test("a dial to an IP address connects without a DNS lookup", async () => {
     const names = new TestNames();
     const { address } = await startSilentHost();
     expect(await new TestDial(address, { names: names.resolver }).connectedTo()).toBe("127.0.0.1");
     expect(names.lookups).toEqual([]);
   });
 
-  test("falls back to a name's next address when the first refuses the connection", async () => {
+  test("a dial to a host name falls back to the name's second IP address when the first refuses the connection", async () => {
     const port = portOf(await unusedAddress());
     await listenAtPort(port);
     const names = new TestNames({ peer: ["127.0.0.1", ANOTHER_LOOPBACK] });
@@ -81,7 +81,7 @@ describe("a dial", () => {
     expect(await dial.connectedTo()).toBe(ANOTHER_LOOPBACK);
   });
 
-  test("tries the next address in parallel with a slow one, and then drops the slow one", async () => {
+  test("a dial to a host name connects to the name's second IP address while the attempt at the first is still hanging", async () => {
     const port = portOf(await startFullHost());
     const sockets = await listenAtPort(port);
     const names = new TestNames({ peer: ["127.0.0.1", ANOTHER_LOOPBACK] });
@@ -90,16 +90,17 @@ describe("a dial", () => {
     expect(sockets.size).toBe(1);
   });
 
-  test("keeps waiting for a slow address while another refuses", async () => {
+  test("a dial to a host name keeps waiting for a slow IP address, and connects to it, after the name's other address has refused", async () => {
     const slow = await startSlowHost();
     const names = new TestNames({ peer: ["127.0.0.1", ANOTHER_LOOPBACK] });
     const dial = new TestDial(`peer:${portOf(slow.address)}`, { names: names.resolver });
-    // The kernel retries a second after the first attempt, and by then the other address has refused.
+    // The kernel retransmits the SYN to the slow address a second after the first attempt. By then the other address
+    // has refused the connection.
     slow.open();
     expect(await dial.connectedTo()).toBe("127.0.0.1");
   });
 
-  test("fails once all addresses have failed, and reports the error of each", async () => {
+  test("a dial to a host name fails when all its IP addresses refuse, and reports the error of each address", async () => {
     const port = portOf(await unusedAddress());
     const names = new TestNames({ peer: ["127.0.0.1", ANOTHER_LOOPBACK] });
     const dial = new TestDial(`peer:${port}`, { names: names.resolver });
@@ -109,14 +110,14 @@ describe("a dial", () => {
     ]);
   });
 
-  test("fails when the name is not found", async () => {
+  test("a dial fails with ENOTFOUND when the host name does not resolve", async () => {
     const names = new TestNames();
     const dial = new TestDial("peer:1", { names: names.resolver });
     await names.find();
     expect(await dial.messages()).toEqual([expect.stringContaining("ENOTFOUND")]);
   });
 
-  test("does not connect to an address outside the allowlist", async () => {
+  test("a dial to an IP address outside the allowlist is refused, whether the address is given directly or through a host name", async () => {
     const filter = new AddressFilter(["10.0.0.0/8"], () => {});
     const names = new TestNames({ peer: ["127.0.0.1"] });
     const { address } = await startSilentHost();
@@ -126,7 +127,7 @@ describe("a dial", () => {
     }
   });
 
-  test("tries a limited number of a name's addresses", async () => {
+  test("a dial tries at most 16 of a host name's IP addresses", async () => {
     const addresses = Array.from(
       { length: MAX_ATTEMPTS + 1 },
       (_, index) => `127.0.1.${index + 1}`,
@@ -142,7 +143,7 @@ describe("a dial", () => {
     expect(await dial.messages()).toHaveLength(MAX_ATTEMPTS);
   });
 
-  test("makes no connection and reports no result after it is cancelled", async () => {
+  test("a cancelled dial cancels its DNS lookup and reports no result", async () => {
     const names = new TestNames();
     const lookedUp = new TestDial("peer:1", { names: names.resolver });
     lookedUp.cancel();

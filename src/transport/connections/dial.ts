@@ -17,12 +17,12 @@ const MAX_ATTEMPTS = 16;
 /** TCP keepalive lets a side that only receives notice that the other machine has vanished. */
 const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
 
-/** What a dial needs to make connections. */
+/** The name resolver, the allowlist and the rate limit that apply to outbound connections. */
 export interface DialSetup {
   readonly names: Pick<NameResolver, "lookup">;
-  /** If undefined, all addresses are allowed. */
+  /** The allowlist of IP addresses that may be dialled. If undefined, all addresses are allowed. */
   readonly filter?: AddressFilter | undefined;
-  /** If undefined, dials are not rate-limited. */
+  /** The rate limit on dials that go unanswered. If undefined, dials are not rate-limited. */
   readonly budget?: DialBudget | undefined;
 }
 
@@ -31,7 +31,7 @@ export type DialEnd<Connection> =
   | { readonly type: "connected"; readonly connection: Connection }
   | { readonly type: "failed"; readonly errors: readonly Error[] };
 
-/** Callbacks for the result of an attempt. Only the first call counts. */
+/** Callbacks that report the result of one connection attempt. Only the first call to either of them has an effect. */
 export interface Connecting {
   onConnected(): void;
   onFailed(error: Error): void;
@@ -40,13 +40,16 @@ export interface Connecting {
 /** An IP address with a port. */
 export type Endpoint = Pick<HostAndPort, "host" | "port">;
 
-/** Begins an attempt at one IP address. */
+/** A function that starts a connection attempt to one IP address and port. */
 type Connect<Connection> = (to: Endpoint, connecting: Connecting) => Connection;
 
-/** Opens a socket. Every outbound connection starts here, so the filter and the budget apply to all of them. */
+/**
+ * Opens a TCP socket. Every outbound connection starts here, so the address allowlist and the rate limit on unanswered
+ * dials apply to all of them.
+ */
 export function openSocket(to: Endpoint, { filter, budget }: Omit<DialSetup, "names">): Socket {
   const socket = connect({ ...to, ...SOCKET_OPTIONS });
-  // Nothing has been sent yet: Node connects on the next tick.
+  // Destroying the socket here still prevents the connection attempt, because Node connects only on the next tick.
   if (filter?.allows(to.host) === false) socket.destroy(new Error(NOT_ALLOWED));
   else if (budget?.take(to) === false) socket.destroy(new Error(TOO_OFTEN));
   return socket;
@@ -65,21 +68,24 @@ export function connectSocket(
   return socket;
 }
 
-/** A connection in progress. It has no timeout: the caller cancels it. */
+/**
+ * An attempt in progress to connect to a host, which may have several IP addresses. It has no timeout of its own, so
+ * the caller must cancel it.
+ */
 export class Dial<Connection extends { destroy(): void }> {
   readonly #port: number;
   readonly #filter: AddressFilter | undefined;
   readonly #connect: Connect<Connection>;
   readonly #onEnd: (end: DialEnd<Connection>) => void;
   readonly #stopLookup: () => void;
-  /** The attempts that have not failed. */
+  /** The connection attempts to individual IP addresses that are still pending. */
   readonly #attempts = new Set<Connection>();
   readonly #errors: Error[] = [];
   #left: string[] = [];
   #timer: NodeJS.Timeout | undefined;
   #isEnded = false;
 
-  /** `onEnd` is called once, and never before this returns. */
+  /** Starts connecting. `onEnd` is called once with the result, and never before the constructor returns. */
   constructor(
     { host, port }: HostAndPort,
     setup: DialSetup,

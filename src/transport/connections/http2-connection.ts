@@ -23,20 +23,26 @@ export interface ConnectionSetup extends DialSetup {
   readonly isShared: boolean;
 }
 
-/** A request for a stream. Exactly one of the callbacks is called, once. */
+/**
+ * A pending request to open an HTTP/2 stream on a connection. Exactly one of the two callbacks is called, and only
+ * once.
+ */
 export interface StreamWaiter {
   readonly headers: OutgoingHttpHeaders;
   onStream(stream: ClientHttp2Stream): void;
   onFailure(failure: Error): void;
 }
 
-/** An attempt to connect to one IP address. Each shared key is offered on a new session. */
+/**
+ * An attempt to connect to one IP address. If the server refuses a shared key, `session` is replaced with a new session
+ * that offers the next key.
+ */
 interface Attempt {
   session: ClientSession;
   destroy(): void;
 }
 
-/** An outbound connection. */
+/** An outbound HTTP/2 connection to an IP address or a host name, on which links and gRPC calls open their streams. */
 export class Http2Connection {
   /** True once TCP has connected. That proves only that the other side's kernel responds, not its process. */
   isConnected = false;
@@ -73,7 +79,8 @@ export class Http2Connection {
         onConnected: () => this.#begin(),
         onFailed: (error) => this.#fail(error),
       });
-      // Start the only stream immediately, unless shared keys are in use: then it must wait until a key is accepted.
+      // A connection that carries a single stream may open it without waiting for the server's settings. With shared
+      // keys, however, the stream must wait until the server has accepted a key.
       if (!setup.isShared && setup.keys === undefined) this.#begin();
     }
   }
@@ -92,7 +99,7 @@ export class Http2Connection {
     return this.#session?.isBroken === true ? this.#session.failure : this.#failure;
   }
 
-  /** The identity in the other side's certificate, available once it has sent data. */
+  /** The identity in the remote side's TLS certificate. It is available once that side has sent data. */
   get holder(): TlsIdentity | undefined {
     return this.#session?.holder;
   }
@@ -112,18 +119,26 @@ export class Http2Connection {
     if (this.#isReady) this.#begin();
   }
 
-  /** Records that the other side answered as a gRPC server, which refunds the dial to the budget. */
+  /**
+   * Records that the remote side answered as a gRPC server, so that this dial does not count against the rate limit on
+   * unanswered dials.
+   */
   onAnswered(): void {
     if (this.#endpoint !== undefined) this.#setup.budget?.onAnswered(this.#endpoint);
     this.#endpoint = undefined;
   }
 
-  /** Reports that the other side closed the connection before sending anything. See `TlsDial.tellEnded`. */
+  /**
+   * Call this when the remote side closed the connection before sending anything. If a TLS handshake had succeeded,
+   * reports the close as a TLS failure and returns the reason. See `TlsDial.tellEnded`.
+   */
   tellEnded(): string | undefined {
     return this.#session?.tellEnded();
   }
 
-  /** Closes at once, without notifying the waiters. */
+  /**
+   * Closes the connection immediately. Pending requests for streams are dropped, and their callbacks are not called.
+   */
   close(): void {
     this.#waiting = [];
     this.#failure ??= new Error("the connection was closed");
@@ -137,14 +152,15 @@ export class Http2Connection {
     const offered = new Set<string>();
     let isDestroyed = false;
     const open = (setup: Omit<DialSetup, "names">): ClientSession => {
-      // The keys may have been reloaded since the last offer.
+      // Read the shared keys again for each session, because they may have been reloaded since we last offered a key.
       const left = keys?.all.filter(({ id }) => !offered.has(id)) ?? [];
       const key = left[0] ?? keys?.all[0];
       const offer = keys && key && { keys, key, isLast: left.length <= 1 };
       if (key !== undefined) offered.add(key.id);
       const onSessionFailed = (error: Error): void => {
         const isRetried = error instanceof KeyRefusedError && left.length > 1 && !isDestroyed;
-        // Retry with the next key. Omit the dial budget, which has already been charged for this address.
+        // Retry with the next shared key. Bypass the rate limit on dials, which has already been charged for this
+        // address.
         if (isRetried) attempt.session = open({ filter });
         else onFailed(error);
       };

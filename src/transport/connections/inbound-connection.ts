@@ -11,8 +11,8 @@ import type { TransportTls } from "../tls/transport-tls.js";
 import { forgetOnceClosed } from "./session-end.js";
 
 /**
- * Guards against rapid resets: a call that is reset at once still costs its setup and teardown, and evades the limit on
- * concurrent calls.
+ * The maximum rate at which a client may reset calls on one connection. It guards against HTTP/2 rapid-reset attacks: a
+ * call that is reset at once still costs us its setup and teardown, and evades the limit on concurrent calls.
  */
 const MAX_RESETS_PER_SECOND = 200;
 
@@ -26,7 +26,10 @@ export interface InboundLimits {
   readonly drainTimeoutMs: number;
   /** How many calls the caller may start per second on this connection. */
   readonly maxCallsPerSecond: number;
-  /** Reports when the other side's certificate stops being valid. */
+  /**
+   * The peer's TLS state, if it uses certificates. It notifies the connection when the client's certificate stops being
+   * valid.
+   */
   readonly tls: TransportTls | undefined;
   /** Called when the connection is cut for exceeding the rate limit on calls or resets. */
   onTooFast(from: string): void;
@@ -50,8 +53,8 @@ export class InboundConnection {
   /** The identity in the other side's certificate; undefined without one. */
   readonly holder: TlsIdentity | undefined;
   /**
-   * The name under which this connection's resource use is accounted: the certificate's name, or else the caller's IP
-   * address.
+   * The client name under which this connection counts against the per-client limits. It is the name in the client's
+   * certificate, or else the client's IP address.
    */
   readonly caller: string;
   /** The idle timeout while there is no call, or the drain timeout while the connection drains. */
@@ -79,10 +82,10 @@ export class InboundConnection {
     socket.on("error", () => {});
   }
 
-  /** Attaches the HTTP/2 session. */
+  /** Attaches the HTTP/2 session that runs on this connection's socket. */
   onSession(session: ServerHttp2Session): void {
     this.#session = session;
-    // Protocol errors need no handling either, because they end the connection.
+    // Ignore HTTP/2 protocol errors. They need no handling, because they end the connection.
     session.on("error", () => {});
     forgetOnceClosed(session);
   }
@@ -115,7 +118,8 @@ export class InboundConnection {
   }
 
   /**
-   * Starts the idle timeout when the last call has ended. If the connection broke, this is called after it has closed.
+   * Called when a call ends. Starts the idle timeout if that was the connection's last running call. If the connection
+   * broke, this method is called when the connection is already closed.
    */
   onCallEnded(): void {
     this.#calls -= 1;
@@ -124,27 +128,28 @@ export class InboundConnection {
   }
 
   /**
-   * Closes gracefully. The other side is told to make further calls on a new connection, so that none fails. This
-   * connection closes once its running calls have ended or timed out.
+   * Closes the connection gracefully. The client is sent an HTTP/2 GOAWAY, so that it makes further calls on a new
+   * connection and none of them fails. This connection closes once its running calls have ended or timed out.
    */
   drain(): void {
     if (this.#state !== "open") return;
     this.#state = "draining";
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.cut(), this.#limits.drainTimeoutMs);
-    // Deferred, because some versions of Node abort the process if a session ends in the middle of a read
-    // (nodejs/node#64850).
+    // Close the session in a later event-loop iteration, because some versions of Node abort the process if a session
+    // ends in the middle of a read (nodejs/node#64850).
     setImmediate(() => this.#session?.close());
   }
 
-  /** Closes at once, without notice. */
+  /** Destroys the connection's socket immediately, without sending the client a GOAWAY. */
   cut(): void {
     this.#socket.destroy();
   }
 
   /**
-   * Cuts the connection rather than draining it, so that calls already sent are discarded too. A call costs us far more
-   * than it costs the caller.
+   * Called when the client exceeds the rate limit on calls or on resets. Destroys the connection rather than draining
+   * it, so that the calls that the client has already sent are discarded too. A call costs us far more than it costs
+   * the client.
    */
   #onTooFast(): void {
     if (this.isCut) return;

@@ -8,12 +8,12 @@ import { listenError } from "../grpc-errors.js";
 import { stoppedError } from "../transport.js";
 
 /**
- * The accept backlog, as large as the connection limit. Node's default of 511 is too small for a cluster whose members
- * all start at once through one seed: a caller that finds the backlog full retries only after a second.
+ * The accept backlog, as large as the limit on connections. Node's default of 511 is too small for a cluster whose
+ * members all start at once through one seed, because a client that finds the backlog full retries only after a second.
  */
 const BACKLOG = 4_096;
 
-/** A pending `listen`. */
+/** An attempt in progress to listen on an address. It provides the resulting port, and can be cancelled. */
 export interface Listening {
   /** Resolves with the bound port. Rejects with INVALID_ADDRESS, ADDRESS_IN_USE, LISTEN_FAILED, or STOPPED. */
   readonly port: Promise<number>;

@@ -68,8 +68,8 @@ export class PortProbe {
 }
 
 /**
- * Classifies the result of a dial. If a name has several addresses, it counts as refused if at least one refused and
- * none timed out.
+ * Classifies the result of a probe's connection attempt as accepted, refused or silent. If a host name has several IP
+ * addresses, the port counts as refused if at least one address refused and none timed out.
  */
 function outcomeOf(end: DialEnd<Socket>): PortProbeOutcome {
   if (end.type === "connected") return "accepted";

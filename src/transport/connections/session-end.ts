@@ -3,10 +3,10 @@
 import type { Http2Session } from "node:http2";
 
 /**
- * Removes all listeners from a session once it has closed. If a session ends before the other side acknowledges its
- * settings, Node keeps it as long as its native handle is reachable from it. The stack of the session's error reaches
- * that handle, and the listeners reach the error. Without this, each caller that connects, sends garbage and leaves
- * would leak about 20 KB.
+ * Removes all listeners from an HTTP/2 session once it has closed, to prevent a memory leak. If a session ends before
+ * the remote side has acknowledged its settings, Node keeps the session alive as long as the session's native handle is
+ * reachable from it. The listeners keep that handle reachable: they refer to the session's error, whose stack refers to
+ * the handle. Without this cleanup, each client that connects, sends garbage and leaves would leak about 20 KB.
  */
 export function forgetOnceClosed(session: Http2Session): void {
   session.once("close", () => {

@@ -15,7 +15,8 @@ type OnEnd = (addresses: readonly string[], code: string | undefined) => void;
 /** Adapts the application's `lookup` function for use by a `NameResolver`. @internal */
 export function sourcesOf(lookup: Lookup): NameSources {
   return {
-    // Also try a fully qualified name without its final dot, which may be the only form that the application knows.
+    // For a name that ends with a dot, also try the name without that dot. The application's `lookup` may know only
+    // that form.
     files: {
       addressesOf: () => [],
       candidatesOf: (name) => [...new Set([name, name.replace(/\.$/, "")])],

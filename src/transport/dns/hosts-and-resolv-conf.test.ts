@@ -16,7 +16,7 @@ beforeEach(() => {
 });
 
 describe("the hosts file", () => {
-  test("returns the addresses of a name in file order, ignoring case and a final dot", () => {
+  test("a lookup in the hosts file returns a name's addresses in file order, ignoring case and a final dot", () => {
     writeFileSync(
       hosts,
       [
@@ -34,7 +34,7 @@ describe("the hosts file", () => {
     expect(files.addressesOf("first")).toEqual([]);
   });
 
-  test("is reread when it changes, and counts as empty if it is missing", () => {
+  test("the hosts file is reread when it changes, and counts as empty if it is missing", () => {
     expect(files.addressesOf("one")).toEqual([]);
     writeFileSync(hosts, "10.0.0.1 one\n");
     expect(files.addressesOf("one")).toEqual(["10.0.0.1"]);
@@ -54,11 +54,11 @@ test("a named pipe in place of the hosts file or resolv.conf counts as empty, an
 });
 
 describe("the choice of DNS queries for a name", () => {
-  test("uses only the name itself if there is no search list", () => {
+  test("the resolver queries DNS only for the name itself if there is no search list", () => {
     expect(files.candidatesOf("one")).toEqual(["one"]);
   });
 
-  test("tries the search domains first if the name has fewer dots than ndots, and last otherwise", () => {
+  test("the resolver tries the search domains before the name itself if the name has fewer dots than ndots, and after it otherwise", () => {
     writeFileSync(
       resolvConf,
       "domain old.example\nsearch pods.example. example\noptions timeout:1 ndots:2\n",
@@ -82,7 +82,7 @@ describe("the choice of DNS queries for a name", () => {
     ["search a\noptions no-tld-query", {}, "host", ["one.a"]],
     ["options no-tld-query", {}, "host", ["one"]],
   ])(
-    "matches the C library for the resolv.conf %j, the environment %j and the host name %s",
+    "the resolver chooses the same DNS queries as the C library for the resolv.conf %j, the environment %j and the host name %s",
     (text, env, name, expected) => {
       writeFileSync(resolvConf, text);
       expect(
@@ -91,7 +91,7 @@ describe("the choice of DNS queries for a name", () => {
     },
   );
 
-  test("uses the name's alias from the HOSTALIASES file", () => {
+  test("the resolver queries DNS for the full name that the HOSTALIASES file gives for an alias", () => {
     writeFileSync(hosts, "ONE one.example\none other.example\n");
     const system = { env: { HOSTALIASES: hosts }, hostname: () => "host" };
     expect(new NameFiles({ hosts, resolvConf }, system).candidatesOf("one")).toEqual([
@@ -99,13 +99,13 @@ describe("the choice of DNS queries for a name", () => {
     ]);
   });
 
-  test("omits IPv6 queries if resolv.conf has the option no-aaaa", () => {
+  test("the resolver omits IPv6 queries if resolv.conf has the option no-aaaa", () => {
     expect(files.families).toEqual([4, 6]);
     writeFileSync(resolvConf, "options no-aaaa\n");
     expect(files.families).toEqual([4]);
   });
 
-  test("ignores the search list if the name ends with a dot", () => {
+  test("the resolver ignores the search list for a name that ends with a dot", () => {
     writeFileSync(resolvConf, "search example\n");
     expect(files.candidatesOf("one.")).toEqual(["one."]);
   });

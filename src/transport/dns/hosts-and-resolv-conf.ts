@@ -17,7 +17,10 @@ export interface NameFilePaths {
   readonly resolvConf: string;
 }
 
-/** The system's files. Windows keeps its hosts file elsewhere, and has no file for the search list. */
+/**
+ * The paths of the system's hosts file and resolv.conf. Windows keeps its hosts file elsewhere, and has no file for the
+ * search list.
+ */
 const SYSTEM_NAME_FILES: NameFilePaths =
   process.platform === "win32"
     ? {
@@ -26,9 +29,12 @@ const SYSTEM_NAME_FILES: NameFilePaths =
       }
     : { hosts: "/etc/hosts", resolvConf: "/etc/resolv.conf" };
 
-/** The parts of resolv.conf(5) that decide which names are asked for. Node's resolver reads the name servers itself. */
+/**
+ * The parts of resolv.conf(5) that decide which names are queried in DNS. The name servers are not among them, because
+ * Node's resolver reads those itself.
+ */
 interface ResolvConf {
-  /** Undefined if the file has no search list. */
+  /** The search domains. Undefined if the file has no search list. */
   readonly domains: readonly string[] | undefined;
   readonly options: readonly string[];
 }
@@ -74,7 +80,7 @@ export class NameFiles {
     return this.#options.includes("no-aaaa") ? [4] : [4, 6];
   }
 
-  /** The names to query in DNS for `name`, in order. */
+  /** Returns the names to query in DNS for `name`, in order, after applying the search domains and HOSTALIASES. */
   candidatesOf(name: string): readonly string[] {
     if (name.endsWith(".")) return [name];
     const dots = name.split(".").length - 1;
@@ -83,7 +89,7 @@ export class NameFiles {
     const options = this.#options;
     const given = options.flatMap((option) => /^ndots:(\d+)/.exec(option)?.[1] ?? []).at(-1);
     const minDots = Math.min(Number(given ?? DEFAULT_MIN_DOTS), MAX_MIN_DOTS);
-    // The domain "." is the root, and stands for the name itself.
+    // Append each search domain to the name. The search domain "." is the DNS root, so it yields the name itself.
     const searched = this.#domains.map((domain) =>
       `${name}.${domain.replace(/^\./, "")}`.replace(/\.$/, ""),
     );
@@ -119,8 +125,8 @@ class WatchedFile<T> {
   #version = "";
   #content: T;
   /**
-   * Set if Node's permission model denies reading the file. It is never cleared, because permissions do not change
-   * while the process runs.
+   * An error message, set if Node's permission model denies reading the file. It is never cleared, because permissions
+   * do not change while the process runs.
    */
   fault: string | undefined;
 
@@ -145,7 +151,8 @@ class WatchedFile<T> {
       if (thrownCode(error) === "ERR_ACCESS_DENIED") {
         this.fault = `${this.#path} may not be read: allow it with --allow-fs-read=${this.#path}`;
       }
-      // Keep the previous content, for example when file descriptors have run out.
+      // If the file cannot be read, for example because file descriptors have run out, keep the content from the
+      // previous read.
     }
     return this.#content;
   }

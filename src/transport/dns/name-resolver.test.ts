@@ -14,7 +14,10 @@ function answerOf(resolver: NameResolver, name: string): Promise<NameAnswer> {
   return new Promise((resolve) => resolver.lookup(name, resolve));
 }
 
-/** A resolver that sends real DNS queries to `server`, for the given candidate names. */
+/**
+ * Creates a resolver that sends real DNS queries to `server`. `candidates` expands a name into the names to query, as a
+ * search list would.
+ */
 function resolverAt(
   server: string | string[],
   candidates = (name: string) => [name],
@@ -25,7 +28,7 @@ function resolverAt(
   });
 }
 
-/** A name server that answers every query with that response code. */
+/** Starts a name server that answers every query with the DNS response code `code`. Resolves with its address. */
 async function decliningServer(code: number): Promise<string> {
   const socket = createSocket("udp4").on("message", (query, from) => {
     query.writeUInt16BE(0x8180 | code, 2);
@@ -40,19 +43,22 @@ test.each([
   ["ESERVFAIL", 2],
   ["ENOTIMP", 4],
   ["EREFUSED", 5],
-])("tries the other name servers when one answers with %s", async (code, number) => {
-  const declining = [await decliningServer(number), await decliningServer(number)];
-  const last = await startDnsServer((name, family) =>
-    name === "one" && family === 4 ? ["10.0.0.1"] : [],
-  );
-  const resolver = resolverAt([...declining, last]);
-  expect(await answerOf(resolver, "one")).toMatchObject({ addresses: ["10.0.0.1"] });
-  expect(await answerOf(resolver, "two")).toMatchObject({ error: { code: "ENOTFOUND" } });
-  expect(await answerOf(resolverAt(declining), "one")).toMatchObject({ error: { code } });
-});
+])(
+  "the resolver tries the other name servers when one server answers with %s",
+  async (code, number) => {
+    const declining = [await decliningServer(number), await decliningServer(number)];
+    const last = await startDnsServer((name, family) =>
+      name === "one" && family === 4 ? ["10.0.0.1"] : [],
+    );
+    const resolver = resolverAt([...declining, last]);
+    expect(await answerOf(resolver, "one")).toMatchObject({ addresses: ["10.0.0.1"] });
+    expect(await answerOf(resolver, "two")).toMatchObject({ error: { code: "ENOTFOUND" } });
+    expect(await answerOf(resolverAt(declining), "one")).toMatchObject({ error: { code } });
+  },
+);
 
-describe("a name", () => {
-  test("in the hosts file is not queried in DNS", async () => {
+describe("resolving a host name", () => {
+  test("a name that is in the hosts file is resolved without a DNS query", async () => {
     const names = new TestNames({ one: ["fd00::1", "fd00::2", "10.0.0.1"] });
     expect(await answerOf(names.resolver, "one")).toEqual({
       type: "found",
@@ -62,7 +68,7 @@ describe("a name", () => {
   });
 
   test.each(["localhost", "LOCALHOST.", "a.localhost"])(
-    "%s resolves to the loopback addresses",
+    "the name %s resolves to the loopback addresses",
     async (name) => {
       const names = new TestNames();
       const addresses = ["127.0.0.1", "::1"];
@@ -70,7 +76,7 @@ describe("a name", () => {
     },
   );
 
-  test("resolves to the addresses of both families, interleaved", async () => {
+  test("a name resolves to its IPv4 and IPv6 addresses, interleaved", async () => {
     const addresses = { 4: ["10.0.0.1", "10.0.0.2"], 6: ["fd00::1"] };
     const server = await startDnsServer((name, family) =>
       name === "one" ? addresses[family] : [],
@@ -81,7 +87,7 @@ describe("a name", () => {
     });
   });
 
-  test("is queried with each domain of the search list until one has an address", async () => {
+  test("the resolver queries a name with each domain of the search list in turn, and stops at the first that has an address", async () => {
     const asked = new Set<string>();
     const server = await startDnsServer((name, family) => {
       asked.add(name);
@@ -92,20 +98,20 @@ describe("a name", () => {
     expect([...asked]).toEqual(["one.a", "one.b"]);
   });
 
-  test("that does not exist fails with ENOTFOUND", async () => {
+  test("a look-up of a name that does not exist fails with ENOTFOUND", async () => {
     const server = await startDnsServer(() => []);
     const answer = await answerOf(resolverAt(server), "one");
     expect(answer).toMatchObject({ type: "failed", error: { code: "ENOTFOUND" } });
   });
 
-  test("resolves to one family if the server does not answer for the other", async () => {
+  test("a name resolves to its IPv4 addresses if the name server does not answer the IPv6 query", async () => {
     const server = await startDnsServer((_name, family) =>
       family === 4 ? ["10.0.0.1"] : undefined,
     );
     expect(await answerOf(resolverAt(server), "one")).toMatchObject({ addresses: ["10.0.0.1"] });
   });
 
-  test("is resolved even if the shared thread pool is fully occupied", async () => {
+  test("a name is resolved even while Node's shared thread pool is fully occupied", async () => {
     const release = takeSharedThreads();
     const server = await startDnsServer((_name, family) => (family === 4 ? ["10.0.0.1"] : []));
     const resolver = resolverAt(server);
@@ -116,7 +122,7 @@ describe("a name", () => {
 });
 
 describe("a look-up", () => {
-  test("fails with ETIMEOUT after 10 seconds, and cancels its queries", () => {
+  test("a DNS look-up that gets no answer fails with ETIMEOUT after 10 seconds, and cancels its queries", () => {
     useFakeTimers();
     const names = new TestNames();
     const onEnd = vi.fn();
@@ -131,7 +137,7 @@ describe("a look-up", () => {
     expect(names.lookups[0]?.isCancelled).toBe(true);
   });
 
-  test("waits 500 ms for the second address family after the first has answered", () => {
+  test("a DNS look-up waits 500 ms for the second address family after the first has answered", () => {
     useFakeTimers();
     const names = new TestNames();
     const onEnd = vi.fn();
@@ -143,7 +149,7 @@ describe("a look-up", () => {
     expect(onEnd).toHaveBeenCalledWith({ type: "found", addresses: ["fd00::1"] });
   });
 
-  test("never calls back after it is cancelled, even if an answer arrives", async () => {
+  test("a cancelled DNS look-up does not call its callback, even if an answer arrives", async () => {
     const names = new TestNames({ two: ["10.0.0.2"] });
     const onEnd = vi.fn();
     const cancel = names.resolver.lookup("one", onEnd);
@@ -155,7 +161,7 @@ describe("a look-up", () => {
     expect(onEnd).not.toHaveBeenCalled();
   });
 
-  test("is queued when the concurrency limit is reached, unless the name is in the hosts file", async () => {
+  test("a DNS look-up is queued when 64 others are running, unless the name is in the hosts file", async () => {
     const names = new TestNames({ local: ["10.0.0.1"] });
     const ended: string[] = [];
     for (let count = 0; count <= MAX_LOOKUPS; count += 1) {
@@ -169,7 +175,7 @@ describe("a look-up", () => {
     expect(names.lookups.at(-1)?.name).toBe(`name${MAX_LOOKUPS}`);
   });
 
-  test("ends without a callback when its resolver closes, even if it is still queued", async () => {
+  test("closing a resolver cancels its running and queued look-ups without calling their callbacks", async () => {
     const names = new TestNames();
     const onEnd = vi.fn();
     for (let count = 0; count <= MAX_LOOKUPS; count += 1) names.resolver.lookup("one", onEnd);

@@ -11,8 +11,9 @@ const MAX_LOOKUPS = 64;
 /** The timeout of one look-up, including the whole search list. */
 const LOOKUP_TIMEOUT_MS = 10_000;
 /**
- * The timeout of a name server's first try, and the number of tries; each later try waits longer. If the first server
- * is dead, the second one still answers within an exchange's timeout (`exchangeTimeoutMs`).
+ * The settings of a DNS query: the timeout of the first try at a name server, and the number of tries. Each later try
+ * waits longer. The timeout is short, so that if the first name server is dead, the second still answers within
+ * `exchangeTimeoutMs`, the timeout of an anti-entropy exchange.
  */
 const QUERY = { timeout: 1_000, tries: 3 };
 /** The query settings for asking a single fallback server, after another server has declined to answer. */
@@ -35,7 +36,7 @@ interface NameQueries {
   cancel(): void;
 }
 
-/** A resolver's sources of addresses. */
+/** Where a resolver finds addresses: the system's resolver files, and DNS queries. */
 export interface NameSources {
   readonly files: Pick<NameFiles, "addressesOf" | "candidatesOf"> &
     Partial<Pick<NameFiles, "fault" | "families">>;
@@ -133,13 +134,16 @@ class Lookup {
     this.#queries?.cancel();
   }
 
-  /** Queries the candidates in order until one has an address. `code` is the error to report if none has. */
+  /**
+   * Queries DNS for each of the given names in order, until one has an address. `code` is the error code to report if
+   * none has.
+   */
   #ask([candidate, ...rest]: readonly string[], code: string): void {
     if (this.#isEnded) return;
     if (candidate === undefined) return this.#fail(code);
     this.#askBoth(candidate, (addresses, failure) => {
       if (addresses.length > 0) return this.#end({ type: "found", addresses: inOrder(addresses) });
-      // A server failure is a more useful error than a missing name.
+      // If any query failed with a server error, report that error in the end. It is more useful than "name not found".
       this.#ask(rest, ABSENT.has(failure) ? code : failure);
     });
   }
@@ -247,8 +251,9 @@ export class DnsQueries implements NameQueries {
   }
 
   /**
-   * The servers to retry, in order. The first configured server is tried last, because it is usually the one that
-   * declined. It is not skipped, since with `options rotate` another may have declined.
+   * Returns the name servers to retry a declined query with, in order. The first configured server comes last, because
+   * it is usually the server that declined. It is not skipped, since with `options rotate` another server may have
+   * declined.
    */
   #fallbacks(): string[] {
     const servers = this.#first.getServers();
@@ -256,7 +261,10 @@ export class DnsQueries implements NameQueries {
   }
 }
 
-/** The hosts file comes first. Without an entry, `localhost` and its subdomains are still loopback (RFC 6761). */
+/**
+ * Returns the addresses that a name has without DNS. These are its entries in the hosts file (`listed`). Without an
+ * entry, `localhost` and its subdomains still resolve to loopback (RFC 6761).
+ */
 function localAddresses(name: string, listed: readonly string[]): readonly string[] {
   if (listed.length > 0) return inOrder(listed);
   return /(^|\.)localhost\.?$/i.test(name) ? ["127.0.0.1", "::1"] : [];

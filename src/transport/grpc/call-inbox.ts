@@ -8,7 +8,10 @@ const MAX_CALL_BYTES = 64 * 1_024 * 1_024;
 /** Approximate overhead per message, so that empty messages count too. */
 const MESSAGE_COST_BYTES = 256;
 
-/** Keeps messages until it is full, then only counts them. */
+/**
+ * Buffers the incoming messages of one gRPC call up to a count and a size. Further messages are dropped and only
+ * counted.
+ */
 export class CallInbox {
   readonly messages: Uint8Array[] = [];
   readonly #maxMessages: number;
@@ -23,7 +26,10 @@ export class CallInbox {
     this.#maxBytes = maxBytes;
   }
 
-  /** Keeps or drops a message. Once one is dropped, all later ones are too. */
+  /**
+   * Buffers a message, or drops it if a limit is reached. Once one message has been dropped, all later messages are
+   * dropped too.
+   */
   add(message: Uint8Array): void {
     const isFull = this.messages.length >= this.#maxMessages;
     const cost = message.byteLength + MESSAGE_COST_BYTES;

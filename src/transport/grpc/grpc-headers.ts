@@ -51,7 +51,7 @@ export function encodeDetails(details: string): string {
     );
 }
 
-/** The status in headers or trailers, if any. */
+/** Returns the gRPC status that HTTP/2 headers or trailers carry. Returns undefined if they carry none. */
 export function statusOf(headers: NodeJS.Dict<string | string[] | number>): GrpcStatus | undefined {
   const code = headers["grpc-status"];
   if (code === undefined) {

@@ -16,7 +16,7 @@ function reader() {
   return { reader: made, messages };
 }
 
-test("messages are read correctly however the bytes are split", () => {
+test("the gRPC message reader returns the same messages however the byte stream is split into chunks", () => {
   const message = fc.uint8Array({ maxLength: 60 });
   fc.assert(
     fc.property(
@@ -37,7 +37,7 @@ test("messages are read correctly however the bytes are split", () => {
   );
 });
 
-test("a delivered message is not overwritten by later bytes", () => {
+test("a message that the gRPC message reader has delivered is not overwritten by bytes that arrive later", () => {
   const kept: Buffer[] = [];
   const read = new MessageReader({
     maxBytes: MAX_BYTES,
@@ -52,7 +52,7 @@ test("a delivered message is not overwritten by later bytes", () => {
   ]);
 });
 
-test("an oversized message is refused by its header, even if the header is split", () => {
+test("the gRPC message reader refuses an oversized message as soon as it has the length header, even if that header arrives byte by byte", () => {
   const header = Buffer.of(0, 0, 0, MAX_BYTES >> 8, (MAX_BYTES & 255) + 1);
   const fault = { code: STATUS.RESOURCE_EXHAUSTED };
   expect(reader().reader.push(header)).toMatchObject(fault);
@@ -62,7 +62,7 @@ test("an oversized message is refused by its header, even if the header is split
   expect(answers.at(-1)).toMatchObject(fault);
 });
 
-test("recognises gzip, deflate and identity as encodings, but not other names such as Object.prototype's keys", () => {
+test("gzip, deflate and identity are recognised as gRPC encodings, but other names, such as the keys of Object.prototype, are not", () => {
   expect(["gzip", "deflate", "identity", undefined].map(isKnownEncoding)).toEqual(
     Array(4).fill(true),
   );
@@ -71,7 +71,7 @@ test("recognises gzip, deflate and identity as encodings, but not other names su
   }
 });
 
-test("the first message may have a lower size limit than the others", () => {
+test("the gRPC message reader applies maxFirstBytes to a stream's first message, and the higher maxBytes to later messages", () => {
   const read = (...sizes: readonly number[]) => {
     const options = { maxBytes: MAX_BYTES, maxFirstBytes: 10, encoding: undefined };
     const made = new MessageReader({ ...options, onMessage: () => {} });
@@ -81,7 +81,7 @@ test("the first message may have a lower size limit than the others", () => {
   expect(read(11)).toMatchObject({ code: STATUS.RESOURCE_EXHAUSTED });
 });
 
-test("messages are decompressed only within the budget, and their inflated size is reported", () => {
+test("the gRPC message reader decompresses a message only while the client's decompression budget allows it, and charges the budget afterwards", () => {
   const compressed = framed([gzipSync(new Uint8Array(500))]);
   compressed[0] = 1;
   const read = (isOpen: boolean, encoding: string | undefined = "gzip") => {

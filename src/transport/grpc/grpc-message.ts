@@ -9,20 +9,26 @@ import { type GrpcStatus, STATUS } from "../grpc-status.js";
 
 const HEADER_BYTES = 5;
 /**
- * A message of this size or more is written separately from its header, because a second write then costs less than
- * copying it.
+ * A message of this size or more is written separately from its 5-byte gRPC header. At this size, a second write costs
+ * less than copying the message into one buffer with the header.
  */
 const MIN_UNCOPIED_BYTES = 16_384;
 const NOTHING: Buffer = Buffer.alloc(0);
-/** Size limit of a link's first message, which comes before the caller is known. The largest hello fits. */
+/**
+ * The size limit of a link's first message (the hello), which arrives before we know who the sender is. The largest
+ * valid hello fits within it.
+ */
 export const MAX_HELLO_BYTES = 32_768;
 /**
- * A message may arrive in this many pieces of any size. With more pieces, their average size must be at least
- * `SHORT_PIECE_BYTES`, because handling a piece costs as much as handling a whole message.
+ * A message may arrive in up to `MAX_SHORT_PIECES` chunks of any size. If it arrives in more chunks, their average size
+ * must be at least `SHORT_PIECE_BYTES`, because handling a chunk costs as much as handling a whole message.
  */
 const MAX_SHORT_PIECES = 1_000;
 const SHORT_PIECE_BYTES = 64;
-/** The minimum cost of a decompression, in time and memory, expressed in bytes. */
+/**
+ * Each decompression is charged to the sender's budget as at least this many bytes. That reflects its fixed cost in
+ * time and memory.
+ */
 const LEAST_INFLATED_BYTES = 16_384;
 /** Decompressors by encoding name. */
 const DECODERS: ReadonlyMap<string, typeof gunzipSync> = new Map([
@@ -33,7 +39,7 @@ const DECODERS: ReadonlyMap<string, typeof gunzipSync> = new Map([
 /** The message encodings that we accept. */
 export const ACCEPTED_ENCODINGS = ["identity", ...DECODERS.keys()].join(",");
 
-/** True when messages of that encoding can be read. */
+/** Whether we can read gRPC messages that use the given `grpc-encoding`. */
 export function isKnownEncoding(encoding: string | undefined): boolean {
   return encoding === undefined || encoding === "identity" || DECODERS.has(encoding);
 }
@@ -79,9 +85,9 @@ export function framed(messages: readonly Uint8Array[]): Buffer {
 export interface MessageReaderOptions {
   /** Size limit of a message after decompression. */
   readonly maxBytes: number;
-  /** A lower size limit for the first message. */
+  /** The size limit of the stream's first message, if it should be lower than `maxBytes`. */
   readonly maxFirstBytes?: number | undefined;
-  /** The budget for decompression. By default there is no limit. */
+  /** Limits how many bytes may be decompressed for this client. By default there is no limit. */
   readonly inflation?: Inflation | undefined;
   /** The encoding of compressed messages. */
   readonly encoding: string | undefined;
@@ -114,7 +120,10 @@ export class MessageReader {
     return this.#unfinished.byteLength === 0;
   }
 
-  /** Reads a chunk. Returns a status on error, after which nothing more may be pushed. */
+  /**
+   * Reads a chunk of the stream, and calls `onMessage` for each message that it completes. If the input is invalid,
+   * returns a gRPC error status, and no more chunks may be pushed.
+   */
   push(chunk: Buffer): GrpcStatus | undefined {
     if (this.isBetween) return this.#read(chunk);
     const missing = this.#wanted - this.#unfinished.byteLength;
@@ -204,7 +213,10 @@ export class MessageReader {
   }
 }
 
-/** Collects small pieces in one contiguous buffer. A buffer per byte would use a hundred times the memory. */
+/**
+ * Collects the chunks of one message in a contiguous buffer. Keeping each chunk as its own `Buffer` would use a hundred
+ * times the memory if the chunks were single bytes.
+ */
 class GrowingBuffer {
   #memory = NOTHING;
   byteLength = 0;
@@ -215,8 +227,8 @@ class GrowingBuffer {
   }
 
   /**
-   * Appends a piece. `expected` is the total length that the sender announced. It is untrusted, so at most four times
-   * the bytes received so far are allocated.
+   * Appends a chunk. `expected` is the total length that the sender announced. That length is untrusted, so the buffer
+   * grows to at most four times the bytes received so far.
    */
   append(piece: Buffer, expected: number): void {
     const needed = this.byteLength + piece.byteLength;

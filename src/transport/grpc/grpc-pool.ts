@@ -4,7 +4,7 @@
 import type { Limits } from "../../base/core/limits.js";
 import { type ConnectionSetup, Http2Connection } from "../connections/http2-connection.js";
 
-/** A connection, lent to a call until it is given back. */
+/** A connection that a call has borrowed from the pool, and must give back when it ends. */
 export interface PooledConnection {
   readonly address: string;
   readonly connection: Http2Connection;
@@ -95,7 +95,8 @@ export class GrpcPool {
     if (entry.isRetired && entry.calls === 0 && this.#retired.delete(entry)) {
       entry.connection.close();
     }
-    // Try every waiter: one behind a blocked waiter may want an address that is now connected.
+    // Try to serve every waiting call, not only the first. Even if the first still has no connection, a later call may
+    // want an address that is now connected.
     for (const waiter of this.#waiters) this.#serve(waiter);
   }
 

@@ -39,9 +39,15 @@ import {
 import { ReadingTurns } from "./reading-turns.js";
 import { MAX_TOOL_REQUEST_BYTES, ToolCalls } from "./tool-calls.js";
 
-/** A new connection is closed if it makes no call within this time, because it only occupies a slot. */
+/**
+ * A new connection is closed if its client makes no call within this time, because it would only use up one of the
+ * allowed connections.
+ */
 const FIRST_CALL_TIMEOUT_MS = 60_000;
-/** The idle timeout is long because in a large cluster each caller calls rarely, and reuses its connection. */
+/**
+ * How long an inbound connection may stay idle between calls. The timeout is long because in a large cluster each
+ * client calls rarely, and reuses its connection.
+ */
 const IDLE_TIMEOUT_MS = 60 * 60 * 1_000;
 /** TCP keepalive finds connections whose other side has vanished. */
 const TCP_KEEPALIVE_MS = 60_000;
@@ -53,7 +59,7 @@ export const EAGER_SESSIONS = 1_024;
 
 export interface GrpcServerOptions {
   readonly listen: ListenOptions;
-  /** The resource limits shared by all callers. */
+  /** Tracks each client's use of connections and memory against the limits that all clients share. */
   readonly accounts: CallerAccounts;
   /** The rate limit on new calls, for each connection. */
   readonly maxCallsPerSecond: number;
@@ -73,11 +79,12 @@ export interface GrpcServerOptions {
   readonly names: Pick<NameResolver, "lookup">;
 }
 
-/** Serves one call of one method. */
+/** The handler for the calls of one gRPC method. */
 interface Service {
   /**
-   * Selects how the stream is read. A link does not use gRPC's compression, because its frames have their own, and it
-   * must begin with a small hello.
+   * The kind of method, which selects the limits for reading its stream. A `link` does not use gRPC's compression,
+   * because its frames have their own, and it must begin with a small hello. A `tool` method, such as the health check,
+   * accepts only small requests.
    */
   readonly kind: "call" | "link" | "tool";
   serve(stream: InboundStream, connection: InboundConnection, timeoutMs: number | undefined): void;
@@ -96,7 +103,10 @@ export class GrpcServer {
   readonly #names: GrpcServerOptions["names"];
   readonly #onLinkFrom: GrpcServerOptions["onLinkFrom"];
   readonly #listener: NetServer;
-  /** Keyed by remote address, because a TLS socket is a different object from its TCP socket. */
+  /**
+   * The open inbound sockets, each with its slot in the connection limit. They are keyed by remote address rather than
+   * by socket, because a TLS socket is a different object from its TCP socket.
+   */
   readonly #sockets = new Map<
     string,
     { readonly socket: Socket; readonly place: ConnectionSlot }
@@ -131,7 +141,8 @@ export class GrpcServer {
       this.#acceptor = this.#createAcceptor(secrets, options.maxHandshakes);
     this.#http2 = createHttp2Server({
       settings: { maxConcurrentStreams: maxCallsPerConnection, initialWindowSize: WINDOW_BYTES },
-      // Flow control limits what a caller sends, and our senders limit their own queued data.
+      // Disable Node's session memory limit. Flow control already limits what a client sends, and our senders limit
+      // their own queued data.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
     });
     this.#addMethods(listen);
@@ -252,8 +263,8 @@ export class GrpcServer {
     headers: IncomingHttpHeaders,
   ): void {
     stream.on("error", () => {});
-    // After the connection is cut, Node still emits the remaining streams of the chunk that it was reading. Ignore
-    // them.
+    // After we have destroyed the connection, Node still emits the remaining streams of the chunk that it was reading.
+    // Ignore those streams.
     if (connection.isCut) return;
     const call = acceptStream(stream, headers);
     if (call === undefined) return;
@@ -316,7 +327,7 @@ export class GrpcServer {
     const link = new InboundLink(stream, connection, () => this.#links.delete(link));
     this.#links.add(link);
     if (connection.remoteIp !== undefined) this.#onLinkFrom(connection.remoteIp);
-    // Start the stream first, because the service may send at once.
+    // Start the stream before handing the link to the service, because the service may send a frame immediately.
     stream.start(link, timeoutMs);
     link.start(service);
   }

@@ -40,7 +40,7 @@ export type TransportLimits = Pick<
     readonly maxLinkMessageBytes?: number;
   };
 
-/** gRPC over TCP, or over TLS. */
+/** The transport that real peers use. It carries calls and links as gRPC over TCP or TLS. */
 export class GrpcTransport implements Transport {
   readonly #limits: TransportLimits;
   readonly #security: TransportSecurity & { readonly accounts: CallerAccounts };
@@ -53,7 +53,9 @@ export class GrpcTransport implements Transport {
   #server: GrpcServer | undefined;
   #closing: Promise<void> | undefined;
 
-  /** The transport owns the resolver `names`, and closes it. */
+  /**
+   * Creates the transport. It takes ownership of the resolver `names`, and closes the resolver when it closes itself.
+   */
   constructor(
     limits: TransportLimits,
     security: TransportSecurity = {},
@@ -139,8 +141,9 @@ export class GrpcTransport implements Transport {
     holdMs = 0,
   ): void {
     if (this.#closing !== undefined) return;
-    // A probe that holds its connection is exempt from the dial budget. It is made only once for each failure, and
-    // redials to that member may have used up the budget.
+    // A port probe that keeps its connection open (`holdMs`) is exempt from the rate limit on unanswered dials. Such a
+    // probe is made only once for each member failure, and earlier redials to that member may have used up the
+    // allowance.
     const setup = holdMs > 0 ? { ...this.#dialSetup, budget: undefined } : this.#dialSetup;
     const probePort = new PortProbe({ address, timeoutMs, holdMs }, setup, (outcome) => {
       this.#portProbes.delete(probePort);
@@ -155,7 +158,8 @@ export class GrpcTransport implements Transport {
   }
 
   async #close(): Promise<void> {
-    // Close the pool first, so that the connections that the failing calls give back are not lent again.
+    // Close the pool before failing the calls. Each failing call returns its connection, which an open pool would lend
+    // to the next waiting call.
     this.#pool.close();
     for (const call of this.#calls) call.fail(stoppedError(call.address));
     for (const link of this.#links) link.abandon();

@@ -53,8 +53,9 @@ export class InboundCall implements InboundStreamListener {
   }
 
   /**
-   * Starts the receive timeout, which restarts once if this process has stalled. Answering early must be avoided,
-   * because a legacy peer treats an answer as an error if it arrives before that peer has finished sending.
+   * Starts the timeout for receiving the call's messages. When it expires, the call is answered with what has arrived.
+   * The timeout restarts one time if this process has stalled, to avoid answering early: a legacy peer treats an answer
+   * as an error if the answer arrives before that peer has finished sending.
    */
   #startReceiveTimer(): () => void {
     const clock = { now: monotonicMs, setTimer };

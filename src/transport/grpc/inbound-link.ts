@@ -10,8 +10,8 @@ import type { InboundStream, InboundStreamListener } from "./inbound-stream.js";
 import { LINGER_MS, WriteBatches } from "./write-batches.js";
 
 /**
- * How many frames are ignored after we close a link, since they may have been in flight. A caller that sends more is
- * cut off.
+ * How many frames we still accept and ignore after we have closed a link, since they may have been in flight. If the
+ * remote peer sends more, its connection is destroyed.
  */
 const MAX_LATE_FRAMES = 1_000;
 
@@ -33,7 +33,7 @@ export class InboundLink implements Link, InboundStreamListener {
   #hasCallerFinished = false;
   /** Frames received after we closed the link. */
   #lateFrames = 0;
-  /** Cuts the connection if a graceful close takes too long. */
+  /** The timer that destroys the connection if a graceful close of the link takes too long. */
   #timer: NodeJS.Timeout | undefined;
 
   /** `onGone` is called once the stream has ended, from either side. */
@@ -66,7 +66,7 @@ export class InboundLink implements Link, InboundStreamListener {
     return this.#connection.remoteIp;
   }
 
-  /** Hands the link to the service. */
+  /** Passes this new link to the `LinkService`, which returns the listener for the link's frames. */
   start(service: LinkService): void {
     this.#listener = service.onLink(this);
   }
@@ -98,7 +98,10 @@ export class InboundLink implements Link, InboundStreamListener {
     clearTimeout(this.#timer);
   }
 
-  /** Starts the time limit for sending queued frames. Returns false if the link is already closing. */
+  /**
+   * Marks the link as closing, and starts the time limit for sending its queued frames. Returns false if the link is
+   * already closing or closed.
+   */
   #beginClose(): boolean {
     if (this.#state !== "open") return false;
     this.#state = "closing";
@@ -106,15 +109,15 @@ export class InboundLink implements Link, InboundStreamListener {
     return true;
   }
 
-  /** Closes our side and reports the end. */
+  /** Closes our side of the link, and tells the listener why the link ended. */
   #closeAndReport(end: LinkEnd): void {
     this.close();
     this.#listener?.onEnd(end);
   }
 
   /**
-   * Node also reports the caller's end of stream just before a broken stream closes. So wait one event-loop iteration,
-   * and report a clean close only if the link is still open.
+   * Called when the remote peer has ended its side of the stream. Node also emits that event just before a broken
+   * stream closes. So wait one event-loop iteration, and report a clean close only if the link is still open then.
    */
   onCallerFinished(): void {
     this.#hasCallerFinished = true;

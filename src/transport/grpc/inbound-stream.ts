@@ -25,7 +25,10 @@ const RESPONSE = {
 /** Receives the events of an inbound stream. */
 export interface InboundStreamListener {
   onMessage(message: Buffer): void;
-  /** The caller has closed its side. Also called for a stream that was cut, followed by `onEnded`. */
+  /**
+   * Called when the client has closed its side of the stream. It is also called when the stream is destroyed, and
+   * `onEnded` then follows.
+   */
   onCallerFinished(): void;
   /** Called once at the end of every call, when our side has closed or the stream was destroyed. */
   onEnded(): void;
@@ -35,8 +38,8 @@ export interface InboundStreamListener {
 const CALL_COST_BYTES = 4_096;
 
 /**
- * How many chunks are ignored after a call is refused, since they may have been in flight. A caller that sends more is
- * cut off.
+ * How many chunks we still accept and ignore after we have refused a call, since they may have been in flight. If the
+ * client sends more, its connection is destroyed.
  */
 const MAX_LATE_PIECES = 1_000;
 
@@ -45,7 +48,7 @@ export interface ReadingOptions
   extends Pick<MessageReaderOptions, "maxBytes" | "maxFirstBytes" | "inflation"> {
   /** Accounts for the memory of unfinished calls and messages. */
   readonly unfinished: CallerShares;
-  /** Keeps a busy stream from starving the others. */
+  /** Limits the reading time in each event-loop iteration, so that a busy stream does not starve other streams. */
   readonly turns: ReadingTurns;
 }
 
@@ -61,7 +64,7 @@ export class InboundStream implements Holder {
   #keptBytes = 0;
   #listener: InboundStreamListener | undefined;
   #timer: NodeJS.Timeout | undefined;
-  /** The final status, once it is decided. */
+  /** The gRPC status with which we end the call. Undefined until `end` is called. */
   #status: GrpcStatus | undefined;
   #isUnreadable = false;
   #latePieces = 0;
@@ -77,7 +80,7 @@ export class InboundStream implements Holder {
     this.#connection = connection;
     this.#unfinished = unfinished;
     this.#turns = turns;
-    // Ignore the encoding if decompression is not allowed.
+    // Ignore the `grpc-encoding` header if this stream may not carry compressed messages.
     const encoding = reading.inflation === undefined ? undefined : headers["grpc-encoding"];
     this.#reader = new MessageReader({
       ...reading,
@@ -86,12 +89,15 @@ export class InboundStream implements Holder {
     });
   }
 
-  /** Evicts this call because other callers need its memory. */
+  /** Destroys this call's connection, to free the call's memory for other clients. */
   letGo(): void {
     this.#connection.cut();
   }
 
-  /** Sets the number of received bytes that the listener keeps until the call ends. */
+  /**
+   * Records how many received bytes the listener keeps in memory until the call ends, so that they count against the
+   * client's memory limit.
+   */
   keep(bytes: number): void {
     this.#keptBytes = bytes;
     this.#count();
@@ -133,7 +139,7 @@ export class InboundStream implements Holder {
     this.#status = reason;
     clearTimeout(this.#timer);
     this.#stream.end();
-    // Drain what is still in flight, so that the caller can finish.
+    // Keep reading whatever the client still sends, so that flow control does not prevent it from finishing.
     this.#stream.resume();
   }
 
@@ -211,7 +217,7 @@ export function acceptStream(
   return { method: headers[":path"] ?? "", timeoutMs };
 }
 
-/** Ends a call at once with that status. */
+/** Ends an inbound call immediately with the given gRPC status, without handling its messages. */
 export function refuseStream(stream: ServerHttp2Stream, { code, details }: GrpcStatus): void {
   if (stream.destroyed) return;
   const trailers = { "grpc-status": code, "grpc-message": encodeDetails(details) };

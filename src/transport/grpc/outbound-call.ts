@@ -16,12 +16,12 @@ import { OutboundStream } from "./outbound-stream.js";
 import { WriteBatches } from "./write-batches.js";
 
 /**
- * The deadline that we send to the server is this much later than our own timeout. Servers end a late call in different
- * ways, so our timer must fire first.
+ * The gRPC deadline that we send to the server is this much later than our own timeout. Different servers report an
+ * expired deadline in different ways, so our own timer must fire first.
  */
 const SERVER_SLACK_MS = 100;
 
-/** Whether a connection can be reused after an attempt. */
+/** Whether a pooled connection can be reused after a call has ended on it. */
 type ConnectionState = "sound" | "broken";
 
 /** One attempt at a call: a pooled connection, and the call's stream on it. */
@@ -59,7 +59,7 @@ export class OutboundCall {
     this.#stopWaiting = this.#pool.borrow(this.address, (pooled) => this.#open(pooled));
   }
 
-  /** Ends the call with an error, unless it has ended; its connection is not used again. */
+  /** Ends the call with an error, unless the call has already ended. Its connection is not reused. */
   fail(error: GossipError): void {
     this.#end({ type: "failed", error }, "broken");
   }
@@ -89,8 +89,8 @@ export class OutboundCall {
       return this.#end({ type: "answered", messages, dropped }, "sound");
     }
     const { pooled } = this.#attempt;
-    // A reused connection may simply have been closed while idle. Retry, which happens only once because the next
-    // connection is new.
+    // A reused connection may simply have been closed by the server while it was idle, so retry the call. This retry
+    // happens at most once, because it uses a new connection.
     if (status.code === STATUS.UNAVAILABLE && pooled.hasAnswered && messages.length === 0) {
       this.#attempt = undefined;
       this.#pool.giveBackBroken(pooled);
@@ -108,7 +108,8 @@ export class OutboundCall {
     const attempt = this.#attempt;
     this.#attempt = undefined;
     if (attempt !== undefined) {
-      // Cancel the stream even after an answer, because we may not have finished sending.
+      // Cancel the stream even if the server has answered, because we may not have finished sending our request
+      // messages.
       attempt.stream.cancel();
       if (connection === "sound") this.#pool.giveBack(attempt.pooled);
       else this.#pool.giveBackBroken(attempt.pooled);
@@ -127,7 +128,10 @@ export class OutboundCall {
   }
 }
 
-/** True for statuses that concern only the call. Any other may be the connection's fault. */
+/**
+ * Whether a gRPC error status concerns only the call, so that its connection can be reused. Any other error status may
+ * mean that the connection is broken.
+ */
 function leavesConnectionSound({ code }: GrpcStatus): boolean {
   return code === STATUS.UNIMPLEMENTED || code === STATUS.RESOURCE_EXHAUSTED;
 }

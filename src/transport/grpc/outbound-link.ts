@@ -16,7 +16,10 @@ import { MAX_HELLO_BYTES } from "./grpc-message.js";
 import { OutboundStream } from "./outbound-stream.js";
 import { LINGER_MS, WriteBatches } from "./write-batches.js";
 
-/** The connection settings of a link, and the accounts charged for its input. */
+/**
+ * The connection settings of an outbound link. `accounts` tracks the memory that the link's incomplete incoming frames
+ * use.
+ */
 export interface LinkSetup extends ConnectionSetup {
   readonly accounts: CallerAccounts;
 }
@@ -34,7 +37,10 @@ export class OutboundLink implements Link, Holder {
   #stream: OutboundStream | undefined;
   #state: "open" | "closing" | "ended" = "open";
   #hasHeard = false;
-  /** The timeout for the first frame, then for the close. */
+  /**
+   * The running timer. At first it is the timeout for the remote peer's first frame. Once the link is closing, it is
+   * the time limit for the close.
+   */
   #timer: NodeJS.Timeout | undefined;
   holder: TlsIdentity | undefined;
   #unwatch: () => void = () => {};
@@ -100,7 +106,7 @@ export class OutboundLink implements Link, Holder {
     this.#timer = setTimeout(() => this.abandon(), LINGER_MS);
   }
 
-  /** Evicts this link because others need the memory of its unfinished frame. */
+  /** Ends this link, to free the memory of its incomplete incoming frame for other connections. */
   letGo(): void {
     const details = "the peer sent too many bytes of incomplete messages";
     this.#end(this.#endBy({ code: STATUS.RESOURCE_EXHAUSTED, details }));

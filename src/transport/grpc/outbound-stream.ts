@@ -25,9 +25,12 @@ export interface StreamRequest {
   /** The gRPC path. */
   readonly method: string;
   readonly maxMessageBytes: number;
-  /** A lower size limit for the first message. */
+  /** The size limit of the first received message, if it should be lower than `maxMessageBytes`. */
   readonly maxFirstBytes?: number | undefined;
-  /** The server may abandon the call after this time. A link has no deadline. */
+  /**
+   * The gRPC deadline: the server may abandon the call after this time. It is undefined for a link, which has no
+   * deadline.
+   */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -36,7 +39,7 @@ export interface StreamListener {
   onMessage(message: Buffer): void;
   /** Reports the number of bytes currently buffered for an incomplete message. */
   onUnfinished?(bytes: number): void;
-  /** Called once, unless {@link OutboundStream.cancel} came first. */
+  /** Called once when the stream ends, with its final status. It is not called after {@link OutboundStream.cancel}. */
   onEnd(status: GrpcStatus): void;
 }
 
@@ -45,7 +48,7 @@ export class OutboundStream {
   readonly #listener: StreamListener;
   readonly #reader: MessageReader;
   #stream: ClientHttp2Stream | undefined;
-  /** Operations queued until the stream opens. */
+  /** The writes, and the `end`, that were requested before the HTTP/2 stream opened. They run when it opens. */
   #held: ((stream: ClientHttp2Stream) => void)[] = [];
   #status: GrpcStatus | undefined;
   #failure: Error | undefined;
@@ -102,7 +105,7 @@ export class OutboundStream {
     stream.on("response", (headers) => this.#onHeaders(headers));
     stream.on("trailers", (headers) => this.#onHeaders(headers));
     stream.on("data", (chunk: Buffer) => this.#onData(chunk));
-    // The first error is the cause; later ones are its consequences.
+    // Keep only the first error. It is the cause of the failure, and later errors are its consequences.
     stream.on("error", (error) => {
       this.#failure ??= error;
     });
@@ -153,8 +156,8 @@ export class OutboundStream {
 }
 
 /**
- * Whether the headers come from a gRPC server. Trailers have no content type, but the headers before them were already
- * checked.
+ * Whether response headers come from a gRPC server, judging by their content type. This returns false for trailers,
+ * which have no content type. That is harmless, because the headers before them were already checked.
  */
 function isGrpc({ "content-type": type }: NodeJS.Dict<string | string[] | number>): boolean {
   return typeof type === "string" && type.startsWith("application/grpc");

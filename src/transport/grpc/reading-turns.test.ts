@@ -26,7 +26,7 @@ function read(turns: ReadingTurns, stream: Stream, durationMs: number, bytes = 1
   turns.end(stream, bytes);
 }
 
-test("a link that has used up its time slice is paused until the next event-loop iteration", async () => {
+test("a stream that has used up the 10 ms reading budget is paused until the next event-loop iteration", async () => {
   const turns = new ReadingTurns();
   const stream = new Stream();
   read(turns, stream, 0);
@@ -37,7 +37,7 @@ test("a link that has used up its time slice is paused until the next event-loop
   expect(stream.isPaused).toBe(false);
 });
 
-test("a link may read 64 small chunks before it is paused, even if another link has used up the time slice", () => {
+test("a stream may read 64 small chunks before it is paused, even if another stream has used up the event-loop iteration's reading budget", () => {
   const turns = new ReadingTurns();
   const stream = new Stream();
   read(turns, new Stream(), 10);
@@ -46,7 +46,7 @@ test("a link may read 64 small chunks before it is paused, even if another link 
   expect(chunks).toBe(64);
 });
 
-test("at most four links are paused at the same time, and further links keep reading", async () => {
+test("at most four streams are paused for exceeding the reading budget at the same time, and a fifth keeps reading", async () => {
   const turns = new ReadingTurns();
   const streams = Array.from({ length: 5 }, () => new Stream());
   for (const stream of streams) read(turns, stream, 10);
@@ -55,7 +55,7 @@ test("at most four links are paused at the same time, and further links keep rea
   expect(streams.some(({ isPaused }) => isPaused)).toBe(false);
 });
 
-test("a paused link resumes even if the timers were mocked when this package was loaded", async () => {
+test("a stream that was paused for exceeding the reading budget resumes even if node:timers was mocked when this package was loaded", async () => {
   vi.resetModules();
   vi.doMock("node:timers", () => ({ ...timers, setImmediate: () => {} }));
   onTestFinished(() => {
@@ -70,7 +70,7 @@ test("a paused link resumes even if the timers were mocked when this package was
   expect(stream.isPaused).toBe(false);
 });
 
-test("jobs submitted after the time slice is used up run later and in order, unless they are cancelled", async () => {
+test("call handlers that are submitted after the event-loop iteration's reading budget is spent run later and in order, unless they are cancelled", async () => {
   const turns = new ReadingTurns();
   const done: string[] = [];
   const jobOf = (name: string) => () => void done.push(name);

@@ -3,18 +3,18 @@
 
 import { monotonicMs, nextTurn } from "../../base/platform-timers.js";
 
-/** The time budget for one event-loop iteration, shared by all streams. */
+/** How long one event-loop iteration may spend on reading input and answering calls, over all streams together. */
 const READING_TURN_MS = 10;
 /**
- * The limit on paused streams. A paused stream buffers its input in the chunks in which it arrives, however small they
- * are.
+ * The maximum number of streams that may be paused at once. It is limited because a paused stream buffers each incoming
+ * chunk separately, which wastes memory if the chunks are small.
  */
 const MAX_WAITING_STREAMS = 4;
 
 /**
- * The minimum that a stream may read between two pauses. Each chunk counts as at least `leastPerChunk` bytes. On an
- * overloaded machine a single chunk may use up the time budget, and a link that read only one small chunk per iteration
- * would never catch up.
+ * The minimum number of bytes that a stream may read before it is paused again. Each chunk counts as at least
+ * `leastPerChunk` bytes. On an overloaded machine, a single chunk may use up the reading time of an event-loop
+ * iteration. Without this minimum, a link would then read only one small chunk per iteration, and never catch up.
  */
 const QUANTUM = { bytes: 16_000, leastPerChunk: 250 };
 
@@ -28,8 +28,8 @@ export class ReadingTurns {
   readonly #waiting = new Set<Stream>();
   readonly #bytesSincePause = new WeakMap<Stream, number>();
   /**
-   * The queued jobs, oldest first. The set is bounded, because each job belongs to a call that counts against the limit
-   * on unfinished bytes.
+   * The call handlers that wait to run in a later event-loop iteration, oldest first. The set is bounded, because each
+   * handler belongs to a call whose memory counts against the limit on unfinished calls.
    */
   readonly #jobs = new Set<() => void>();
   #isNextScheduled = false;
@@ -37,11 +37,11 @@ export class ReadingTurns {
   /** When reading last began or ended. */
   #atMs = 0;
 
-  /** Call before reading a chunk. */
+  /** Starts timing a read. Call it before reading a chunk from any stream. */
   begin(): void {
     const now = monotonicMs();
-    // Refund the time since the last read, because it was available for other work. A light sender is then never
-    // paused, and causes no extra event-loop iteration.
+    // Subtract the time since the last read from the time spent, because that time was available for other work. A
+    // client that sends little is then never paused, and causes no extra event-loop iteration.
     if (!this.#isNextScheduled) this.#spentMs = Math.max(0, this.#spentMs - (now - this.#atMs));
     this.#atMs = now;
   }
@@ -68,7 +68,7 @@ export class ReadingTurns {
     this.#work();
   }
 
-  /** Removes a queued job. */
+  /** Removes a job that `run` has queued, so that it never runs. */
   cancel(job: () => void): void {
     this.#jobs.delete(job);
   }

@@ -7,11 +7,14 @@ import { STATUS, type StatusCode } from "../grpc-status.js";
 import type { StreamRefusal, StreamService } from "../transport.js";
 import type { InboundStream } from "./inbound-stream.js";
 
-/** The limit on concurrent tool calls across all connections. There are few tools, but some keep their calls open. */
+/**
+ * The maximum number of concurrent calls from gRPC tools, such as health checks and reflection, across all connections.
+ * There are few such tools, but some keep their calls open.
+ */
 const MAX_STREAMS = 64;
 /** The limit on unanswered requests per call. Real tools send one request at a time. */
 const MAX_WAITING_REQUESTS = 64;
-/** The size limit of a request, which holds little more than a name. */
+/** The size limit of a health-check or reflection request. Such a request holds little more than a name. */
 export const MAX_TOOL_REQUEST_BYTES = 4_096;
 
 const STATUSES: Readonly<Record<StreamRefusal["type"], StatusCode>> = {
@@ -26,8 +29,8 @@ export class ToolCalls {
   readonly #open = new Set<InboundStream>();
 
   /**
-   * Serves a call. If there are too many, the oldest is ended: long-lived calls must not keep out a health check,
-   * because a failed check gets the process restarted.
+   * Serves a health-check or reflection call. If too many such calls are open, the oldest is ended. Long-lived calls
+   * must not lock out a health check, because a failed check gets the process restarted.
    */
   serve(
     service: StreamService,
@@ -48,7 +51,8 @@ export class ToolCalls {
     const listener = {
       onMessage: (message: Buffer): void => {
         if (isFlooded || requests.push(message)) return;
-        // End the call instead of pausing it: a paused stream would buffer tiny chunks at a hundred times their size.
+        // The client has too many unanswered requests. End the call instead of pausing its stream, because a paused
+        // stream would buffer tiny chunks at a hundred times their size.
         isFlooded = true;
         const details = `more than ${MAX_WAITING_REQUESTS} requests wait for their answers`;
         stream.end({ code: STATUS.RESOURCE_EXHAUSTED, details });
@@ -62,7 +66,8 @@ export class ToolCalls {
         gone.abort();
         this.#open.delete(stream);
         connection.onCallEnded();
-        // If the caller never closes its side, the stream would last as long as the connection.
+        // If the client has not closed its side of the stream, close the connection gracefully. Otherwise the stream
+        // would stay open as long as the connection.
         if (!hasCallerFinished) connection.drain();
       },
     };

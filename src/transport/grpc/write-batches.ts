@@ -5,8 +5,9 @@ import { queueMicrotask } from "../../base/platform-timers.js";
 /** How long a link may take to finish once one side has closed it. */
 export const LINGER_MS = 1_000;
 /**
- * The target size of a batch. Larger batches are cheaper, since each write costs an event-loop iteration. But a batch
- * should fit in HTTP/2's initial window, so that we can observe a slow reader's progress.
+ * The target size of one write of batched frames. Larger batches are cheaper, since each write costs an event-loop
+ * iteration. But a batch should fit in HTTP/2's initial flow-control window, so that we can observe a slow reader's
+ * progress.
  */
 const BATCH_BYTES = 32_000;
 
@@ -62,7 +63,8 @@ export class WriteBatches {
 
   readonly #onSent = (): void => {
     this.unsentBytes -= this.#batchBytes ?? 0;
-    // The batch still counts as in progress, so frames sent from the callback are queued as usual.
+    // `#batchBytes` is still set at this point. So frames that `onDrained` sends are only queued, and are written by
+    // the lines below.
     this.#onDrained();
     if (this.#waiting.length > 0) return this.#writeNext();
     this.#batchBytes = undefined;

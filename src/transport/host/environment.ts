@@ -19,7 +19,7 @@ import type { Clock } from "../../base/time/clock.js";
 import { NameResolver } from "../dns/name-resolver.js";
 import type { Transport } from "../transport.js";
 
-/** All external dependencies of a peer. */
+/** Everything that a peer needs from the outside world: clocks, timers, randomness, DNS and the network. */
 export interface Environment extends Clock {
   readonly transport: Transport;
   readonly random: Random;
@@ -33,7 +33,10 @@ export interface Environment extends Clock {
   readonly suggested?: Map<string, readonly string[]>;
 }
 
-/** The real clock, the system's randomness, and real DNS. The resolver is closed with the transport. */
+/**
+ * Creates the environment of a real peer: the system's clock, randomness and DNS. The resolver `names` is closed when
+ * the transport closes.
+ */
 export function realEnvironment(
   transport: Transport,
   names: NameResolver = new NameResolver(),
@@ -45,8 +48,8 @@ export function realEnvironment(
     uniqueId: () => 1 + Number(randomBytes(8).readBigUInt64LE() >> 12n),
     now: monotonicMs,
     wallClockMs: () => Date.now(),
-    // One timer or tick serves many calls, so it must not inherit the async context of the call that happens to
-    // schedule it.
+    // One timer or deferred callback may serve many application calls. So it must not inherit the async context of
+    // whichever call happens to schedule it.
     setTimer: detached(setTimer),
     suggested: new Map(),
     callSurely: detached(callSurely),

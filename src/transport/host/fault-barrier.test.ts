@@ -42,7 +42,7 @@ function expectFaults(count: number): void {
 }
 
 describe("an exception while handling input from another peer", () => {
-  test("is caught and logged if it comes from a call handler, or from the callback of a call, port probe or look-up", () => {
+  test("an exception from a call handler, or from the callback of a call, a port probe or a DNS look-up, is caught and logged", () => {
     barrier.handler(fail)({ method: "/a/b", messages: [], dropped: 0 }, () => {});
     const { transport, lookup } = barrier.environment(
       environmentWith({
@@ -56,7 +56,7 @@ describe("an exception while handling input from another peer", () => {
     expectFaults(4);
   });
 
-  test("closes the link on which the input arrived, and reports the link as closed", () => {
+  test("an exception while handling a frame closes the link on which the frame arrived, and reports the link as closed", () => {
     const link = newLink();
     let network: LinkListener | undefined;
     const { transport } = barrier.environment(
@@ -75,7 +75,7 @@ describe("an exception while handling input from another peer", () => {
     expectFaults(1);
   });
 
-  test("closes an inbound link if the handler that accepts the link threw it", () => {
+  test("an inbound link is closed if the handler that accepts it throws", () => {
     const link = newLink();
     const listener = barrier.onLink(fail)(link);
     expect(link.close).toHaveBeenCalledTimes(1);
@@ -85,7 +85,7 @@ describe("an exception while handling input from another peer", () => {
   });
 });
 
-test("a timer callback that throws is retried until it is cancelled", () => {
+test("the fault barrier schedules a retry of a timer callback that throws, and cancelling the timer cancels that retry", () => {
   const inner = environmentWith({});
   const cancelled: number[] = [];
   const run: (() => void)[] = [];

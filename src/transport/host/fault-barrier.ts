@@ -18,7 +18,10 @@ export class FaultBarrier {
     this.#logger = logger;
   }
 
-  /** Wraps an environment so that all its callbacks are guarded. */
+  /**
+   * Wraps an environment so that exceptions from the callbacks of its timers, look-ups and transport are caught and
+   * logged.
+   */
   environment(inner: Environment): Environment {
     return {
       ...inner,
@@ -44,7 +47,10 @@ export class FaultBarrier {
     };
   }
 
-  /** Guards a call handler. If it throws, the call stays unanswered until its deadline. */
+  /**
+   * Wraps a call handler so that its exceptions are caught and logged. If it throws, the call stays unanswered until
+   * its deadline.
+   */
   handler(handler: CallHandler): CallHandler {
     return (call, respond) => this.#attempt(call.method, () => handler(call, respond));
   }
@@ -101,7 +107,10 @@ export class FaultBarrier {
     };
   }
 
-  /** If handling a frame throws, the link is closed and reported as closed by the other side. */
+  /**
+   * Wraps a link listener so that its exceptions are caught and logged. If handling a frame throws, the link is closed,
+   * and the listener is notified as if the remote side had closed it.
+   */
   #listener(what: string, listener: LinkListener, link: () => Link | undefined): LinkListener {
     const onEnd: LinkListener["onEnd"] = (end) =>
       void this.#attempt(what, () => listener.onEnd(end));
@@ -136,7 +145,8 @@ export class FaultBarrier {
     this.faults += 1;
     const stack = thrownStack(error);
     const message = `internal error, please report it: ${what} was dropped`;
-    // Group by stack, so that one bug counts as one kind however many peers trigger it.
+    // Use the stack trace as the key by which log messages are grouped, so that one bug counts as one kind of message
+    // however many peers trigger it.
     this.#logger.error({ stack }, message, stack);
   }
 }

@@ -24,7 +24,10 @@ export const SERVING_STATUSES: Readonly<Record<ServingStatus, number>> = {
 const SERVICE_TAG = 0x0a;
 const STATUS_TAG = 0x08;
 
-/** The service that a request names, or "" for the whole server. Undefined if the request is malformed. */
+/**
+ * Decodes a health-check request. Returns the name of the service to check, or "" for the whole server. Returns
+ * undefined if the request is malformed.
+ */
 export function readHealthRequest(message: Uint8Array): string | undefined {
   try {
     return new NativeFields(new ByteReader(message), message.length).text(SERVICE_TAG);

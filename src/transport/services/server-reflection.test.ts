@@ -6,7 +6,8 @@ import { NativeFields } from "../../base/protobuf/native-fields.js";
 import { ServerReflection } from "./server-reflection.js";
 
 /**
- * Answers a request, and returns the text field with the tag `inner` from the response's field with the tag `outer`.
+ * Sends the raw bytes `request` to a reflection service, and returns one text field of the response. That field has the
+ * protobuf tag `inner`, and is nested in the response's field with the tag `outer`.
  */
 function answered(request: readonly number[], outer: number, inner: number): string {
   const file = {
@@ -22,11 +23,11 @@ function answered(request: readonly number[], outer: number, inner: number): str
   return end === undefined ? "" : new NativeFields(reader, end).text(inner);
 }
 
-test("a file is found by its name and by a symbol in it", () => {
+test("gRPC server reflection finds a proto file by its name, and by a symbol that the file defines", () => {
   expect(answered([0x1a, 1, "f".charCodeAt(0)], 0x22, 0x0a)).toBe("described");
   expect(answered([0x22, 1, "S".charCodeAt(0)], 0x22, 0x0a)).toBe("described");
 });
 
-test("answers a request for an extension with an error saying that the message type has no extensions", () => {
+test("gRPC server reflection answers a request for an extension with an error saying that the message type has no extensions", () => {
   expect(answered([0x2a, 3, 0x0a, 1, "S".charCodeAt(0)], 0x3a, 0x12)).toBe("S has no extensions");
 });
