@@ -28,7 +28,7 @@ function picked(where: string): string[] {
   );
 }
 
-describe("a text filter", () => {
+describe("a member filter given as text", () => {
   test.each([
     ["", ["1", "2", "3"]],
     ["role=api", ["1"]],
@@ -75,11 +75,11 @@ describe("a text filter", () => {
     ["health=failing", "health is one of serving, not-serving"],
     ["a ! b", "the rest cannot be parsed at character 2"],
     ['name="x', "the rest cannot be parsed at character 6"],
-  ])("%s is a syntax error", (where, message) => {
+  ])("the member filter %s is a syntax error", (where, message) => {
     expect(() => predicateOf(where)).toThrow(message);
   });
 
-  test("is either parsed or refused with a GossipError, for any input", () => {
+  test("any text used as a member filter is either parsed or refused with a GossipError", () => {
     const words = fc.constantFrom(
       "role",
       "=",
@@ -109,7 +109,7 @@ describe("a text filter", () => {
     );
   });
 
-  test("selects the same members as its equivalent function", () => {
+  test("a member filter given as text selects the same members as the equivalent function", () => {
     interface Written {
       readonly text: string;
       readonly isPicked: (member: FilteredMember) => boolean;
@@ -147,7 +147,7 @@ describe("a text filter", () => {
   });
 });
 
-test("a filter function always gets a metadata object, even for a member without metadata", () => {
+test("a member filter function receives a metadata object even for a member without metadata", () => {
   const bare = memberDetail({ address: "10.0.0.4:7946", info: { name: "bare" } });
   expect([API, bare].map(predicateOf(({ info }) => info.metadata["role"] !== "api"))).toEqual([
     false,

@@ -8,7 +8,10 @@ import type { Member, MemberDetail } from "./core/table/member.js";
 /** The member fields that are local to each peer, and are not replicated. */
 type LocalDetail = Partial<Pick<MemberDetail, "roundTripMs" | "isSuspected" | "dialect">>;
 
-/** A member, with its local fields if they are known. */
+/**
+ * A member, together with this peer's own observations of it (round-trip time, suspicion and protocol) if they are
+ * known.
+ */
 export type FilteredMember = Member & LocalDetail;
 
 /**
@@ -41,7 +44,7 @@ const KNOWN = new Map<string, ReadFilter>();
 
 interface ReadFilter {
   readonly isPicked: Predicate;
-  /** Whether the filter uses local fields. */
+  /** Whether the filter reads a field that is local to each peer: `rtt`, `suspected` or `dialect`. */
   readonly usesDetail: boolean;
 }
 
@@ -75,9 +78,9 @@ export function memberPredicateOf(filter: MemberFilter | undefined): (member: Me
 }
 
 /**
- * {@link knownOptions} for options that may contain a filter.
+ * Validates option names like {@link knownOptions}, for calls whose options may contain a `where` filter.
  *
- * @throws GossipError INVALID_OPTION if the filter was passed in place of the options.
+ * @throws GossipError INVALID_OPTION if the filter was passed in place of the options object.
  */
 export const withWhere: typeof knownOptions = (call, options, names, logger) => {
   if (typeof options === "object") return knownOptions(call, options, names, logger);
@@ -89,7 +92,7 @@ function withMetadata(member: Member): AskedMember {
   return { ...member, info: { ...member.info, metadata: {} } };
 }
 
-/** Checks with `in`, because reading the metadata may decode it. */
+/** Whether the member's info has metadata. Uses `in`, because reading the property may trigger a costly decode. */
 function hasMetadata(member: Member): member is AskedMember {
   return "metadata" in member.info;
 }
@@ -104,7 +107,10 @@ function readFilter(text: string): ReadFilter {
   return read;
 }
 
-/** Adds the local fields to a member for a text filter. They are looked up only if the filter reads them. */
+/**
+ * Adds this peer's own observations (round-trip time, suspicion and protocol) to a member, for a text filter. They are
+ * looked up only if the filter reads them.
+ */
 export function withDetail(
   member: Member,
   detailOf: (address: string) => LocalDetail | undefined,
@@ -127,12 +133,12 @@ interface Token {
 const TOKEN =
   /\s*(?:(<=|>=|!=|[=<>(),])|"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s=<>!(),"']+))/uy;
 const COMPARISONS: ReadonlySet<string> = new Set(["=", "!=", "<", "<=", ">", ">="]);
-/** A live member that does not answer us. This state is local to each peer. */
+/** The filter word for a live member that does not answer this peer. This state is local to each peer. */
 const SUSPECTED = "suspected";
 const STATES = ["live", "failed", "left"];
 const PHASES = ["joining", "ready", "cordoned"];
 const HEALTH = ["serving", "not-serving", "degraded"];
-/** The allowed values of these fields. */
+/** The allowed values of the filter fields that have a fixed set of values. */
 const VALUES: Readonly<Record<string, readonly string[] | undefined>> = Object.assign(
   Object.create(null),
   { status: [...STATES, SUSPECTED], phase: PHASES, health: HEALTH, dialect: ["native", "seed"] },

@@ -24,10 +24,10 @@ import { noteChange } from "./table/table-changes.js";
 import { WallClock } from "./table/wall-clock.js";
 import { Warnings } from "./table/warnings.js";
 
-/** The cluster id of all nodes that start from a shared base list. */
+/** The cluster id of simulated peers that start already joined, from a shared list of initial members. */
 const BASE_IDS: readonly number[] = [1];
 
-/** Builds the tables of a node. */
+/** Builds the state that the modules of one membership core share: the member table, links, queues and clocks. */
 export function newTables(options: NodeOptions, now: number) {
   const { address, limits, random, base, observer, generation } = options;
   const { wallMs = generation, systemMs = wallMs, formerMembers = [] } = options;
@@ -43,7 +43,7 @@ export function newTables(options: NodeOptions, now: number) {
     state: { isLeaving: false, hasYielded: false },
   };
   const identity = identityOf(options);
-  /** The time of the current input. */
+  /** Holds the time of the input that the core is currently handling. */
   const input = { now };
   const notes = {
     wallClock: new WallClock(wallMs, systemMs, options.timing.deadRetentionMs, now),

@@ -75,7 +75,7 @@ export function wire(options: NodeOptions, now: number) {
   const seeds = new SeedLinks({ ...tables, control, prober, exchanges });
   const reconnects = new Reconnects({ ...tables, control, exchanges }, now);
 
-  // Frames, facts and timeouts reach the modules in this order.
+  // Incoming frames, internal events (facts) and timeouts are delivered to the modules in this order.
   const modules = {
     stalls,
     control,
@@ -88,12 +88,14 @@ export function wire(options: NodeOptions, now: number) {
     silentLinks,
     periods,
     absence,
-    // A peer that is alone trusts a single clock, so it must compare clocks before the detector relists a linked
-    // member.
+    // This module must come before `detector`. A peer that is alone trusts a single other clock, so it must compare
+    // clocks before the detector lists a linked member as live again.
     clockCorrection,
-    // Before the detector, so that a probe's outcome counts towards our own health before it can lead to a declaration.
+    // This module must come before `detector`, so that a probe's outcome counts towards our view of our own network
+    // before it can make us declare a member failed.
     refutation,
-    // Before the detector, so that a reported leave can explain a lost link before the detector investigates it.
+    // This module must come before `detector`, so that a reported leave can explain a lost link before the detector
+    // investigates the loss.
     updates,
     detector,
     selfCorrection,

@@ -16,7 +16,7 @@ function newClocks(): { clocks: { wallMs: number; nowMs: number }; clock: ClockO
   return { clocks, clock: new ClockOffset(environment) };
 }
 
-test("small jitter between the two clocks does not change the offset", () => {
+test("small jitter between the wall clock and the monotonic clock does not change the tracked offset between them", () => {
   const { clocks, clock } = newClocks();
   expect(clock.offsetMs).toBe(999_600);
   clocks.nowMs += 50.4;
@@ -24,7 +24,7 @@ test("small jitter between the two clocks does not change the offset", () => {
   expect(clock.offsetMs).toBe(999_600);
 });
 
-test("setting the wall clock changes the offset", () => {
+test("setting the wall clock changes its tracked offset from the monotonic clock", () => {
   const { clocks, clock } = newClocks();
   clocks.wallMs -= 3_600_000;
   expect(clock.offsetMs).toBe(999_600 - 3_600_000);

@@ -2,10 +2,16 @@
 
 import type { Environment } from "../../transport/host/environment.js";
 
-/** The offset error that can result from reading the two clocks one after the other. */
+/**
+ * The error in the measured offset that can result from reading the wall clock and the monotonic clock one after the
+ * other.
+ */
 const JITTER_MS = 100;
 
-/** A change of at least this much in the offset between the two clocks is reported as a clock step. */
+/**
+ * A change of at least this much in the offset between the wall clock and the monotonic clock is reported as a clock
+ * jump.
+ */
 const STEP_MS = 1_000;
 
 /**

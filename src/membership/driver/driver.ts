@@ -1,5 +1,6 @@
-// The loop that runs a core: it hands the core its inputs and the time, carries out its effects, and sets its timer.
-// It uses no promises, so that the simulator can run it step by step.
+// The I/O loop around a protocol state machine (a core): it passes the core its inputs and the time, executes the
+// effects that the core returns, and sets the core's timer. It uses no promises, so that the simulator can run it step
+// by step.
 
 import type { Rejection, RejectionReason } from "../../base/core/rejection.js";
 import { newRejectedCounts } from "../../base/core/rejection.js";
@@ -24,12 +25,12 @@ interface DrivenCore<Input, Effect> {
   nextTimeoutMs(now: number): number | undefined;
 }
 
-/** The effects that both protocols have. */
+/** The effects that the cores of both the native and the legacy protocol emit. */
 type SharedEffect =
   | SeedEffect
   | Extract<NodeEffect, { type: "event" | "rejected" | "leave-ended" }>;
 
-/** Receives what a protocol reports. */
+/** The callbacks through which a protocol's driver reports events to the peer. */
 export interface EngineListener {
   /**
    * Called when the core's state may have changed. Anything read from it earlier may be stale, even if no event
@@ -42,7 +43,10 @@ export interface EngineListener {
   onLinkInquiryEnded(end: LinkInquiryEnded): void;
   /** The application's thread did not run for at least this duration. */
   onStalled?(durationMs: number): void;
-  /** The result of a legacy dial to a seed's address; `failure` is undefined if a peer answered. */
+  /**
+   * Reports the result of contacting a seed's address with the legacy protocol. `failure` is undefined if a peer
+   * answered.
+   */
   onTried?(address: string, failure: string | undefined): void;
 }
 
@@ -52,7 +56,10 @@ export interface DriverOptions {
   readonly listener: EngineListener;
 }
 
-/** Runs one core. A subclass connects it to the network. */
+/**
+ * Runs one protocol state machine (a core): feeds it inputs, executes its effects and sets its timer. A subclass
+ * connects it to the network.
+ */
 export abstract class Driver<Input, Effect> {
   readonly rejected: Record<RejectionReason, number> = newRejectedCounts();
   protected readonly environment: Environment;

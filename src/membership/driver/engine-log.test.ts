@@ -23,7 +23,7 @@ test.each<[string, (each: number) => MemberEvent]>([
   ],
   ["dead", (each) => ({ type: "member-failed", member, reason: `10.0.0.${each}:1 says so` })],
   [
-    "of another cluster",
+    "belonging to another cluster",
     (each) => ({
       type: "peer-warned",
       member,
@@ -41,7 +41,7 @@ test.each<[string, (each: number) => MemberEvent]>([
   },
 );
 
-test("a flapping seed writes only a few log lines", () => {
+test("a seed that alternately fails and answers a hundred times produces only a few log lines", () => {
   const logger = new RecordingLogger();
   const log = new EngineLog(new RepeatedLogLines(logger, () => 0), "10.0.0.1:7946", 0);
   const seed = "10.0.0.2:7946";
@@ -52,7 +52,7 @@ test("a flapping seed writes only a few log lines", () => {
   expect(logger.messages).toHaveLength(2 * REPEATS_WRITTEN);
 });
 
-test("logs readable lines when a seed is added, is cordoned, crashes and answers again", () => {
+test("a peer logs readable lines when its seed is added, is cordoned, crashes and answers again", () => {
   const logger = new RecordingLogger();
   const log = new EngineLog(new RepeatedLogLines(logger, () => 0), "10.0.0.1:7946", 0);
   const seed = member.address;

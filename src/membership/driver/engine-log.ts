@@ -79,7 +79,10 @@ export class EngineLog {
     }
   }
 
-  /** Logs a change of a seed's outcome. A repeat of the previous outcome is logged only at debug level. */
+  /**
+   * Logs whether a seed answered or failed, if that differs from the previous attempt. A repeat of the previous outcome
+   * is logged only at debug level.
+   */
   seedOutcome(outcome: SeedOutcome): void {
     if (this.#isSilent) return;
     const { seed } = outcome;

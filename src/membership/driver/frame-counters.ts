@@ -38,7 +38,7 @@ export class FrameCounters {
     this.bytesOut[kind] += bytes;
   }
 
-  /** Copies of the counts. */
+  /** A snapshot of the frame and byte counts in both directions. */
   get figures() {
     return {
       framesIn: { ...this.framesIn },

@@ -10,7 +10,7 @@ test.each([
   ["localhost:7946", "10.0.0.7"],
   ["[::1]:7946", "2001:db8::7"],
 ])(
-  "refuses a peer that advertises the loopback address %s but connects from another machine (%s)",
+  "link admission refuses a peer that advertises the loopback address %s but connects from another machine (%s)",
   (address, remoteIp) => {
     expect(linkRefusal(admission, { remoteIp }, address)).toMatchObject({
       reason: "not-allowed",
@@ -26,6 +26,6 @@ test.each([
   ["127.0.0.1:7946", undefined],
   ["10.0.0.7:7946", "10.0.0.7"],
   ["name:7946", "10.0.0.7"],
-])("accepts a peer that advertises %s and connects from %s", (address, remoteIp) => {
+])("link admission accepts a peer that advertises %s and connects from %s", (address, remoteIp) => {
   expect(linkRefusal(admission, { remoteIp }, address)).toBeUndefined();
 });

@@ -1,5 +1,5 @@
-// Decides which peers may link with this one: checks the other side's claimed identity against its certificate and
-// against the user's rule.
+// Decides which peers may link with this peer. It checks the address that the other side claims against that side's
+// certificate, and against the `allowedAddresses` and `allow` options.
 
 import { networkInterfaces } from "node:os";
 import { bareIp, isLoopback, parseAddress } from "../../base/core/members/address.js";
@@ -16,7 +16,10 @@ export interface LinkCandidate {
   readonly peerIds: readonly string[];
 }
 
-/** What is known of a link when its hello arrives. */
+/**
+ * What the transport knows about the other end of a link when its hello arrives: its TLS certificate and its IP
+ * address.
+ */
 export interface LinkSource {
   readonly holder?: CertificateHolder | undefined;
   readonly remoteIp?: string | undefined;
@@ -29,7 +32,7 @@ export interface AdmissionRefusal {
   readonly text: string;
 }
 
-/** The rules of admission. */
+/** The settings that decide which peers may link with this peer. */
 export interface LinkAdmissionOptions {
   /** Whether every peer must have a certificate. */
   readonly isSecure: boolean;

@@ -1,4 +1,5 @@
-// The two interfaces between the links of membership and the mesh, which sends messages over them.
+// The two interfaces between the membership layer, which owns the links, and the mesh, which is the layer that sends
+// application messages over those links.
 
 import type { Rejection } from "../../base/core/rejection.js";
 import type { ReadyLink } from "../core/links/link-details.js";
@@ -9,29 +10,41 @@ import type { ReadyLink } from "../core/links/link-details.js";
  */
 export const MESSAGE_FRAMES_FACTOR = 25;
 
-/** The links, as the mesh uses them. */
+/** The operations on membership's links that are available to the mesh, the layer that carries application messages. */
 export interface MessageLinks {
   isOpen(linkId: number): boolean;
   /** The bytes that are still queued on the link, because of the network or a slow reader. */
   unsentBytes(linkId: number): number;
   send(linkId: number, data: Uint8Array): void;
-  /** Reports the bytes held for a link: queued messages, and incomplete incoming ones. */
+  /**
+   * Reports how many bytes the message layer buffers for a link: queued outgoing messages, and incomplete incoming
+   * messages.
+   */
   onHeld(linkId: number, bytes: number): void;
-  /** Notifies membership and the mesh if the machine slept. */
+  /**
+   * Checks whether the wall clock has jumped, as after the machine slept, and if so notifies membership and the message
+   * layer.
+   */
   checkClock(): void;
   /**
-   * Opens a link to the member, or keeps the existing link open. If `isAwaited` is set, a link that stays silent is
-   * replaced.
+   * Opens a link to the member, or keeps the existing link open. Set `isAwaited` if an answer is expected: a link that
+   * stays silent is then replaced.
    */
   use(address: string, isAwaited: boolean): void;
   onRejected(linkId: number | undefined, rejection: Rejection): void;
   /** Closes a link whose stream can no longer be decoded. */
   close(linkId: number, reason: string): void;
-  /** Signals that the mesh has finished a step, so membership may now act on the calls made during that step. */
+  /**
+   * Signals that the message layer (the mesh) has finished handling an input, so membership may now execute the effects
+   * of the calls that the mesh made meanwhile.
+   */
   onSettled(): void;
 }
 
-/** The mesh, or its proxy in a worker. Membership calls `drain` after the other methods. */
+/**
+ * The message layer (the mesh) as membership sees it, or a proxy for it when membership runs in a worker thread.
+ * Membership calls `drain` after calling the other methods.
+ */
 export interface MessageSide {
   onLinkReady(link: ReadyLink): void;
   onLinkOver(linkId: number): void;
@@ -42,6 +55,9 @@ export interface MessageSide {
   onMemberDead(address: string, status: "failed" | "left"): void;
   onClockStep(stepMs: number): void;
   drain(): void;
-  /** Like `drain`, for use when membership has not changed. */
+  /**
+   * Like `drain`, but cheaper. Use it when only message data has arrived, and the member list and links have not
+   * changed.
+   */
   drainData(): void;
 }

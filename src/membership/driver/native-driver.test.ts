@@ -51,7 +51,7 @@ function driverAt(nowMs: number, limits = DEFAULT_LIMITS) {
   });
 }
 
-test("a burst of maxFramesPerSecond frames is accepted, and one more closes the link", () => {
+test("a link accepts a burst of maxFramesPerSecond frames, and is closed after one more", () => {
   const driver = driverAt(200_000);
   let isClosed = false;
   const link: Link = {
@@ -99,7 +99,7 @@ test("a link may have maxUnsentBytes queued, and is closed if it has one byte mo
   expect(driver.rejected["reader-too-slow"]).toBe(1);
 });
 
-test("at the link limit, a link of the caller with the most links is closed to admit another caller", () => {
+test("at maxLinks, a peer closes a link of the remote caller that has the most links, to admit a link from another caller", () => {
   const limits = { ...DEFAULT_LIMITS, maxLinks: 32 };
   const driver = driverAt(200_000, limits);
   const refused: string[] = [];
@@ -114,7 +114,7 @@ test("at the link limit, a link of the caller with the most links is closed to a
   expect(refused).toEqual(["greedy"]);
 });
 
-test("rejects probes and compressed records that exceed their sender's share of the rate limits", () => {
+test("a peer rejects probes and compressed records that exceed their sender's share of maxRequestsOfAllPerSecond and maxInflatedBytesPerSecond", () => {
   const limits = { ...DEFAULT_LIMITS, maxRequestsOfAllPerSecond: 4, maxInflatedBytesPerSecond: 4 };
   const driver = driverAt(200_000, limits);
   const link: Link = {

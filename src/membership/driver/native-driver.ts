@@ -17,7 +17,10 @@ import type { MessageSide } from "./message-links.js";
 import { MESSAGE_FRAMES_FACTOR, type MessageLinks } from "./message-links.js";
 import { type OpenLink, OpenLinks } from "./open-links.js";
 
-/** Scanning `RECORDS_PASSED` records, or sending `RECORDS_SENT` records, costs as much as answering one probe. */
+/**
+ * For the request rate limit, scanning `RECORDS_PASSED` records or sending `RECORDS_SENT` records counts as much as
+ * answering one probe.
+ */
 const RECORDS_PASSED = 100;
 const RECORDS_SENT = 10;
 
@@ -55,7 +58,10 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
   readonly #core: Node;
   readonly #options: NativeDriverOptions;
   #lastInboundId = 0;
-  /** True if the mesh has given the core an input whose effects must be executed after the mesh finishes its step. */
+  /**
+   * True if the core has pending effects that must be executed later, for example because the message layer called the
+   * core in the middle of its own processing.
+   */
   #isDrainDue = false;
 
   constructor(options: NativeDriverOptions) {
@@ -248,7 +254,10 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
     return true;
   }
 
-  /** Charges a request to its caller's share. Returns false if the share is used up. */
+  /**
+   * Counts a request frame against its sender's share of `maxRequestsOfAllPerSecond`. Returns false, and records a
+   * rejection, if that share is used up.
+   */
   #isAffordable(frame: Frame, { caller, partner }: OpenLink): boolean {
     const cost = costOf(frame, this.#core.fingerprint.count);
     if (cost === 0 || this.#options.accounts.takeRequest(caller, cost, this.now())) return true;
@@ -330,7 +339,10 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
   }
 }
 
-/** The cost of answering a frame, given the number of records held; 0 if the frame is not a request. */
+/**
+ * How much answering this frame counts against the request rate limit, where one probe counts 1. `records` is the size
+ * of our table. Returns 0 if the frame is not a request.
+ */
 function costOf(frame: Frame, records: number): number {
   switch (frame.type) {
     case "probe":

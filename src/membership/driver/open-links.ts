@@ -1,5 +1,5 @@
-// Manages a peer's open links. Decides which frames are sent immediately and which are queued until the link drains,
-// and charges the queued bytes to the remote caller.
+// Manages a peer's open links. Decides which frames are sent immediately and which are queued until the link drains.
+// Counts the queued bytes against the remote peer's share of a memory limit that covers all links.
 
 import type { Limits } from "../../base/core/limits.js";
 import type { CallerAccounts } from "../../base/core/throttling/caller-accounts.js";
@@ -12,13 +12,15 @@ import { SendQueue } from "./send-queue.js";
 /** The maximum bytes of records in flight on one link. It is about what a fast network carries in one round trip. */
 const WINDOW_BYTES = 262_144;
 
-/** A link with fewer queued bytes than this is not charged to the budget that all links share. */
+/**
+ * A link with fewer queued bytes than this does not count against the limit on the unsent bytes of all links together.
+ */
 const COUNTED_BYTES = 4_096;
 
 export interface OpenLinksOptions {
   readonly limits: Limits;
   readonly accounts: CallerAccounts;
-  /** Encodes a frame that is sent now. */
+  /** Encodes a frame just before it is written to the link to `to`. */
   encode(frame: Frame, to: string): Uint8Array;
   /** Called after a link was closed because its reader is too slow. */
   onTooSlow(linkId: number): void;
@@ -27,16 +29,16 @@ export interface OpenLinksOptions {
 export interface OpenLink extends Holder {
   readonly id: number;
   readonly link: Link;
-  /** The caller that is charged for the link. */
+  /** Identifies the remote party whose share of the peer-wide limits this link counts against. */
   readonly caller: string;
   /** The address of the remote peer, as far as it has declared one. */
   partner: string;
   hasSaidHello: boolean;
   /** The frames of records that are queued until the link has drained. */
   readonly waiting: SendQueue;
-  /** The bytes of application messages that are held elsewhere for this link. */
+  /** The bytes of application messages that the message layer buffers for this link. */
   messageBytes: number;
-  /** The bytes currently charged for this link to the budget that all links share. */
+  /** The bytes that this link currently counts against the limit on the unsent bytes of all links together. */
   countedBytes: number;
 }
 
@@ -51,7 +53,7 @@ export class OpenLinks {
   readonly #windowBytes: number;
   readonly #options: OpenLinksOptions;
   readonly #links = new Map<number, OpenLink>();
-  /** The slots that inbound links hold in the shared limit. */
+  /** For each inbound link's id, the slot that the link occupies in the limit on inbound links. */
   readonly #places = new Map<number, Holder>();
   #isStopped = false;
 
@@ -78,7 +80,8 @@ export class OpenLinks {
    * `release` is called, or until it is evicted through `letGo`.
    */
   reserveSlot(id: number, { caller }: Link, letGo: () => void): boolean {
-    // Without addresses, callers cannot be distinguished, and only the core's limit applies.
+    // If the transport does not identify the remote caller, the links cannot be shared fairly among callers, and only
+    // the core's `maxLinks` check applies.
     if (caller === undefined) return true;
     const { inboundLinks } = this.#options.accounts;
     if (inboundLinks.makeRoomFor(caller) === "none") return false;
@@ -112,7 +115,10 @@ export class OpenLinks {
     this.#links.set(id, open);
   }
 
-  /** Releases the accounts of a link that has ended or is about to, and returns the link. */
+  /**
+   * Removes a link that has ended or is about to end, and frees its share of the limits on inbound links and unsent
+   * bytes. Returns the link.
+   */
   release(id: number): Link | undefined {
     const open = this.#links.get(id);
     if (open === undefined) return undefined;
@@ -178,7 +184,8 @@ export class OpenLinks {
   }
 
   #countUnsent(open: OpenLink): void {
-    // A link that was closed during the send holds nothing any more.
+    // The link may have been closed during the send. Its bytes have then been released already, and must not be counted
+    // again.
     if (this.#links.get(open.id) !== open) return;
     const bytes = open.link.unsentBytes + open.waiting.byteLength + open.messageBytes;
     // Small amounts drain at once, and are not worth counting.

@@ -5,7 +5,7 @@ import type { Records } from "../core/replication/exchange-frames.js";
 import { wholeRecord } from "../core/table/own-member.js";
 import { SendQueue } from "./send-queue.js";
 
-test("sends rumor frames before member list frames, and keeps each kind in order", () => {
+test("a link's send queue yields rumor frames before member list frames, and keeps each kind in order", () => {
   const records = (seq: number): Records => ({
     type: "records",
     seq,
@@ -31,7 +31,7 @@ test("sends rumor frames before member list frames, and keeps each kind in order
   expect([waiting.take(), waiting.length]).toEqual([undefined, 0]);
 });
 
-test("byteLength includes the metadata of queued rumors, but not that of queued member lists", () => {
+test("a link's send queue counts the metadata of queued rumors in its byteLength, but not the metadata of queued member lists", () => {
   const value = "x".repeat(60_000);
   const record = wholeRecord({
     ...nativeRecord("10.0.0.2:7946"),

@@ -1,5 +1,6 @@
-// Tracks the members that have a given capability, and the overlay among them. While members of an older release lack
-// the capability, that overlay skips them, so it needs links that membership does not maintain.
+// Tracks the members that support a given optional protocol feature (a capability), and the overlay among them. While
+// members of an older release lack the capability, that overlay skips them, so it needs links that membership does not
+// maintain.
 
 import type { LiveMember } from "../../membership/core/table/member-capabilities.js";
 import {
@@ -9,7 +10,9 @@ import {
 } from "../../membership/core/table/rings.js";
 import type { ServiceContext } from "./service.js";
 
-/** One service's view of the member list. */
+/**
+ * The live members that support one optional protocol feature (a capability), and this peer's neighbours among them.
+ */
 export class CapableMembers {
   /** The generation of each other live member that has the capability. */
   generations: ReadonlyMap<string, number> = new Map();

@@ -1,7 +1,7 @@
 // Tracks which members have confirmed something, such as an update. A confirmation is valid for one process instance of
 // a member. A member that restarts must confirm again, and a member that fails or leaves is not waited for.
 
-/** The members whose confirmations are needed. */
+/** The members from which a confirmation, such as the acknowledgement of an update, is needed. */
 export interface Audience {
   /** The generation of each live member that must confirm, excluding this peer. */
   members(): ReadonlyMap<string, number>;
@@ -9,18 +9,26 @@ export interface Audience {
   readonly blocked: ReadonlySet<string>;
 }
 
-/** Decides whether a wait may skip a blocked member, given the generations of the members that have confirmed. */
+/**
+ * Decides whether a wait for confirmations may skip a member whose application thread is blocked. `confirmed` maps each
+ * member that has already confirmed to its generation.
+ */
 export type Spares = (address: string, confirmed: ReadonlyMap<string, number>) => boolean;
 
 /**
- * Skips blocked members once any member has confirmed. Use it if any serving member can substitute for a blocked
- * member.
+ * Lets a wait for confirmations skip members whose application thread is blocked, as soon as any member has confirmed.
+ * Use it if any serving member can substitute for a blocked member.
  */
 export const ONCE_SUPPLIED: Spares = (_address, confirmed) => confirmed.size > 0;
 
-/** Collects the members' confirmations of a single item. */
+/**
+ * Collects the members' confirmations of one thing, such as a single update, and decides when all required members have
+ * confirmed.
+ */
 export class ConfirmationTally {
-  /** The generation in which each member confirmed. */
+  /**
+   * For each member that has confirmed, its generation at that time. After a restart, the member must confirm again.
+   */
   readonly confirmed = new Map<string, number>();
   readonly #audience: Audience;
 
@@ -38,8 +46,8 @@ export class ConfirmationTally {
   }
 
   /**
-   * Whether all required members have confirmed. A member for which `isIgnored` returns true is not required, whether
-   * or not it is blocked.
+   * Whether all required members have confirmed. `spares` decides which members with a blocked application thread are
+   * not required. A member for which `isIgnored` returns true is never required.
    */
   isComplete(spares?: Spares, isIgnored?: (address: string) => boolean): boolean {
     for (const address of this.awaited(spares)) if (isIgnored?.(address) !== true) return false;

@@ -1,4 +1,5 @@
-// Tracks this peer's progress in joining its cluster. Each feature chooses the stage that it waits for.
+// Tracks this peer's progress in joining its cluster, as a sequence of stages. Each feature, such as shards or maps,
+// chooses which stage it waits for before it starts.
 
 import type { Service, ServiceContext } from "./service.js";
 
@@ -13,7 +14,7 @@ import type { Service, ServiceContext } from "./service.js";
  */
 export type JoinStage = "seeking" | "listening" | "met" | "agreed" | "alone";
 
-/** What membership knows about the join. */
+/** The queries to the membership layer from which this peer's progress in joining its cluster is derived. */
 export interface JoinFacts {
   /** The state of the other members. It is `none` until this peer has known another member. */
   others(): "none" | "present" | "failed" | "left";
@@ -30,11 +31,15 @@ export interface JoinFacts {
 export type FoundBy = "fixed-port" | "saved-members";
 
 /**
- * How long the peer stays in the `listening` stage. With a fixed port, it waits for members, which redial a lost seed
- * once a second. With saved members, it dials them itself.
+ * How long a peer that knows no other address waits for contact with members, before it considers itself alone. With a
+ * fixed port, it waits for members to dial it, because they redial a lost seed once a second. With saved members, it
+ * dials them itself.
  */
 const LISTEN_MS: Record<FoundBy, number> = { "fixed-port": 2_000, "saved-members": 3_000 };
-/** The shortest wait in which members find a restarted seed: just over their one-second redial interval. */
+/**
+ * The shortest time that a restarted seed must wait for its members to find it again: just over their one-second redial
+ * interval.
+ */
 const SHORT_LISTEN_MS = 1_100;
 /**
  * The time that a process that was busy starting up needs to complete the handshake with members that have already
@@ -43,7 +48,7 @@ const SHORT_LISTEN_MS = 1_100;
 const GREETING_MS = 200;
 
 interface JoinContext extends Pick<ServiceContext, "later"> {
-  /** Calls `call` with the current time, and updates the services afterwards. */
+  /** Calls `call` with the current time, and afterwards lets all mesh services react to the changes. */
   run(call: (now: number) => void): void;
 }
 
@@ -54,9 +59,15 @@ export class Join implements Service {
   readonly #foundBy: FoundBy | undefined;
   readonly #observers: (() => void)[] = [];
   readonly #startedAtMs: number;
-  /** When the listening period ends. Infinity if the peer is not listening. */
+  /**
+   * The time until which this peer waits for members that remember its address to find it. Infinity if it is not
+   * waiting.
+   */
   #listensUntilMs: number;
-  /** The time by which the precautionary listening must end, so that a call with a short timeout does not fail. */
+  /**
+   * The time by which the peer must stop its precautionary wait for members to find it, so that a pending call with a
+   * short timeout does not fail.
+   */
   #neededAtMs = Infinity;
   #reported: JoinStage | undefined;
   #hasAgreed = false;
@@ -92,7 +103,7 @@ export class Join implements Service {
     return this.#hasGivenUp && this.stage !== "agreed";
   }
 
-  /** Stops waiting for the seeds. They continue to be dialled. */
+  /** Stops waiting for the seeds, so that the peer proceeds as a cluster of one. The seeds are still dialled. */
   goAlone(): void {
     this.#context.run((now) => {
       this.#hasGivenUp = true;
@@ -130,23 +141,24 @@ export class Join implements Service {
   }
 
   /**
-   * Whether the peer is alone, or its list has matched another member's and it has stopped listening. Once this has
-   * returned true it stays true, even when newcomers arrive.
+   * Whether the join is complete: the peer is alone, or its member list has matched another member's and it has stopped
+   * waiting for older members to find it. After this has returned true it stays true, even when new members arrive.
    */
   hasJoined(): boolean {
     this.#hasJoined ||= this.stage === "alone" || (this.stage === "agreed" && !this.#isCautious);
     return this.#hasJoined;
   }
 
-  /** Calls back after each change of the stage or of {@link hasJoined}. */
+  /** Registers a callback that runs after each change of the join `stage` or of {@link hasJoined}. */
   observe(onChange: () => void): void {
     this.#observers.push(onChange);
   }
 
   /**
-   * Shortens the listening period for a call that waits for the join and has this timeout. Listening on a fixed port is
-   * only a precaution and must not make the call fail, so it takes at most half of the timeout. An abort signal may
-   * stand for any timeout or none, so with a signal only the shortest safe wait remains.
+   * Shortens the time that a starting peer waits for members to find it, because a call with this timeout is waiting
+   * for the join. On a fixed port that wait is only a precaution and must not make the call fail, so it may take at
+   * most half of the timeout. If the call has an abort signal, its deadline is unknown, so the wait is cut to the
+   * shortest time in which members can find a restarted seed.
    */
   fitInto(timeoutMs: number | undefined, hasSignal = false): void {
     if (hasSignal) this.fitSafelyInto(0);
@@ -154,7 +166,10 @@ export class Join implements Service {
       this.#listenAtMostUntil((now) => now + Math.floor(timeoutMs / 2));
   }
 
-  /** Like {@link fitInto}, but always leaves enough time for members to find a restarted seed. */
+  /**
+   * Shortens the starting peer's wait for members like {@link fitInto}, but always leaves enough time for members to
+   * find a restarted seed.
+   */
   fitSafelyInto(timeoutMs: number): void {
     const waitMs = Math.max(Math.floor(timeoutMs / 2), GREETING_MS);
     this.#listenAtMostUntil((now) => Math.max(now + waitMs, this.#startedAtMs + SHORT_LISTEN_MS));
@@ -169,7 +184,8 @@ export class Join implements Service {
     const isOver = now >= this.#listensUntilMs;
     if (isOver) this.#listensUntilMs = Infinity;
     const stage = isOver ? this.stage : before;
-    // A newcomer that arrived during the listening period does not delay the join beyond that period.
+    // If a new member joined us while we waited for members to find us, do not delay our own join beyond that wait for
+    // the two lists to match.
     this.#hasJoined ||=
       isOver && this.#foundBy === "fixed-port" && stage === "met" && !this.isLearning;
     if (stage === this.#reported && !isOver) return;
@@ -194,8 +210,9 @@ export class Join implements Service {
   }
 
   /**
-   * Keeps listening only until the oldest member has run for the listening period. Members that have all just started
-   * may be a restarted seed and its newcomers, which the rest of the cluster has yet to find.
+   * After our member list has matched another member's, keeps waiting for further members to find us only until the
+   * oldest member has run for `LISTEN_MS["fixed-port"]`. Members that have all just started may be a restarted seed and
+   * the peers that joined it, which the rest of the cluster has yet to find.
    */
   #listenAfterAgreeing(now: number): void {
     if (this.#listensUntilMs === Infinity) return;

@@ -1,14 +1,15 @@
-// The queries that services make about members, on demand.
+// The read-only queries about members that the mesh's services, such as requests and topics, make to the membership
+// layer.
 
 import type { LiveMember } from "../../membership/core/table/member-capabilities.js";
 
-/** A member's status. `legacy` means that it speaks the legacy protocol, which has no messages. */
+/** A member's status. `legacy` means that it speaks the legacy protocol, which cannot carry application messages. */
 export type PeerStatus = "live" | "legacy" | "failed" | "left" | "unknown";
 
 /** The overlay graph as far as this peer knows it: each member's neighbours. */
 export type Overlay = ReadonlyMap<string, Iterable<string>>;
 
-/** The mesh's view of the member list. */
+/** The member list, as the message layer (the mesh) and its services see it. */
 export interface Membership {
   /** Our advertised address. */
   readonly address: string;
@@ -18,8 +19,9 @@ export interface Membership {
   /** A member's generation, or 0 if it is unknown. */
   generationOf(address: string): number;
   /**
-   * A sum of `CAPABILITIES`; 0 for an address that is not a live native member. A member of an older release
-   * counts as having requests and topics until its hello arrives.
+   * The optional protocol features that a member supports, as a sum of `CAPABILITIES` flags. Returns 0 for an address
+   * that is not a live member of the native protocol. A member of an older release counts as supporting requests and
+   * topics until its hello arrives.
    */
   capabilitiesOf(address: string): number;
   /**

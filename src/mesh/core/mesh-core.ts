@@ -1,11 +1,12 @@
-// Delivers frames, facts and timeouts to a list of services, and collects their effects.
+// The state machine of the mesh, the layer that carries application messages. It delivers frames, internal events
+// (facts) and timeouts to its services, such as requests and topics, and collects their effects.
 
 import type { Rejection } from "../../base/core/rejection.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { ReadyLinks } from "./ready-links.js";
 import type { MeshFact, Message, Service, ServiceContext } from "./service.js";
 
-/** What the services ask of the driver. */
+/** The commands, such as sending a message, that the mesh's services emit for the I/O driver to execute. */
 export type MeshEffect =
   | { readonly type: "send"; readonly linkId: number; readonly message: Message }
   /** Open a link to the member, or keep the existing one open. */
@@ -35,7 +36,7 @@ interface Runner {
   isConcerned: boolean;
 }
 
-/** The services of one peer, as one pure state machine. */
+/** Combines the mesh services of one peer, such as requests and topics, into one state machine without I/O. */
 export class MeshCore {
   readonly context: ServiceContext;
   /** Whether an input has affected all services since the last call of {@link nextTimeoutMs}. */
@@ -70,7 +71,7 @@ export class MeshCore {
     this.add(links);
   }
 
-  /** Services are called in the order in which they were added. */
+  /** Registers a service. Services are called in the order in which they were added. */
   add<Frame extends Message>(service: Service<Frame>): void {
     const runner = {
       service,
@@ -88,7 +89,10 @@ export class MeshCore {
     }
   }
 
-  /** Marks a service to be updated in the next steps. Without an argument, it marks all services. */
+  /**
+   * Marks a service as affected by an input, so that `step` calls its `update` and its deadline is queried again.
+   * Without an argument, marks all services.
+   */
   concern(service?: AnyService): void {
     const runner = this.#runners.get(service);
     if (runner === undefined) this.concernsAll = true;
@@ -164,7 +168,10 @@ export class MeshCore {
     return this.#effects.length;
   }
 
-  /** Updates the marked services, and returns all effects since the last step, in order. */
+  /**
+   * Calls `update` on the services that an input has affected, and returns all effects emitted since the last call, in
+   * order.
+   */
   step(now: number): readonly MeshEffect[] {
     if (now >= this.#dueAtMs) this.concern();
     const { concernsAll } = this;

@@ -74,7 +74,7 @@ function expectConsistent(table: MembershipTable): void {
   expect(table.neighbours()).toEqual(searchedAmongAll(table, OWN.address));
 }
 
-/** A random change to one of the members, which has the same effect on any table. */
+/** Returns a function that applies one random change to a member, and has the same effect on any table. */
 function randomStep(members: number, random: Random): (table: MembershipTable) => void {
   const address = addressOf(1 + randomIndex(members - 1, random));
   const chance = random();
@@ -96,9 +96,9 @@ function recordsUpTo(members: number): MemberRecord[] {
 }
 
 // Cluster sizes around the largest full mesh, and well above it.
-describe.each([2, 9, 11, 12, 40])("a table of %i members", (members) => {
+describe.each([2, 9, 11, 12, 40])("a membership table of %i members", (members) => {
   test.each(["alone", "on a shared list"])(
-    "keeps its digest, counts and neighbours consistent after each random change (%s)",
+    "a membership table keeps its digest, counts and neighbours consistent with its records after each random change (%s)",
     (kind) => {
       const base = kind === "alone" ? undefined : new SharedMembers(recordsUpTo(members));
       const random = seededRandom(members);
@@ -117,7 +117,7 @@ describe.each([2, 9, 11, 12, 40])("a table of %i members", (members) => {
     },
   );
 
-  test("gives the same results with and without a shared base list", () => {
+  test("a membership table built on a shared list of initial members has the same fingerprint and neighbours as a table that holds its own records", () => {
     const records = recordsUpTo(members);
     const shared = newTable({ base: new SharedMembers(records) });
     const alone = newTable();
@@ -136,7 +136,7 @@ describe.each([2, 9, 11, 12, 40])("a table of %i members", (members) => {
   });
 });
 
-test("changing a table modifies neither its shared base list nor other tables on that base", () => {
+test("changing a membership table modifies neither its shared list of initial members nor other tables built on that list", () => {
   const base = new SharedMembers(recordsUpTo(20));
   const [one, two] = [newTable({ base }), newTable({ base })];
   const untouched = two.records();
@@ -150,7 +150,7 @@ test("changing a table modifies neither its shared base list nor other tables on
   );
 });
 
-test("two members at the same ring position are ordered by address, also with a shared base list", () => {
+test("a membership table built on a shared list of initial members finds the same neighbours as a full search, even if two members have the same ring position", () => {
   // Two addresses with the same position on the first ring.
   const seen = new Map<number, number>();
   let twins: readonly [number, number] | undefined;
@@ -173,7 +173,7 @@ test("two members at the same ring position are ordered by address, also with a 
   }
 });
 
-test("peers with equal lists compute the same watchers, in whatever order records arrived", () => {
+test("peers with equal member lists compute the same watchers, in whatever order the records arrived", () => {
   const random = seededRandom(5);
   const records = recordsUpTo(60).map((record) =>
     random() < 0.3 ? changed(record, random) : record,
@@ -199,8 +199,8 @@ test("peers with equal lists compute the same watchers, in whatever order record
   expect(two.neighbours().has(first.address)).toBe(isNeighbour);
 });
 
-describe("onChange is called", () => {
-  test("with the member's record and listed state before and after the change", () => {
+describe("the membership table's onChange callback", () => {
+  test("the membership table calls onChange with a member's record, and whether it is listed, before and after each change", () => {
     const changes: TableChange[] = [];
     const table = newTable({ changes });
     changes.length = 0;
@@ -219,7 +219,7 @@ describe("onChange is called", () => {
     ]);
   });
 
-  test("when a member becomes unreachable, which leaves the fingerprint unchanged, and when a newer record relists it", () => {
+  test("the membership table calls onChange when a member becomes unreachable and when a newer record lists it again, and unreachability does not change the fingerprint", () => {
     const changes: TableChange[] = [];
     const table = newTable({ changes });
     const address = addressOf(1);
@@ -244,7 +244,7 @@ describe("the table's limits", () => {
   const dead = (index: number, expiresAt: number) =>
     nativeRecord(addressOf(index), { status: "failed", expiresAt });
 
-  test("a full table rejects new live members, but still updates existing ones", () => {
+  test("a full membership table rejects new live members, but still updates existing members", () => {
     const table = newTable({ limits });
     for (let index = 1; index < 10; index += 1) table.merge(nativeRecord(addressOf(index)));
     expect([table.liveCount, table.isFull]).toEqual([5, true]);
@@ -258,7 +258,7 @@ describe("the table's limits", () => {
     expectConsistent(table);
   });
 
-  test("a returning member is rejected while the table is full", () => {
+  test("a dead member that returns is rejected while the membership table is full", () => {
     const table = newTable({ limits });
     for (let index = 1; index < 5; index += 1) table.merge(nativeRecord(addressOf(index)));
     table.merge(dead(1, 100));
@@ -269,7 +269,7 @@ describe("the table's limits", () => {
     expect(table.merge(nativeRecord(addressOf(1), { incarnation: 1 }))).toBeDefined();
   });
 
-  test("excess tombstones are evicted earliest expiry first, in whatever order they arrived", () => {
+  test("tombstones beyond maxDeadMembers are evicted earliest expiry first, in whatever order they arrived", () => {
     const records = [dead(1, 130), dead(2, 110), dead(3, 120), dead(4, 110), dead(5, 130)];
     for (const order of [records, records.toReversed()]) {
       const table = newTable({ limits });
@@ -282,7 +282,7 @@ describe("the table's limits", () => {
     }
   });
 
-  test("an evicted tombstone is not accepted again until the table has capacity for it", () => {
+  test("an evicted tombstone is not accepted again until the membership table has capacity for it", () => {
     const table = newTable({ limits });
     for (const index of [1, 2, 3, 4, 5]) table.merge(dead(index, 100 + 10 * index));
     table.forgetExcess();
@@ -300,7 +300,7 @@ describe("the table's limits", () => {
     expectConsistent(table);
   });
 
-  test("the choice of tombstones to keep does not depend on earlier evictions", () => {
+  test("which tombstones the membership table keeps does not depend on which it evicted earlier", () => {
     const table = newTable({ limits });
     for (const index of [4, 5, 6, 7]) table.merge(dead(index, 100));
     table.forgetExcess();
@@ -312,7 +312,7 @@ describe("the table's limits", () => {
     expect(table.failed().sort()).toEqual([addressOf(2), addressOf(3), addressOf(4)]);
   });
 
-  test("forgets expired tombstones, and keeps unexpired tombstones and live members", () => {
+  test("forgetExpired removes expired tombstones, and keeps unexpired tombstones and live members", () => {
     const table = newTable();
     for (const record of [dead(1, 99), dead(2, 100), dead(3, 101)]) table.merge(record);
     table.merge(nativeRecord(addressOf(4)));
@@ -322,7 +322,7 @@ describe("the table's limits", () => {
     expectConsistent(table);
   });
 
-  test("the peer's own record is never forgotten, even after it has left", () => {
+  test("the membership table keeps the peer's own record after it has left, despite tombstone expiry and maxDeadMembers", () => {
     const table = newTable({ limits: { maxDeadMembers: 0 } });
     table.merge({ ...OWN, status: "left", expiresAt: 10 });
     table.forgetExpired(100);
@@ -331,7 +331,7 @@ describe("the table's limits", () => {
   });
 });
 
-test("an address is new unless the table holds a live record for it", () => {
+test("isNew returns true for an address unless the membership table holds a live record for it", () => {
   const parts = loneParts();
   parts.table.merge(forged(addressOf(2)));
   parts.table.merge(forged(addressOf(3), { status: "failed" }));

@@ -14,8 +14,8 @@ import { newEntry, type TableEntry } from "./table-entry.js";
 import { Tombstones } from "./tombstones.js";
 
 /**
- * A dead member's last metadata is kept for display only up to this size, because tombstones last for a day and are
- * outside the metadata budget.
+ * A dead member's last metadata is kept for display only if it has at most this many bytes. Tombstones last for a day,
+ * and do not count against `maxMetadataOfAllBytes`.
  */
 const MAX_LAST_METADATA_BYTES = 16_384;
 
@@ -26,9 +26,9 @@ export interface TableChange {
   readonly before: MemberRecord | undefined;
   /** The new record; undefined if the member was forgotten. */
   readonly after: MemberRecord | undefined;
-  /** Whether the member was listed before. */
+  /** Whether the member was listed as live before the change. */
   readonly wasListed: boolean;
-  /** Whether the member is listed now. */
+  /** Whether the member is listed as live after the change. */
   readonly isListed: boolean;
   /** Why the member was removed from the list, as human-readable text. */
   readonly reason: string;
@@ -49,18 +49,21 @@ export class MembershipTable {
   readonly #limits: Limits;
   readonly #base: SharedMembers | undefined;
   readonly #onChange: (change: TableChange) => void;
-  /** Members of the base whose entry this table has replaced or removed. */
+  /** The addresses in the shared list of initial members (`#base`) whose entry this table has replaced or removed. */
   readonly #overridden = new Set<string>();
   readonly #entries = new Map<string, TableEntry>();
   readonly #dead = new Tombstones();
   readonly #unreachable = new Set<string>();
   #liveCount = 0;
   #neighbours: Set<string> | undefined;
-  /** The neighbours on each ring, kept so that a new member costs one comparison with them. */
+  /**
+   * Caches our nearest neighbours on each ring, so that a new member has to be compared only with them to see whether
+   * it becomes a neighbour.
+   */
   #between:
     | { readonly neighbours: ReadonlySet<string>; readonly search: NeighbourSearch }
     | undefined;
-  /** Whether a neighbour is known only from third-party records. */
+  /** True if at least one of our neighbours is known only from other peers' reports, and has not answered us yet. */
   #isNeighbourUnproven = false;
   /** Increases whenever {@link neighbours} may have changed, because members were listed, unlisted or suspected. */
   listVersion = 0;
@@ -94,7 +97,10 @@ export class MembershipTable {
     return this.#digest.payloadBytes;
   }
 
-  /** The first `length` coded symbols of all records. */
+  /**
+   * The first `length` coded symbols of the sketch (invertible Bloom lookup table) over all records. Another peer uses
+   * them to decode how its table differs from ours.
+   */
   symbols(length: number): readonly CodedSymbol[] {
     if (length <= KEPT_SYMBOLS) return this.#digest.sketch.symbols.slice(0, length);
     const sketch = new Sketch(length);
@@ -102,7 +108,10 @@ export class MembershipTable {
     return sketch.symbols;
   }
 
-  /** Whether we hold a declaration about ourselves that we have not refuted. We then declare no failures. */
+  /**
+   * True if our own record says that we are dead, and we have not refuted that yet. While it is true, we declare no
+   * other member failed.
+   */
   get isDeclaredFailed(): boolean {
     return this.own.status !== "live";
   }
@@ -121,22 +130,23 @@ export class MembershipTable {
   }
 
   /**
-   * True if we hold no live record for this address. A member that another peer reports as joining or returning there
-   * may be invented.
+   * True if we hold no live record for this address. If another peer then reports a live member there, that member may
+   * not exist, so the report needs extra checks.
    */
   isNew(address: string): boolean {
     const entry = this.get(address);
     return entry === undefined || entry.record.status !== "live";
   }
 
-  /** The entry of a member that is listed. */
+  /** Returns the member's entry if the member is live and not marked unreachable, and otherwise undefined. */
   live(address: string): TableEntry | undefined {
     const entry = this.get(address);
     return entry !== undefined && isListed(entry) ? entry : undefined;
   }
 
   /**
-   * All entries. If there is no base list, no generator is used, because every exchange calls this and it must be fast.
+   * All entries of the table. Without a shared list of initial members, this avoids a generator, because every exchange
+   * calls it and it must be fast.
    */
   entries(): Iterable<TableEntry> {
     return this.#base === undefined ? this.#entries.values() : this.#withBase(this.#base);
@@ -192,8 +202,8 @@ export class MembershipTable {
   }
 
   /**
-   * Whether the metadata budget allows this record to replace the stored record. Half of the budget is first come,
-   * first served, and each member has an equal share of the other half.
+   * Whether this record's metadata fits within `maxMetadataOfAllBytes` if it replaces the stored record. Half of that
+   * budget is first come, first served. The other half is reserved in equal parts for `maxMembers` members.
    */
   hasRoomForMetadata(record: MemberRecord): boolean {
     if (record.metadata.size === 0) return true;
@@ -208,7 +218,10 @@ export class MembershipTable {
     return growth <= 0 || this.payloadBytes + growth <= shared;
   }
 
-  /** Unlists or relists a member locally, without notifying other peers. */
+  /**
+   * Marks a member as unreachable, which removes it from our list, or clears that mark. The change is local, and no
+   * other peer is notified.
+   */
   setUnreachable(address: string, isUnreachable: boolean, reason = ""): void {
     const entry = this.get(address);
     if (entry === undefined || entry.isUnreachable === isUnreachable) return;
@@ -268,7 +281,8 @@ export class MembershipTable {
   }
 
   /**
-   * Replaces our own record without merging, so that an older record can take the place of one that no peer accepted.
+   * Replaces our own record without merging, even with a record that has lower counters. Used when no peer would accept
+   * the current record, because its generation is far in the future.
    */
   restate(record: MemberRecord): void {
     this.#replace(this.get(this.#own), record, false);
@@ -309,7 +323,7 @@ export class MembershipTable {
     return this.#neighbours;
   }
 
-  /** The overlay graph of all unsuspected members according to our list, as each member's neighbours. */
+  /** The overlay graph according to our member list: maps each live, unsuspected member to its neighbours. */
   overlay(): ReadonlyMap<string, Iterable<string>> {
     return overlayOf(Array.from(this.entries()).filter(isEligible));
   }
@@ -323,7 +337,7 @@ export class MembershipTable {
     return neighbours;
   }
 
-  /** The neighbours that we would have if only proven members counted. */
+  /** The neighbours that we would have if we ignored the members that are known only from other peers' reports. */
   #provenNeighbours(own: TableEntry): Iterable<string> {
     const isProven = (entry: TableEntry) => isEligible(entry) && !entry.isUnproven;
     const few: string[] = [];
@@ -334,7 +348,9 @@ export class MembershipTable {
     return few;
   }
 
-  /** The ring neighbours of a member, listed or not. They are its watchers. */
+  /**
+   * The neighbours of a member on the rings, which are also its watchers. The member itself need not be listed as live.
+   */
   neighboursOf(around: TableEntry): Set<string> {
     if (this.#liveCount <= FULL_MESH_MEMBERS) return this.#allBut(around.address);
     return this.#nearest(around, isEligible);
@@ -380,7 +396,7 @@ export class MembershipTable {
     }
     entry.record = record;
     entry.isDoubted = isDoubted;
-    // A newer record comes from a peer that reached the member.
+    // A newer record proves that some peer has reached the member, so stop treating the member as unreachable.
     entry.isUnreachable = false;
     this.#unreachable.delete(record.address);
     if (before !== undefined) this.#digest.subtract(before);
@@ -451,7 +467,7 @@ export class MembershipTable {
     return this.#between.search.offer(entry);
   }
 
-  /** Returns an entry that may be modified: a shared entry of the base is copied first. */
+  /** Returns an entry that this table may modify. An entry from the shared list of initial members is copied first. */
   #changeable(entry: TableEntry): TableEntry {
     if (this.#base?.entries.get(entry.address) !== entry) return entry;
     const copy = { ...entry };

@@ -13,7 +13,7 @@ type Info = readonly [version: number, name: string, metadata: Record<string, st
 const ADDRESS = addressOf(1);
 const MAX_COUNTER = 2 ** 30;
 
-/** Liveness states, in ascending order of precedence. */
+/** Combinations of incarnation, status and expiry, in ascending order of precedence. */
 const LIVES: readonly Life[] = [
   [0, "live", 0],
   [0, "failed", 100],
@@ -64,7 +64,7 @@ function recordOf(generation: number, life: Life, info: Info): MemberRecord {
   });
 }
 
-/** The owner's info, in a form that is independent of the code under test. */
+/** A record's name and metadata as text, built without the code under test. */
 function infoOf({ name, metadata }: MemberRecord): string {
   const values = Array.from(metadata, ([key, { value }]) => `${key}:${typeof value}:${value}`);
   return JSON.stringify({ name, values: values.sort() });
@@ -76,8 +76,8 @@ function* pairs<Item>(items: readonly Item[]): Generator<readonly [lower: Item, 
   }
 }
 
-describe("precedence, for every pair of cases", () => {
-  test("liveness states are ordered by incarnation, then status, then expiry", () => {
+describe("the precedence of member records, for every pair of cases", () => {
+  test("compareLiveness orders member records by incarnation, then status, then expiry", () => {
     for (const [index, life] of LIVES.entries()) {
       const record = recordOf(0, life, [0, "", {}]);
       const signs = LIVES.map((other) =>
@@ -87,7 +87,7 @@ describe("precedence, for every pair of cases", () => {
     }
   });
 
-  test("within one incarnation, the newer status and the newer info win independently of each other", () => {
+  test("when two member records of the same incarnation merge, the newer status and the newer info win independently of each other", () => {
     for (const [life, newerLife] of pairs(LIVES)) {
       if (life[0] !== newerLife[0]) continue;
       for (const [info, newerInfo] of pairs(INFOS)) {
@@ -104,7 +104,7 @@ describe("precedence, for every pair of cases", () => {
     }
   });
 
-  test("a later incarnation replaces an earlier one entirely", () => {
+  test("a member record with a later incarnation entirely replaces a record with an earlier incarnation", () => {
     for (const [life, newerLife] of pairs(LIVES)) {
       if (life[0] === newerLife[0]) continue;
       for (const [info, newerInfo] of pairs(INFOS)) {
@@ -115,7 +115,7 @@ describe("precedence, for every pair of cases", () => {
     }
   });
 
-  test("a later generation replaces an earlier generation entirely, even if that has a declaration or higher counters", () => {
+  test("a member record with a later generation entirely replaces an earlier generation's record, even if that record is a tombstone or has higher counters", () => {
     for (const [earlier, later] of pairs(GENERATIONS)) {
       if (earlier === later) continue;
       for (const [life, higherLife] of pairs(LIVES)) {
@@ -130,7 +130,7 @@ describe("precedence, for every pair of cases", () => {
   });
 });
 
-test("two records are the same exactly when all their fields are equal", () => {
+test("sameMemberRecord is true exactly when all fields of the two records are equal", () => {
   fc.assert(
     fc.property(recordsOfOne, recordsOfOne, (a, b) => {
       const copy = { ...a, metadata: new Map([...a.metadata].reverse()) };
@@ -161,8 +161,8 @@ test("records of two different members are never equal", () => {
   expect(sameMemberRecord(nativeRecord(addressOf(1)), nativeRecord(addressOf(2)))).toBe(false);
 });
 
-describe("merging", () => {
-  test("is commutative", () => {
+describe("merging member records", () => {
+  test("merging member records is commutative", () => {
     fc.assert(
       fc.property(recordsOfOne, recordsOfOne, (a, b) => {
         expect(mergeRecords(a, b)).toEqual(mergeRecords(b, a));
@@ -171,7 +171,7 @@ describe("merging", () => {
     );
   });
 
-  test("is associative", () => {
+  test("merging member records is associative", () => {
     fc.assert(
       fc.property(recordsOfOne, recordsOfOne, recordsOfOne, (a, b, c) => {
         const fromLeft = mergeRecords(mergeRecords(a, b), c);
@@ -182,7 +182,7 @@ describe("merging", () => {
     );
   });
 
-  test("is idempotent, and returns the same object if nothing is new", () => {
+  test("merging member records is idempotent, and returns the same object if nothing is new", () => {
     fc.assert(
       fc.property(recordsOfOne, recordsOfOne, (a, b) => {
         expect(mergeRecords(a, { ...a })).toBe(a);
@@ -194,7 +194,7 @@ describe("merging", () => {
     );
   });
 
-  test("keeps no metadata for a dead member", () => {
+  test("a merged record of a dead member has no metadata", () => {
     fc.assert(
       fc.property(recordsOfOne, recordsOfOne, (a, b) => {
         const merged = mergeRecords(a, b);

@@ -29,7 +29,10 @@ export function mergeRecords(a: MemberRecord, b: MemberRecord): MemberRecord {
   return deadRecord(newerInfo, status, expiresAt, newerLife.failureNote);
 }
 
-/** The counters that order all of a member's statements about itself. */
+/**
+ * The generation and incarnation of a member record. Together they order the records that a member has published about
+ * itself.
+ */
 export type InstanceCounters = Pick<MemberRecord, "generation" | "incarnation">;
 
 /** True if `a` has a later generation than `b`, or the same generation and a later incarnation. */

@@ -9,12 +9,12 @@ import { hashOf, KEY_COST_BYTES } from "./record-hash.js";
 const SHARE_BYTES = 1_000;
 const limits = { maxMembers: 10, maxMetadataOfAllBytes: 20 * SHARE_BYTES };
 
-/** Metadata that is charged as `bytes` bytes. */
+/** Builds metadata that counts as `bytes` bytes against `maxMetadataOfAllBytes`. */
 function metadataOf(bytes: number): ReadonlyMap<string, MetadataEntry> {
   return new Map([["k", { value: "v".repeat(bytes - KEY_COST_BYTES - 1), version: 1 }]]);
 }
 
-/** A core whose first-come half of the metadata budget is used up. */
+/** Builds a membership core in which the first-come, first-served half of `maxMetadataOfAllBytes` is used up. */
 function full(): { lone: LoneNode; liar: ReturnType<LoneNode["meets"]> } {
   const lone = new LoneNode({ limits });
   const liar = lone.meets("10.9.9.9:7946");
@@ -26,7 +26,7 @@ function full(): { lone: LoneNode; liar: ReturnType<LoneNode["meets"]> } {
   return { lone, liar };
 }
 
-test("once the first-come half of the metadata budget is used up, a new member is listed only if its metadata fits its share", () => {
+test("when the unreserved half of maxMetadataOfAllBytes is used up, a new member is listed only if its metadata fits the part reserved for each member", () => {
   const { lone, liar } = full();
   liar.tells(forged(addressOf(13), { metadata: metadataOf(SHARE_BYTES + 1) }));
   expect(lone.core.lists(addressOf(13))).toBe(false);
@@ -36,7 +36,7 @@ test("once the first-come half of the metadata budget is used up, a new member i
   expect(lone.core.lists(addressOf(15))).toBe(true);
 });
 
-test("an exhausted metadata budget is reported once, as an event and as a health warning", () => {
+test("reaching maxMetadataOfAllBytes is reported once, as an event and as a health warning", () => {
   const { lone, liar } = full();
   for (const index of [13, 14]) {
     liar.tells(forged(addressOf(index), { metadata: metadataOf(2 * SHARE_BYTES) }));
@@ -46,7 +46,7 @@ test("an exhausted metadata budget is reported once, as an event and as a health
   expect(lone.core.warnings(lone.now)).toEqual([expect.stringContaining("maxMetadataOfAllBytes")]);
 });
 
-test("when the metadata budget is exhausted, a member can still update its record if its metadata does not grow", () => {
+test("when maxMetadataOfAllBytes is reached, a member can still update its record if its metadata does not grow", () => {
   const { lone, liar } = full();
   const metadata = metadataOf(6 * SHARE_BYTES);
   liar.tells(forged(addressOf(11), { metadata, version: 2, name: "changed", incarnation: 1 }));
@@ -55,7 +55,7 @@ test("when the metadata budget is exhausted, a member can still update its recor
   expect(lone.record(addressOf(11))?.version).toBe(2);
 });
 
-test("metadata budget that a member frees becomes available to other members", () => {
+test("when a member shrinks its metadata, other members can use the freed part of maxMetadataOfAllBytes", () => {
   const { lone, liar } = full();
   liar.tells(forged(addressOf(11), { version: 2 }));
   liar.tells(forged(addressOf(13), { metadata: metadataOf(6 * SHARE_BYTES) }));

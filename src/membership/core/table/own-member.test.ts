@@ -31,7 +31,10 @@ const infos: fc.Arbitrary<PeerInfo> = fc.record({
   ),
 });
 
-/** Returns the owner's record for the first info, and the successive writes of the remaining infos. */
+/**
+ * Builds a peer's first record from the first info, and writes each remaining info in turn. Returns the first record
+ * and the results of the writes.
+ */
 function written([first, ...others]: readonly PeerInfo[]): [MemberRecord, OwnWrite[]] {
   const begin = firstRecord(ADDRESS, first ?? { name: "" }, 1_000, FIRST_VERSION);
   let own = begin;
@@ -51,7 +54,7 @@ function infoOf({ name, metadata }: MemberRecord): PeerInfo {
 }
 
 describe("a write of the peer's own info", () => {
-  test("stores exactly the given info, and raises the version by one", () => {
+  test("writing a peer's own name and metadata stores exactly the given values, and raises its record's version by one", () => {
     fc.assert(
       fc.property(fc.array(infos, { minLength: 2, maxLength: 5 }), (list) => {
         const [first, writes] = written(list);
@@ -68,7 +71,7 @@ describe("a write of the peer's own info", () => {
     );
   });
 
-  test("sends only the keys that changed, and names those that were removed", () => {
+  test("a write of a peer's own metadata sends only the keys that changed, and lists the keys that were removed", () => {
     const own = firstRecord(ADDRESS, { name: "a", metadata: { k: "1", l: "1", m: "1" } }, 1_000, 4);
     const { sent } = writeInfo(own, { name: "b", metadata: { k: "1", l: "2", n: "1" } });
     expect(sent).toMatchObject({ sinceVersion: 4, version: 5, name: "b", deletedKeys: ["m"] });
@@ -78,7 +81,7 @@ describe("a write of the peer's own info", () => {
     ]);
   });
 
-  test("starts a new generation if it would exceed the maximum version, and is then sent in full", () => {
+  test("a write of a peer's own metadata that would exceed the maximum version starts a new generation, and sends the complete record", () => {
     const own = {
       ...nativeRecord(ADDRESS, { version: MAX_COUNTER, metadata: { k: "1" } }),
       incarnation: 3,
@@ -92,8 +95,8 @@ describe("a write of the peer's own info", () => {
   });
 });
 
-describe("the record sent for a write", () => {
-  test("reconstructs the owner's record when it is applied to its base version", () => {
+describe("the delta or complete record that is sent when a peer writes its own info", () => {
+  test("applying a metadata delta to the version that it is based on reconstructs the sender's record", () => {
     fc.assert(
       fc.property(fc.array(infos, { minLength: 2, maxLength: 5 }), (list) => {
         const [first, writes] = written(list);
@@ -107,14 +110,14 @@ describe("the record sent for a write", () => {
     );
   });
 
-  test("is complete rather than a delta if it follows version 0, because a sinceVersion of 0 means a complete record", () => {
+  test("a metadata write that follows version 0 sends the complete record rather than a delta, because a sinceVersion of 0 means a complete record", () => {
     const own = firstRecord(ADDRESS, { name: "a", metadata: { k: "1", l: "1" } }, 1_000, 0);
     const { record, sent } = writeInfo(own, { name: "b", metadata: { k: "1", l: "2" } });
     expect(sent.sinceVersion).toBe(0);
     for (const held of [undefined, own]) expect(completedRecord(sent, held)).toMatchObject(record);
   });
 
-  test("cannot be applied to a record older than its base, to another generation's record, or without a record", () => {
+  test("a metadata delta cannot be applied to a record older than its base version, to another generation's record, or without a record", () => {
     const [first, writes] = written([{ name: "a" }, { name: "b" }, { name: "c" }]);
     const [second, third] = writes;
     if (second === undefined || third === undefined) throw new Error("two were written");
@@ -127,7 +130,7 @@ describe("the record sent for a write", () => {
     expect(completedRecord(third.sent, second.record)).toEqual(third.record);
   });
 
-  test("never reverts a later version, but still carries a later incarnation", () => {
+  test("applying a metadata delta to a record with a later version keeps that version, but takes the delta's later incarnation", () => {
     const [, writes] = written([{ name: "a" }, { name: "b", metadata: { k: "1" } }, { name: "c" }]);
     const [second, third] = writes;
     if (second === undefined || third === undefined) throw new Error("two were written");
@@ -136,7 +139,7 @@ describe("the record sent for a write", () => {
     expect(completedRecord(sent, later)).toEqual({ ...later, incarnation: 2 });
   });
 
-  test("cannot be applied to a tombstone of an earlier incarnation, and does not revive a tombstone of the same incarnation", () => {
+  test("a metadata delta cannot be applied to a tombstone of an earlier incarnation, and does not revive a tombstone of the same incarnation", () => {
     const [, writes] = written([{ name: "a" }, { name: "b", metadata: { k: "1" } }, { name: "c" }]);
     const [second, third] = writes;
     if (second === undefined || third === undefined) throw new Error("two were written");
@@ -146,7 +149,7 @@ describe("the record sent for a write", () => {
     expect(mergeRecords(dead, beaten)).toEqual({ ...dead, name: "c", version: third.sent.version });
   });
 
-  test("is complete rather than a delta while its owner is declared dead, because a delta cannot be applied to a tombstone", () => {
+  test("a peer that is declared dead sends a metadata write as a complete record, because a delta cannot be applied to a tombstone", () => {
     const own = nativeRecord(ADDRESS, { version: 3, metadata: { k: "1", l: "1" } });
     const subject = { ...own, status: "failed" as const, expiresAt: 100 };
     const { record, sent } = writeInfo(subject, { name: "b", metadata: { k: "1" } });
@@ -154,7 +157,7 @@ describe("the record sent for a write", () => {
     expect([...record.metadata.keys()]).toEqual(["k"]);
   });
 
-  test("needs no base record if it is complete", () => {
+  test("a complete member record is accepted whatever earlier record the receiver holds, or if it holds none", () => {
     const record = nativeRecord(ADDRESS, { version: 3, metadata: { k: "1" } });
     const whole = wholeRecord(record);
     expect(wholeRecord(record)).toBe(whole);
@@ -169,25 +172,35 @@ describe("refuting a claim about ourselves", () => {
   const own = nativeRecord(ADDRESS, { generation: 1_000, incarnation: 2, version: 5, name: "me" });
 
   test.each<[string, Partial<MemberRecord>]>([
-    ["our own record", {}],
-    ["an older version", { version: 4, name: "old" }],
-    ["an older declaration", { incarnation: 1, status: "failed", expiresAt: 100 }],
-    ["any claim about an earlier boot", { generation: 999, incarnation: 9, version: 9 }],
-  ])("%s needs no refutation", (_, claim) => {
+    ["an exact copy of its own record", {}],
+    ["an older version of its own record", { version: 4, name: "old" }],
+    [
+      "a failure declaration for an earlier incarnation",
+      { incarnation: 1, status: "failed", expiresAt: 100 },
+    ],
+    [
+      "a record of an earlier process at its address",
+      { generation: 999, incarnation: 9, version: 9 },
+    ],
+  ])("a peer does not need to refute %s", (_, claim) => {
     expect(superseding(own, { ...own, ...claim })).toBeUndefined();
   });
 
   test.each<[string, Partial<MemberRecord>, Partial<MemberRecord>]>([
-    ["a declaration", { status: "failed", expiresAt: 100 }, { incarnation: 3 }],
+    ["the status failed", { status: "failed", expiresAt: 100 }, { incarnation: 3 }],
     ["a later incarnation", { incarnation: 7 }, { incarnation: 8 }],
     ["a later version", { version: 9, name: "other" }, { version: 10 }],
     ["another name at the same version", { name: "other" }, { version: 6 }],
     [
-      "a declaration with a later version",
+      "the status left and a later version",
       { status: "left", expiresAt: 9, version: 6 },
       { incarnation: 3, version: 7 },
     ],
-    ["a later boot", { generation: 2_000, incarnation: 9 }, { generation: 2_001, incarnation: 0 }],
+    [
+      "a later generation",
+      { generation: 2_000, incarnation: 9 },
+      { generation: 2_001, incarnation: 0 },
+    ],
     // A claim at the maximum counter value is refuted by starting a new generation.
     ["the maximum version", { version: MAX_COUNTER }, { generation: 1_001, incarnation: 0 }],
     [
@@ -196,15 +209,18 @@ describe("refuting a claim about ourselves", () => {
       { generation: 1_001, incarnation: 0 },
     ],
     ["the version just below the maximum", { version: MAX_COUNTER - 1 }, { version: MAX_COUNTER }],
-  ])("writes a record that supersedes a claim with %s", (_, claim, expected) => {
-    const said = { ...own, ...claim };
-    const risen = superseding(own, said);
-    expect(risen).toEqual({ ...own, ...expected });
-    // A peer that receives both keeps our record.
-    expect(mergeRecords(said, risen ?? own)).toEqual(risen);
-  });
+  ])(
+    "a peer writes a record that supersedes another peer's record of it with %s",
+    (_, claim, expected) => {
+      const said = { ...own, ...claim };
+      const risen = superseding(own, said);
+      expect(risen).toEqual({ ...own, ...expected });
+      // A peer that receives both the claim and our refutation keeps our refutation.
+      expect(mergeRecords(said, risen ?? own)).toEqual(risen);
+    },
+  );
 
-  test("our refutation wins the merge against any claim", () => {
+  test("a peer's refutation wins the merge against any record that another peer holds of it", () => {
     const claims = fc.record({
       generation: fc.constantFrom(999, 1_000, 1_001),
       incarnation: fc.constantFrom(1, 2, 3, MAX_COUNTER),

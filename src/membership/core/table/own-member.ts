@@ -9,17 +9,20 @@ import { compareInfo, compareLiveness } from "./merge.js";
 export const MAX_COUNTER = 2 ** 30;
 
 /**
- * How far above a peer's last version its deletion may be recorded by legacy peers. Each legacy peer that finds it dead
- * adds one to the version.
+ * When legacy peers record a dead peer as deleted, the recorded version may exceed that peer's last version by up to
+ * this much. Each legacy peer that finds it dead adds one to the version.
  */
 const DELETED_ABOVE = 2;
 /**
- * We do not raise our version above an earlier process instance's version if that exceeds this limit, because less than
- * half of the range would be left for our own writes.
+ * After a restart we raise our record's version above the previous process's version, but only if that version is at
+ * most this limit. Otherwise less than half of the version range would be left for our own writes.
  */
 const MAX_FORMER_VERSION = MAX_COUNTER / 2;
 
-/** A record and the delta to send for it. */
+/**
+ * The result of changing this peer's name or metadata: its new record, and the delta or complete record to send to
+ * other peers.
+ */
 export interface OwnWrite {
   readonly record: MemberRecord;
   readonly sent: SentRecord;
@@ -63,7 +66,7 @@ export function firstRecord(
   };
 }
 
-/** Our record with the new info, and the delta to send. */
+/** Applies a new name and metadata to our own record. Returns the new record, and the delta to send to other peers. */
 export function writeInfo(own: MemberRecord, info: PeerInfo): OwnWrite {
   const version = own.version + 1;
   if (version > MAX_COUNTER) {
@@ -98,8 +101,8 @@ export function superseding(own: MemberRecord, claim: MemberRecord): MemberRecor
     // The claim comes from an earlier process instance whose clock was ahead, or from another peer at our address.
     return { ...own, generation: claim.generation + 1, incarnation: 0 };
   }
-  // Different content at the same version counts as newer if it wins the tie-break, because every peer except us would
-  // then hold it.
+  // If the claim has different content at our version and wins the tie-break, it counts as newer, because every peer
+  // except us would keep the claim.
   const isNewerInfo = compareInfo(claim, own) > 0;
   const isNewerLife = compareLiveness(claim, own) > 0;
   if (!isNewerInfo && !isNewerLife) return undefined;
@@ -121,7 +124,10 @@ export function versionAboveFormer(own: MemberRecord, former: MemberRecord): num
   return version > own.version ? version : undefined;
 }
 
-/** Applies a delta to the held record. Returns undefined if the delta builds on a version that we do not have. */
+/**
+ * Applies a received metadata delta to `held`, our stored record of the member, and returns the complete record.
+ * Returns undefined if the delta builds on a version that we do not have.
+ */
 export function completedRecord(
   sent: SentRecord,
   held: MemberRecord | undefined,
@@ -129,7 +135,8 @@ export function completedRecord(
   if (sent.sinceVersion === 0) return sent;
   const { sinceVersion, deletedKeys, ...record } = sent;
   if (held === undefined || held.generation !== sent.generation) return undefined;
-  // A tombstone has no metadata to build on, but a record that loses to it need not be complete.
+  // A tombstone has no metadata to apply the delta to. If the delta has no higher incarnation, the tombstone wins the
+  // merge anyway, so the missing keys do not matter.
   if (held.status !== "live") return sent.incarnation > held.incarnation ? undefined : record;
   if (held.version < sinceVersion) return undefined;
   if (held.version >= sent.version) return { ...held, incarnation: sent.incarnation };

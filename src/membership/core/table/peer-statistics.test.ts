@@ -6,7 +6,7 @@ import { PeerStatistics } from "./peer-statistics.js";
 const A = "10.0.0.1:7946";
 const B = "10.0.0.2:7946";
 
-test("a member without an entry counts as known since the peer's start time", () => {
+test("a member without recorded statistics counts as known since the peer's start time", () => {
   expect(new PeerStatistics(7).of(A)).toEqual({
     knownSinceMs: 7,
     changedAtMs: 7,
@@ -33,7 +33,7 @@ test("a member that rejoins starts with fresh statistics", () => {
   expect(known.of(A)).toMatchObject({ knownSinceMs: 30, roundTripMs: undefined });
 });
 
-test("keeps the latest round-trip time, and an answer without a measurement keeps the previous one", () => {
+test("a member's statistics keep its latest round-trip time, and an answer without a measurement leaves that time unchanged", () => {
   const known = new PeerStatistics(0);
   known.onAnswered(A, 3, true);
   known.onAnswered(A, undefined, true);
@@ -46,7 +46,7 @@ test("keeps the latest round-trip time, and an answer without a measurement keep
   expect(known.roundTrips.figures).toMatchObject({ count: 3, sumMs: 907 });
 });
 
-test("pruning forgets former members and keeps current members", () => {
+test("pruning the member statistics removes those of former members and keeps those of current members", () => {
   const known = new PeerStatistics(0);
   known.onAnswered(A, 3, true);
   known.onAnswered(B, 4, true);

@@ -21,8 +21,8 @@ export class PeerStatistics {
   readonly roundTrips = new Histogram();
   readonly #stranger: PeerStatistic;
   /**
-   * Most members have not changed since they became known. To save memory, those are stored as a single time instead of
-   * four fields.
+   * The statistics of each member, by address. Most members have not changed since we first learnt of them. To save
+   * memory, such a member is stored as that single time instead of four fields.
    */
   readonly #known = new Map<string, PeerStatistic | number>();
 
@@ -55,7 +55,10 @@ export class PeerStatistics {
     else this.#known.set(address, now);
   }
 
-  /** Records an answer. `roundTripMs` is undefined if the time included more than the round trip. */
+  /**
+   * Records a member's answer to a probe. `roundTripMs` is undefined if the measured time included more than the
+   * network round trip.
+   */
   onAnswered(address: string, roundTripMs: number | undefined, isTimely: boolean): void {
     const held = this.of(address);
     if (roundTripMs !== undefined) this.roundTrips.add(roundTripMs);

@@ -1,4 +1,5 @@
-// Tests the memory of recently dead process instances, and which records predate their death.
+// Tests `RecentlyDead`, which remembers members that died recently, and decides whether a record is from before a
+// member's death.
 
 import { describe, expect, test } from "vitest";
 import { forged } from "../../../../test/support/lone-node.js";
@@ -15,18 +16,25 @@ function deadAt(nowMs: number, limit = 10): RecentlyDead {
 
 describe("a record, compared with a recently dead process instance", () => {
   test.each([
-    ["the same boot", DEAD, true],
-    ["an earlier incarnation", { ...DEAD, incarnation: 1 }, true],
-    ["a later incarnation", { ...DEAD, incarnation: 3 }, false],
-    ["an earlier boot", { ...DEAD, generation: 99, incarnation: 9 }, true],
-    ["a later boot", { ...DEAD, generation: 101, incarnation: 0 }, false],
-    ["another member", { ...DEAD, address: "10.0.0.2:7946" }, false],
-  ])("is classified as from before or after the death: %s", (_, record, isBefore) => {
-    expect(deadAt(0).isBeforeEnd(record)).toBe(isBefore);
-  });
+    ["a record with the same generation and incarnation does", DEAD, true],
+    ["a record with an earlier incarnation does", { ...DEAD, incarnation: 1 }, true],
+    ["a record with a later incarnation does not", { ...DEAD, incarnation: 3 }, false],
+    ["a record with an earlier generation does", { ...DEAD, generation: 99, incarnation: 9 }, true],
+    [
+      "a record with a later generation does not",
+      { ...DEAD, generation: 101, incarnation: 0 },
+      false,
+    ],
+    ["a record of another member does not", { ...DEAD, address: "10.0.0.2:7946" }, false],
+  ])(
+    "isBeforeEnd decides whether a record predates a member's recent death: %s",
+    (_, record, isBefore) => {
+      expect(deadAt(0).isBeforeEnd(record)).toBe(isBefore);
+    },
+  );
 });
 
-test("a dead process instance is forgotten when its retention time ends", () => {
+test("a recently dead member is forgotten when its retention time ends", () => {
   const boots = deadAt(0);
   boots.forgetDue(LASTING_MS - 1);
   expect(boots.isBeforeEnd(DEAD)).toBe(true);
@@ -34,14 +42,14 @@ test("a dead process instance is forgotten when its retention time ends", () => 
   expect(boots.isBeforeEnd(DEAD)).toBe(false);
 });
 
-test("the retention time restarts when the same death is recorded again", () => {
+test("the retention time of a recently dead member restarts when its death is recorded again", () => {
   const boots = deadAt(0);
   boots.add(DEAD, LASTING_MS / 2);
   boots.forgetDue(LASTING_MS);
   expect(boots.isBeforeEnd(DEAD)).toBe(true);
 });
 
-test("evicts the oldest dead process instance when the limit is exceeded", () => {
+test("the set of recently dead members evicts its oldest entry when it exceeds its limit", () => {
   const boots = deadAt(0, 2);
   for (const address of ["10.0.0.2:7946", "10.0.0.3:7946"]) boots.add({ ...DEAD, address }, 1);
   expect(boots.isBeforeEnd(DEAD)).toBe(false);

@@ -14,7 +14,7 @@ interface DeadInstance {
 export class RecentlyDead {
   readonly #lastingMs: number;
   readonly #limit: number;
-  /** Ordered by time of death. */
+  /** The last dead process at each address, ordered by time of death. */
   readonly #boots = new Map<string, DeadInstance>();
 
   constructor(lastingMs: number, limit: number) {

@@ -15,7 +15,7 @@ function lanesOf(record: MemberRecord): string {
   return hashOf(record).lanes.join();
 }
 
-test("two records have the same hash exactly when they are equal, ignoring expiry", () => {
+test("two member records have the same hash exactly when they are equal, ignoring expiry", () => {
   fc.assert(
     fc.property(recordsOfOne, recordsOfOne, (a, b) => {
       const copy = { ...a, expiresAt: 7, metadata: new Map([...a.metadata].reverse()) };
@@ -27,7 +27,7 @@ test("two records have the same hash exactly when they are equal, ignoring expir
   );
 });
 
-describe("the hash detects a difference", () => {
+describe("a member record's hash detects a difference", () => {
   const record = nativeRecord(ADDRESS, { version: 1, name: "a", metadata: { k: "01" } });
 
   test.each<[string, MemberRecord]>([
@@ -38,33 +38,33 @@ describe("the hash detects a difference", () => {
     ["in the declaration", { ...record, status: "failed" }],
     ["in the name", { ...record, name: "b" }],
     [
-      "when the incarnation and version values are swapped",
+      "a member record's hash changes when its incarnation and version values are swapped",
       { ...record, incarnation: 1, version: 0 },
     ],
     ["in a value", nativeRecord(ADDRESS, { name: "a", metadata: { k: "02" } })],
     ["in a key", nativeRecord(ADDRESS, { name: "a", metadata: { l: "01" } })],
     [
-      "between a text value and a byte value with the same digits",
+      "a member record's hash differs between a text value and a byte value with the same digits",
       nativeRecord(ADDRESS, { name: "a", metadata: { k: Uint8Array.of(1) } }),
     ],
   ])("%s", (_, other) => {
     expect(lanesOf(other)).not.toBe(lanesOf(record));
   });
 
-  test("between a record with metadata and a record whose name looks like that metadata's JSON", () => {
+  test("a member record with metadata hashes differently from a record whose name looks like that metadata's JSON", () => {
     const plain = nativeRecord(ADDRESS, { name: "a", metadata: { k: "1" } });
     const alike = nativeRecord(ADDRESS, { name: '["a",[["k","s1"]]]' });
     expect(lanesOf(alike)).not.toBe(lanesOf(plain));
   });
 });
 
-test("the hash does not depend on the order of the metadata keys", () => {
+test("a member record's hash does not depend on the order of its metadata keys", () => {
   const record = nativeRecord(ADDRESS, { metadata: { a: "1", b: "2", "10": "3", "9": "4" } });
   const metadata = new Map([...record.metadata].reverse());
   expect(lanesOf({ ...record, metadata })).toBe(lanesOf(record));
 });
 
-test("the hash matches earlier releases, which hashed the info as one JSON text", () => {
+test("a member record's hash matches that of earlier releases, which hashed the name and metadata as one JSON text", () => {
   const record = nativeRecord(ADDRESS, {
     name: 'a"',
     metadata: { l: Uint8Array.of(1, 255), k: "ä" },
@@ -73,7 +73,7 @@ test("the hash matches earlier releases, which hashed the info as one JSON text"
   expect(lanesOf(record)).toBe(hashLanes(text).join());
 });
 
-test("metadata is charged for its bytes plus a fixed cost per key", () => {
+test("a record's metadata counts against the metadata budget with its bytes plus a fixed cost per key", () => {
   const record = nativeRecord(ADDRESS, { metadata: { one: "1", two: Uint8Array.of(1, 2) } });
   expect(hashOf(record).payloadBytes).toBe(2 * KEY_COST_BYTES + 9);
   expect(hashOf(nativeRecord(ADDRESS)).payloadBytes).toBe(0);

@@ -5,9 +5,12 @@ import { compareKeys } from "./info-order.js";
 import { agreedMetadata, type MemberRecord } from "./member-record.js";
 import { checkOf, type SketchItem } from "./sketch.js";
 
-/** A record's contribution to a digest. */
+/** The hash and size of one member record, in the forms that the table's digest adds up. */
 interface HashedRecord {
-  /** Four 32-bit numbers. Not a typed array, which would take three times the memory. */
+  /**
+   * The 128-bit hash, as four 32-bit numbers. It is a plain array, because a typed array would take three times the
+   * memory.
+   */
   readonly lanes: readonly number[];
   readonly item: SketchItem;
   /** The size of the record's metadata, as charged against the metadata budget. */
@@ -15,8 +18,8 @@ interface HashedRecord {
 }
 
 /**
- * The fixed cost charged for each metadata key in addition to its bytes. It is roughly the memory that a decoded key
- * takes.
+ * The number of bytes that each metadata key counts against `maxMetadataOfAllBytes`, in addition to its actual bytes.
+ * It is roughly the memory that a decoded key takes.
  */
 export const KEY_COST_BYTES = 256;
 

@@ -9,17 +9,17 @@ const LIVE = firstRecord("a:1", { name: "a" }, 1, 1);
 const BARE = deadRecord(LIVE, "failed", 9);
 const EXPLAINED = deadRecord(LIVE, "failed", 9, { cause: "silent", by: "b:1" });
 
-test("the removal reason names the member that declared the failure, or else names the sender and says that the cause is missing", () => {
+test("the reason for a member's removal names who declared the failure and why, or else names the record's sender and says that the cause is missing", () => {
   expect(removalReason(EXPLAINED, "c:1")).toBe("b:1 says so: it does not answer");
   expect(removalReason(BARE, "c:1")).toBe("c:1 says so, but an older release left out the cause");
 });
 
-test("a record equals its copy that an older release relayed without the failure note", () => {
+test("a failed member's record equals a copy of it that an older release relayed without the cause of the failure", () => {
   expect(sameMemberRecord(BARE, EXPLAINED)).toBe(true);
   expect(hashOf(BARE)).toEqual(hashOf(EXPLAINED));
 });
 
-test("the failure note survives a merge with newer info", () => {
+test("the recorded cause of a member's failure survives a merge with a record that has a newer version", () => {
   expect(mergeRecords({ ...LIVE, version: 7 }, EXPLAINED).failureNote).toEqual(
     EXPLAINED.failureNote,
   );

@@ -9,7 +9,10 @@ const CAUSE_TEXTS: Readonly<Record<FailureCause, string>> = {
   unknown: "the cause is a code that this release does not know",
 };
 
-/** Names the member that declared the failure, and the cause. Falls back to `from`, which sent the record. */
+/**
+ * Returns the text that explains a member's removal: who declared the failure, and the cause. If the record does not
+ * say, the text names `from`, the peer that sent the record.
+ */
 export function removalReason({ status, failureNote }: MemberRecord, from: string): string {
   if (status === "forgotten") return `${from} says so: an operator asked to forget it`;
   if (status !== "failed") return `${from} says so`;

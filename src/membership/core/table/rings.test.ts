@@ -38,7 +38,10 @@ function nearest(around: RingMember, members: readonly RingMember[]): Set<string
   return found;
 }
 
-/** Few positions, including the ends of the range, so that members collide. */
+/**
+ * Generates ring positions from only a few values, including both ends of the range, so that members often share a
+ * position.
+ */
 const places = fc.constantFrom(0, 1, 2, 2 ** 31, 2 ** 32 - 2, 2 ** 32 - 1);
 const members = fc.uniqueArray(
   fc
@@ -48,7 +51,7 @@ const members = fc.uniqueArray(
 );
 
 describe("a neighbour search", () => {
-  test("finds the nearest member on both sides of each ring, in whatever order the members are offered", () => {
+  test("NeighbourSearch finds the nearest member on both sides of each ring, in whatever order the members are offered", () => {
     fc.assert(
       fc.property(members, ([around, ...others]) => {
         if (around === undefined) throw new Error("there is one");
@@ -60,7 +63,7 @@ describe("a neighbour search", () => {
     );
   });
 
-  test("reports whether an offered member is nearer than the neighbours found so far", () => {
+  test("NeighbourSearch.offer returns whether the offered member is nearer than the neighbours found so far", () => {
     const around = memberAt("a", [10, 10, 10, 10]);
     const search = new NeighbourSearch(around);
     expect(search.offer(around)).toBe(false);
@@ -71,7 +74,7 @@ describe("a neighbour search", () => {
     expect(search.addresses).toEqual(new Set(["b", "c", "e"]));
   });
 
-  test("considers a member offered with offerOn only on the given ring", () => {
+  test("NeighbourSearch.offerOn considers the member only on the given ring", () => {
     const search = new NeighbourSearch(memberAt("a", [10, 10, 10, 10]));
     search.offerOn(2, memberAt("b", [11, 11, 11, 11]));
     search.offer(memberAt("c", [12, 12, 12, 12]));
@@ -81,7 +84,7 @@ describe("a neighbour search", () => {
   });
 });
 
-test("each ring has a different order, and an address always has the same positions", () => {
+test("each overlay ring orders the members differently, and an address always has the same ring positions", () => {
   expect(ringPositions(addressOf(1))).toEqual(ringPositions(addressOf(1)));
   const orders = Array.from({ length: RING_COUNT }, (_, ring) => {
     const position = (index: number) => ringPositions(addressOf(index))[ring] ?? 0;
@@ -92,7 +95,7 @@ test("each ring has a different order, and an address always has the same positi
   expect(new Set(orders).size).toBe(RING_COUNT);
 });
 
-test("a thousand members have about eight neighbours each, and reach each other in a few hops", () => {
+test("in an overlay of a thousand members, each has six to eight neighbours, and one member reaches all others within six hops", () => {
   const all = Array.from({ length: 1_000 }, (_, index) => memberOf(index));
   // Sort once per ring: a member's neighbours are the two adjacent members.
   const neighbours = new Map(all.map(({ address }) => [address, new Set<string>()]));

@@ -1,5 +1,6 @@
-// Tests that enough symbols decode exactly the difference of two sets, that too few decode nothing, and that forged
-// symbols cause neither an endless loop nor an exception.
+// Tests set reconciliation with sketches (rateless invertible Bloom lookup tables): enough coded symbols decode exactly
+// the difference of two sets, too few decode nothing, and forged symbols cause neither an endless loop nor an
+// exception.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -41,7 +42,7 @@ function decode(
   return differenceOf(sketchOf(ours, length).symbols, sketchOf(theirs, length).symbols);
 }
 
-/** The fewest symbols that decode a difference of this size. */
+/** Returns the smallest number of coded symbols from which a random set difference of this size can be decoded. */
 function symbolsNeeded(difference: number, random: Random): number {
   const items = randomItems(difference, random);
   const half = items.splice(0, difference >> 1);
@@ -64,8 +65,8 @@ const sets = fc.uniqueArray(items, {
   maxLength: 60,
 });
 
-describe("decoding with enough symbols", () => {
-  test("yields the exact difference of two sets, however large their intersection", () => {
+describe("decoding two set-reconciliation sketches with enough symbols", () => {
+  test("two sufficiently long set-reconciliation sketches decode to the exact difference of their sets, however large the intersection", () => {
     fc.assert(
       fc.property(fc.nat(), fc.nat(60), fc.nat(60), fc.nat(3_000), (seed, some, more, shared) => {
         const all = randomItems(60, seededRandom(seed));
@@ -81,13 +82,13 @@ describe("decoding with enough symbols", () => {
     );
   });
 
-  test("yields an empty difference for equal sets, even from a single symbol", () => {
+  test("set-reconciliation sketches of equal sets decode to an empty difference, even at length 1", () => {
     const both = randomItems(1_000, seededRandom(1));
     expect(decode(both, both.toReversed(), 1)).toEqual({ ours: [], theirs: [] });
     expect(decode([], [], 64)).toEqual({ ours: [], theirs: [] });
   });
 
-  test("compares only the common prefix if the two sketches differ in length", () => {
+  test("two set-reconciliation sketches of different lengths are decoded from their common prefix", () => {
     const [one, two] = randomItems(2, seededRandom(2));
     if (one === undefined || two === undefined) throw new Error("there are two");
     const difference = differenceOf(sketchOf([one], 8).symbols, sketchOf([two], 64).symbols);
@@ -95,17 +96,17 @@ describe("decoding with enough symbols", () => {
   });
 });
 
-test("too few symbols decode nothing, not a partial difference", () => {
+test("set-reconciliation sketches that are too short decode to undefined, not to a partial difference", () => {
   const random = seededRandom(3);
   for (let round = 0; round < 100; round += 1) {
     const ours = randomItems(100, random);
     const difference = decode(ours, [], 64);
-    // Each symbol yields at most one element.
+    // Each coded symbol yields at most one element, so 64 symbols cannot decode 100 elements.
     expect(difference).toBeUndefined();
   }
 });
 
-test("a sketch is a prefix of any longer sketch of the same set", () => {
+test("a set-reconciliation sketch is a prefix of any longer sketch of the same set", () => {
   const set = randomItems(200, seededRandom(4));
   const long = sketchOf(set, 512).symbols;
   for (const length of [1, 2, 63, 64, 500]) {
@@ -113,7 +114,7 @@ test("a sketch is a prefix of any longer sketch of the same set", () => {
   }
 });
 
-test("subtracting an element undoes adding it, and adding two sketches combines their elements", () => {
+test("subtracting an element from a set-reconciliation sketch undoes adding it, and adding two sketches combines their elements", () => {
   fc.assert(
     fc.property(sets, sets, (stay, go) => {
       const sketch = sketchOf(go, 64);
@@ -124,8 +125,8 @@ test("subtracting an element undoes adding it, and adding two sketches combines 
   );
 });
 
-// Measured over hundreds to thousands of differences of each size: 99% need at most 1, 10, 32, 70, 171 and 471 symbols
-// respectively. A changed record counts as two elements, the old version and the new version.
+// Measured over hundreds to thousands of set differences of each size below: 99% need at most 1, 10, 32, 70, 171 and
+// 471 coded symbols respectively. A changed record counts as two elements, the old version and the new version.
 test.each([
   [1, 1, 1],
   [2, 3, 20],
@@ -134,7 +135,7 @@ test.each([
   [100, 144, 190],
   [300, 422, 490],
 ])(
-  "decoding a difference of %i elements needs about %i symbols, and rarely more than %i",
+  "decoding a set difference of %i elements needs a sketch of about %i coded symbols, and rarely more than %i",
   (size, typical, most) => {
     const random = seededRandom(size);
     const needed = Array.from({ length: 200 }, () => symbolsNeeded(size, random)).sort(
@@ -154,7 +155,7 @@ describe("a forged sketch", () => {
     fc.tuple(items, fc.constantFrom(1, -1)).map(([item, count]) => ({ ...item, count })),
   );
 
-  test("makes the decoder neither loop nor throw, and yields no more elements than it has symbols", () => {
+  test("a forged set-reconciliation sketch makes the decoder neither loop nor throw, and yields no more elements than the sketch's length", () => {
     fc.assert(
       fc.property(sets, fc.array(forged, { maxLength: 128 }), (ours, symbols) => {
         const difference = differenceOf(sketchOf(ours, symbols.length).symbols, symbols);
@@ -166,13 +167,13 @@ describe("a forged sketch", () => {
     );
   });
 
-  test("that repeats one element does not make the decoder loop", () => {
+  test("a forged set-reconciliation sketch that repeats one element is rejected, and does not make the decoder loop", () => {
     const item = itemOf(5, 7);
     const symbols = Array.from({ length: 64 }, () => ({ ...item, count: 1 }));
     expect(differenceOf(symbols, new Sketch(64).symbols)).toBeUndefined();
   });
 
-  test("with an element in the wrong symbol is rejected", () => {
+  test("a forged set-reconciliation sketch with an element at the wrong position is rejected", () => {
     const item = itemOf(5, 7);
     const symbols = sketchOf([item], 64).symbols.map((symbol) => ({ ...symbol }));
     const empty = symbols.find(({ count }) => count === 0);
@@ -181,7 +182,7 @@ describe("a forged sketch", () => {
     expect(differenceOf(symbols, new Sketch(64).symbols)).toBeUndefined();
   });
 
-  test("with a wrong checksum is rejected", () => {
+  test("a forged set-reconciliation sketch with a wrong checksum is rejected", () => {
     const symbols = sketchOf([itemOf(5, 7)], 64).symbols.map((symbol) => ({
       ...symbol,
       check: symbol.check ^ 1,

@@ -9,7 +9,7 @@ export interface SketchItem {
   readonly check: number;
 }
 
-/** The XOR of all elements that map to this symbol, with their count. */
+/** One cell of the invertible Bloom lookup table: the XOR of all set elements that map to the cell, and their count. */
 export interface CodedSymbol {
   high: number;
   low: number;
@@ -26,7 +26,10 @@ export interface Difference {
   readonly theirs: readonly SketchItem[];
 }
 
-/** The first symbols of a changing set, kept up to date with each change. */
+/**
+ * The first `length` cells (coded symbols) of a set's rateless invertible Bloom lookup table, updated as elements are
+ * added and removed.
+ */
 export class Sketch {
   readonly symbols: readonly CodedSymbol[];
 
@@ -58,8 +61,8 @@ export class Sketch {
 }
 
 /**
- * Decodes the difference of two sets from the common prefix of their symbols. Returns undefined if there are too few
- * symbols.
+ * Decodes the difference of two sets from their lists of coded symbols (invertible Bloom lookup table cells). If the
+ * lists differ in length, only the common prefix is used. Returns undefined if there are too few symbols.
  */
 export function differenceOf(
   ours: readonly CodedSymbol[],
@@ -131,8 +134,8 @@ export function checkOf(high: number, low: number): number {
 }
 
 /**
- * Calls `run` for each symbol that an element maps to. That is always the first symbol, and later symbols with
- * decreasing probability, so that a prefix of any length is a valid table.
+ * Calls `run` for each coded symbol (table cell) that an element maps to. Every element maps to the first symbol, and
+ * to later symbols with decreasing probability, so that a prefix of any length is a valid table.
  */
 function eachSymbolOf(
   { high, low }: SketchItem,
@@ -148,7 +151,8 @@ function eachSymbolOf(
     let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
     mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed);
     const uniform = ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-    // The gap's distribution gives symbol i an element with probability 1 / (1 + i / 2).
+    // Skip ahead by a random distance, distributed so that the element maps to symbol i with probability 1 / (1 + i /
+    // 2).
     index += Math.max(1, Math.ceil((index + 1.5) * (1 / Math.sqrt(1 - uniform) - 1)));
   }
 }

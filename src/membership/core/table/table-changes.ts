@@ -14,7 +14,10 @@ export interface TableChangesContext {
   readonly wallClock: WallClock;
 }
 
-/** Updates a member's statistics, and adds it to or removes it from the former members. */
+/**
+ * Handles a table change: updates the member's statistics, and adds the member to or removes it from the former
+ * members, which are the addresses that we keep dialling although they are not in the table.
+ */
 export function noteChange(context: TableChangesContext, change: TableChange, now: number): void {
   const { address, before, after } = change;
   if (after !== undefined) context.former.delete(address);

@@ -1,5 +1,6 @@
-// The digests of all records that two peers compare: a fingerprint, and the first symbols of a sketch from which a
-// small difference can be decoded. Both are updated in constant time for each record.
+// The digests of all member records, which two peers compare: a fingerprint that shows whether their tables differ, and
+// a short sketch (invertible Bloom lookup table) from which a small difference can be decoded. Both are updated in
+// constant time for each record.
 
 import type { Fingerprint } from "../../../base/core/members/fingerprint.js";
 import type { MemberRecord } from "./member-record.js";
@@ -7,8 +8,9 @@ import { hashOf } from "./record-hash.js";
 import { Sketch } from "./sketch.js";
 
 /**
- * The number of sketch symbols that are kept up to date. In 99% of cases they can decode a difference of twenty
- * elements, which is ten changed records, or twenty records that only one side has.
+ * The number of cells (coded symbols) of the table's sketch that are kept up to date. In 99% of cases they are enough
+ * to decode a difference of twenty elements between two tables, which is ten changed records, or twenty records that
+ * only one side has.
  */
 export const KEPT_SYMBOLS = 64;
 
@@ -17,7 +19,7 @@ export class TableDigest {
   readonly #lanes = new Uint32Array(4);
   readonly sketch = new Sketch(KEPT_SYMBOLS);
   #count = 0;
-  /** The total payload size of all records. */
+  /** The total size of all records' metadata, as counted against `maxMetadataOfAllBytes`. */
   payloadBytes = 0;
   /** Cached, because it is read far more often than it changes. Undefined after a change. */
   #fingerprint: Fingerprint | undefined;

@@ -15,7 +15,10 @@ export interface TableEntry {
   isUnreachable: boolean;
   /** We suspect the member. While we do, it does not count as a watcher of other members. */
   isSuspected: boolean;
-  /** The member is marked dead because nobody refuted the report in time, not because its watchers agreed. */
+  /**
+   * True if the member is marked dead only because it did not refute a failure report in time, and not because its
+   * watchers confirmed the failure.
+   */
   isDoubted: boolean;
   /** Other peers reported the member, but it has not answered us, so it may not exist. */
   isUnproven: boolean;

@@ -5,9 +5,9 @@ import type { MemberRecord } from "./member-record.js";
 
 /** Tombstones, one for each address. */
 export class Tombstones {
-  /** In insertion order. */
+  /** The tombstones by address, in insertion order. */
   readonly #records = new Map<string, MemberRecord>();
-  /** The same records, in order of expiry. */
+  /** All tombstones, sorted by expiry. */
   readonly #byExpiry: MemberRecord[] = [];
 
   get size(): number {

@@ -14,46 +14,74 @@ function wallClock(): WallClock {
 
 describe("other members' clocks", () => {
   test.each([
-    ["one ahead is adopted by a peer that is alone", [3 * DAY_MS], true, 3 * DAY_MS],
-    ["one ahead is ignored by a peer that is not alone", [3 * DAY_MS], false, 0],
-    ["two ahead are ignored by a peer that is not alone", [3 * DAY_MS, 3 * DAY_MS], false, 0],
-    ["three of three are adopted", [3 * DAY_MS, 3 * DAY_MS, 4 * DAY_MS], false, 3 * DAY_MS],
+    ["a peer that is alone adopts one clock that is days ahead", [3 * DAY_MS], true, 3 * DAY_MS],
+    ["a peer that is not alone ignores one clock that is days ahead", [3 * DAY_MS], false, 0],
     [
-      "two of three are ignored, being only half when ours is counted",
+      "a peer that is not alone ignores two clocks that are days ahead",
+      [3 * DAY_MS, 3 * DAY_MS],
+      false,
+      0,
+    ],
+    [
+      "three of three clocks that are days ahead are adopted",
+      [3 * DAY_MS, 3 * DAY_MS, 4 * DAY_MS],
+      false,
+      3 * DAY_MS,
+    ],
+    [
+      "two of three clocks that are days ahead are ignored, being only half when the system clock is counted",
       [0, 3 * DAY_MS, 4 * DAY_MS],
       false,
       0,
     ],
-    ["three of four are adopted", [0, 3 * DAY_MS, 3 * DAY_MS, 4 * DAY_MS], false, 3 * DAY_MS],
-    ["two of four are ignored", [0, 1, 3 * DAY_MS, 4 * DAY_MS], false, 0],
-    ["no clocks change nothing", [], true, 0],
-    ["one that is only hours ahead is ignored", [11 * HOUR_MS], true, 0],
-    ["two of three that are behind are ignored", [0, -3 * DAY_MS, -3 * DAY_MS], false, 0],
     [
-      "three of three that are behind are adopted",
+      "three of four clocks that are days ahead are adopted",
+      [0, 3 * DAY_MS, 3 * DAY_MS, 4 * DAY_MS],
+      false,
+      3 * DAY_MS,
+    ],
+    [
+      "two of four clocks that are days ahead are ignored",
+      [0, 1, 3 * DAY_MS, 4 * DAY_MS],
+      false,
+      0,
+    ],
+    ["without reported clocks, the time is unchanged", [], true, 0],
+    ["a clock that is only 11 hours ahead is ignored", [11 * HOUR_MS], true, 0],
+    [
+      "two of three clocks that are days behind are ignored",
+      [0, -3 * DAY_MS, -3 * DAY_MS],
+      false,
+      0,
+    ],
+    [
+      "three of three clocks that are days behind are adopted",
       [-3 * DAY_MS, -3 * DAY_MS, -3 * DAY_MS],
       false,
       -3 * DAY_MS,
     ],
-    ["one behind is adopted by a peer that is alone", [-3 * DAY_MS], true, -3 * DAY_MS],
-  ])("are adopted only by majority: %s", (_, leadsMs, isAlone, expectedMs) => {
-    const days = wallClock();
-    days.compare(
-      leadsMs.map((leadMs) => START + leadMs),
-      isAlone,
-    );
-    expect(days.wallMs(0)).toBe(START + expectedMs);
-    expect(days.wallMs(HOUR_MS)).toBe(START + expectedMs + HOUR_MS);
-  });
+    ["a peer that is alone adopts one clock that is days behind", [-3 * DAY_MS], true, -3 * DAY_MS],
+  ])(
+    "a peer adopts other members' wall-clock time only if a majority of clocks is far from its own: %s",
+    (_, leadsMs, isAlone, expectedMs) => {
+      const days = wallClock();
+      days.compare(
+        leadsMs.map((leadMs) => START + leadMs),
+        isAlone,
+      );
+      expect(days.wallMs(0)).toBe(START + expectedMs);
+      expect(days.wallMs(HOUR_MS)).toBe(START + expectedMs + HOUR_MS);
+    },
+  );
 
   test.each([
-    ["one clock agrees", 3, [0], 0],
-    ["one clock disagrees", 0, [3], 0],
-    ["one of two clocks agrees", 3, [0, 3], 0],
-    ["two clocks disagree", 0, [3, 3], 0],
-    ["there are no clocks", 3, [], 3],
+    ["one reported clock agrees with the system clock", 3, [0], 0],
+    ["one reported clock disagrees with the system clock", 0, [3], 0],
+    ["one of two reported clocks agrees with the system clock", 3, [0, 3], 0],
+    ["two reported clocks disagree with the system clock", 0, [3, 3], 0],
+    ["no clock is reported", 3, [], 3],
   ])(
-    "correct our time without a quorum only if the system clock agrees with them: %s",
+    "untrusted clocks of other members correct a peer's time only if its system clock agrees with them: %s",
     (_, day, toldDays, expected) => {
       const days = new WallClock(START + day * DAY_MS, START, DAY_MS, 0);
       days.confirm(toldDays.map((told) => START + told * DAY_MS));
@@ -61,7 +89,7 @@ describe("other members' clocks", () => {
     },
   );
 
-  test("undo a jump of the system clock if one of them still shows our previous time", () => {
+  test("a peer undoes a forward jump of its system clock if another member's clock still shows the time from before the jump", () => {
     const days = wallClock();
     days.step(2 * DAY_MS, false);
     expect(days.wallMs(0)).toBe(START + 2 * DAY_MS);
@@ -70,7 +98,7 @@ describe("other members' clocks", () => {
     expect(days.wallMs(0)).toBe(START);
   });
 
-  test("once adopted, make a record valid that was rejected as too far in the future", () => {
+  test("a record that was rejected as too far in the future becomes valid after the peer adopts another member's later time", () => {
     const days = wallClock();
     const record = nativeRecord("10.0.0.9:7946", { generation: START + 3 * DAY_MS });
     expect(days.faultOf(record, 0)).toBe("generation-out-of-range");
@@ -79,7 +107,7 @@ describe("other members' clocks", () => {
   });
 });
 
-test("a claim about ourselves is checked against the majority's time if that is hours from ours", () => {
+test("a peer validates a record of its own address against the majority's time, if that time is hours from its own", () => {
   const days = wallClock();
   const faultOf = (leadMs: number) =>
     days.ownFaultOf(nativeRecord("10.0.0.1:7946", { generation: START + leadMs }), 0);
@@ -98,24 +126,39 @@ test("a claim about ourselves is checked against the majority's time if that is 
 
 describe("a jump of the system clock", () => {
   test.each([
-    ["of more than a day forwards is followed", [25 * HOUR_MS], false, 25 * HOUR_MS],
-    ["of eleven hours forwards is ignored", [11 * HOUR_MS], false, 0],
     [
-      "of eight hours forwards is followed when a second such jump adds to it",
+      "a peer's time follows a jump of the system clock of more than a day forwards",
+      [25 * HOUR_MS],
+      false,
+      25 * HOUR_MS,
+    ],
+    [
+      "a peer's time ignores a jump of the system clock of eleven hours forwards",
+      [11 * HOUR_MS],
+      false,
+      0,
+    ],
+    [
+      "a peer's time follows two jumps of the system clock of eight hours forwards each, because they add up",
       [8 * HOUR_MS, 8 * HOUR_MS],
       false,
       16 * HOUR_MS,
     ],
     ["backwards is ignored", [-25 * HOUR_MS], false, 0],
-    ["backwards is followed by a peer that is alone", [-25 * HOUR_MS], true, -25 * HOUR_MS],
     [
-      "forwards and then back by the same amount leaves the time unchanged",
+      "the time of a peer that is alone follows a jump of the system clock of more than a day backwards",
+      [-25 * HOUR_MS],
+      true,
+      -25 * HOUR_MS,
+    ],
+    [
+      "a peer's time is unchanged after the system clock jumps forwards and then back by the same amount",
       [25 * HOUR_MS, -25 * HOUR_MS],
       false,
       0,
     ],
     [
-      "forwards is followed, but a later, larger jump backwards is not",
+      "a peer's time follows a large jump of the system clock forwards, but not a later, larger jump backwards",
       [25 * HOUR_MS, -50 * HOUR_MS],
       false,
       25 * HOUR_MS,
@@ -127,25 +170,34 @@ describe("a jump of the system clock", () => {
   });
 
   test.each([
-    ["a small step does not bring its time back", [-2 * HOUR_MS, HOUR_MS], 0],
-    ["a large step ahead is followed by the same amount", [16 * HOUR_MS], 16 * HOUR_MS],
-    ["steps of hours are followed once they add up", [8 * HOUR_MS, 8 * HOUR_MS], 16 * HOUR_MS],
-    ["a step that corrects it is ignored", [-22 * HOUR_MS], 0],
-    ["a large step after its correction is followed", [-22 * HOUR_MS, 16 * HOUR_MS], 16 * HOUR_MS],
-  ])(
-    "after other members' clocks have shown the system clock to be wrong: %s",
-    (_, stepsMs, expectedMs) => {
-      const corrected = new WallClock(START + 22 * HOUR_MS, START + 22 * HOUR_MS, DAY_MS, 0);
-      corrected.compare([START], true);
-      const kept = new WallClock(START, START + 22 * HOUR_MS, DAY_MS, 0);
-      for (const days of [corrected, kept]) {
-        for (const byMs of stepsMs) days.step(byMs, false);
-        expect(days.wallMs(0)).toBe(START + expectedMs);
-      }
-    },
-  );
+    ["small jumps of that clock do not change the peer's time", [-2 * HOUR_MS, HOUR_MS], 0],
+    [
+      "a large jump of that clock forwards moves the peer's time by the same amount",
+      [16 * HOUR_MS],
+      16 * HOUR_MS,
+    ],
+    [
+      "two eight-hour jumps of that clock add up and move the peer's time",
+      [8 * HOUR_MS, 8 * HOUR_MS],
+      16 * HOUR_MS,
+    ],
+    ["a jump that corrects that clock does not change the peer's time", [-22 * HOUR_MS], 0],
+    [
+      "a large jump forwards after that clock was corrected moves the peer's time",
+      [-22 * HOUR_MS, 16 * HOUR_MS],
+      16 * HOUR_MS,
+    ],
+  ])("when a peer knows that its system clock is 22 hours ahead, %s", (_, stepsMs, expectedMs) => {
+    const corrected = new WallClock(START + 22 * HOUR_MS, START + 22 * HOUR_MS, DAY_MS, 0);
+    corrected.compare([START], true);
+    const kept = new WallClock(START, START + 22 * HOUR_MS, DAY_MS, 0);
+    for (const days of [corrected, kept]) {
+      for (const byMs of stepsMs) days.step(byMs, false);
+      expect(days.wallMs(0)).toBe(START + expectedMs);
+    }
+  });
 
-  test("is undone if most members' clocks disagree with it, and the system clock is reported as wrong", () => {
+  test("a peer undoes a jump of its system clock if most members' clocks disagree with it, and reports the system clock as wrong", () => {
     const days = wallClock();
     expect(days.step(72 * HOUR_MS, false)).toBe(true);
     expect(days.systemFault).toBeUndefined();
@@ -157,7 +209,7 @@ describe("a jump of the system clock", () => {
   });
 });
 
-test("the common time is the median of the clocks near ours, and ignores clocks that are days away", () => {
+test("the time against which a peer validates records is the median of the clocks near its own, and ignores clocks that are days away", () => {
   const clock = wallClock();
   clock.hear(
     [HOUR_MS, HOUR_MS, 3 * DAY_MS, 3 * DAY_MS, 3 * DAY_MS].map((leadMs) => START + leadMs),

@@ -15,7 +15,10 @@ import { MAX_COUNTER } from "./own-member.js";
 /** Tombstones expire at multiples of this many minutes, so that all peers forget them at the same time. */
 const EXPIRY_STEP_MINUTES = 10;
 const MINUTE_MS = 60_000;
-/** The minimum number of other clocks that a peer needs before it adopts their time, unless it is alone. */
+/**
+ * A peer adopts other members' wall-clock time only if at least this many members have reported theirs, unless the peer
+ * is alone.
+ */
 export const FEWEST_CLOCKS = 3;
 /** How far ahead of our clock a tombstone may expire. */
 const MAX_EXPIRY_LEAD_MINUTES = 60 * 24 * 60;
@@ -30,17 +33,23 @@ export function sharedExpiry(minutes: number): number {
 export class WallClock {
   /** Our wall-clock time minus the core's monotonic time. */
   #offsetMs: number;
-  /** The same offset according to this machine's clock, even if that clock is wrong. */
+  /** The system clock's time minus the core's monotonic time, even if the system clock is wrong. */
   #systemOffsetMs: number;
   /** The known error of the machine's clock: how far ahead it was when we last adopted another time, or 0. */
   #systemErrorMs: number;
-  /** Our offset before we followed a forward jump of the machine's clock; undefined if we did not. */
+  /**
+   * The value of `#offsetMs` before we followed a forward jump of the system clock. Undefined if we have not followed
+   * such a jump.
+   */
   #beforeStepMs: number | undefined;
-  /** The median of the other peers' offsets, as last reported; undefined while there are too few. */
+  /**
+   * The median of the reported clocks and the system clock at the last comparison, as an offset from our monotonic
+   * time. Undefined while too few peers have reported a clock.
+   */
   #othersOffsetMs: number | undefined;
   /**
-   * The median of our offset and the reported offsets near it. Undefined if none has been reported since our offset
-   * changed.
+   * The median of our clock and the other peers' clocks that are near it, as an offset from our monotonic time.
+   * Undefined if no clock has been reported since our own time last changed.
    */
   #commonOffsetMs: number | undefined;
   readonly #deadRetentionMs: number;
@@ -90,15 +99,18 @@ export class WallClock {
     return minutes * MINUTE_MS - this.commonMs(now);
   }
 
-  /** Records other peers' clocks, trusted or not. Their effect is bounded, because far clocks are ignored. */
+  /**
+   * Updates `commonMs` from other peers' clocks, trusted or not, each given as an offset from our monotonic time. A
+   * lying peer's effect is bounded, because clocks far from ours are ignored.
+   */
   hear(offsetsMs: readonly number[]): void {
     const near = offsetsMs.filter((each) => !this.isFar(each));
     this.#commonOffsetMs = medianOf([this.#offsetMs, ...near]);
   }
 
   /**
-   * The minute at which the tombstone of a member that dies now expires. It expires sooner for an unproven member,
-   * which may never have existed.
+   * The expiry, in minutes since 2024, for the tombstone of a member that dies now. It is sooner with `isUnproven`, for
+   * a member that never answered us and so may never have existed.
    */
   expiry(now: number, isUnproven = false): number {
     const retentionMs = isUnproven
@@ -128,8 +140,9 @@ export class WallClock {
   }
 
   /**
-   * Like {@link compare}, but for any number of untrusted clocks. The majority's time is adopted only if the machine's
-   * clock agrees with it, or if we used that time before the machine's clock was set.
+   * Corrects our time like {@link compare}, but accepts any number of untrusted clocks. The majority's time is adopted
+   * only if the system clock agrees with it, or if we used that time before the system clock jumped. Returns whether
+   * our time changed.
    */
   confirm(offsetsMs: readonly number[]): boolean {
     if (offsetsMs.length === 0) return false;
@@ -142,7 +155,10 @@ export class WallClock {
     return isOfMost && ours.some(isMedian) && this.#adopt(median);
   }
 
-  /** True if this offset is far from ours. */
+  /**
+   * True if a clock, given as an offset from our monotonic time, differs from our wall clock by more than
+   * `MAX_CLOCK_ERROR_MS`.
+   */
   isFar(offsetMs: number): boolean {
     return !isNear(offsetMs, this.#offsetMs);
   }
@@ -157,13 +173,15 @@ export class WallClock {
   }
 
   /**
-   * Handles a jump of the wall clock by `byMs` relative to the monotonic clock, which means that the clock was set or
+   * Handles a jump of the system clock by `byMs` relative to the monotonic clock, which means that the clock was set or
    * the machine slept. Returns whether our time changed.
    *
-   * We follow a large jump forward, because time really passes during a sleep. We follow a jump back only if it undoes
-   * a jump forward or if we are alone, because existing records would otherwise appear to be in the far future. An
-   * error that the machine's clock was already known to have does not count towards a jump, and is never followed
-   * forward.
+   * Our time follows a large jump forward, because time really passes during a sleep. It follows a jump back only if
+   * that undoes a jump forward or if we are alone, because existing records would otherwise appear to be in the far
+   * future.
+   *
+   * If the system clock was already known to be wrong, that known error does not count as part of the jump, and a jump
+   * forward does not carry it into our time.
    */
   step(byMs: number, isAlone: boolean): boolean {
     this.#systemOffsetMs += byMs;
@@ -182,7 +200,9 @@ export class WallClock {
     return true;
   }
 
-  /** True if that generation is so far ahead of the common time that no peer would accept it. */
+  /**
+   * True if this generation (a start time) is so far ahead of the cluster's median time that no peer would accept it.
+   */
   isAhead(generation: number, now: number): boolean {
     return generation > this.commonMs(now) + MAX_GENERATION_LEAD_MS;
   }

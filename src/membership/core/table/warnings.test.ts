@@ -25,7 +25,7 @@ test("a warning is reported once per subject, and again after it was cleared", (
   expect(told).toHaveLength(3);
 });
 
-test("a warning expires unless it recurs or is raised as permanent", () => {
+test("a peer's warning expires unless it recurs or is raised as permanent", () => {
   const { warnings } = newWarnings();
   warnings.raise("other-cluster", "a", "of a", 0);
   warnings.raise("clock-wrong", "", "the clock", 0, "stays");
@@ -33,7 +33,7 @@ test("a warning expires unless it recurs or is raised as permanent", () => {
   expect(warnings.messages(WARNING_LASTS_MS)).toEqual(["the clock"]);
 });
 
-test("a may-settle warning is reported only after it has persisted for ten seconds, also when it recurs after expiring", () => {
+test("a warning about a problem that may resolve itself is reported only after the problem has lasted ten seconds, also when it recurs after expiring", () => {
   const { warnings, told } = newWarnings();
   const see = (now: number) => warnings.raise("other-cluster", "a", "of a", now, "may-settle");
   see(0);
@@ -50,7 +50,7 @@ test("a may-settle warning is reported only after it has persisted for ten secon
   expect(told).toHaveLength(2);
 });
 
-test("evicts the oldest warning when the limit is exceeded", () => {
+test("a peer evicts its oldest warning when it has more than MAX_WARNINGS", () => {
   const { warnings } = newWarnings();
   for (let index = 0; index <= MAX_WARNINGS; index += 1) {
     warnings.raise("other-cluster", `${index}`, `of ${index}`, 0);

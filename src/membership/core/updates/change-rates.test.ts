@@ -25,13 +25,13 @@ test("each member may change 256 KiB of metadata per second, independently of th
   expect(allowed(NOW + 1_000)).toBe(4);
 });
 
-test("short metadata may change at any rate", () => {
+test("changes of small metadata are not rate limited", () => {
   const rates = new ChangeRates();
   const short = recordOf("10.0.0.2:7946", 1_000);
   for (let count = 0; count < 10_000; count += 1) expect(rates.allows(short, NOW)).toBe(true);
 });
 
-test("when too many members are tracked, the least recently changed member is evicted and gets a fresh budget", () => {
+test("when the rate limiter for metadata changes tracks too many members, it evicts the least recently changed member, whose limit then starts afresh", () => {
   const rates = new ChangeRates();
   const first = recordOf("10.0.0.2:7946", 260_000);
   for (const isAllowed of [true, true, false]) expect(rates.allows(first, NOW)).toBe(isAllowed);

@@ -8,7 +8,7 @@ import type { MemberRecord } from "../table/member-record.js";
 
 /** Records up to this size may change at any rate. */
 const SHORT_BYTES = 4_096;
-/** The rate limit for each member. */
+/** How many bytes of large records each member may change per second. */
 const CHANGED_BYTES_PER_SECOND = 262_144;
 /** The maximum number of members tracked. The least recently changed member is evicted first. */
 const MAX_COUNTED = 256;

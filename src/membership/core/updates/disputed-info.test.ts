@@ -1,4 +1,5 @@
-// Tests when a member's name or metadata counts as disputed.
+// Tests when a member's name or metadata counts as disputed, which is when changes to it are repeatedly reverted as if
+// another peer were lying about it.
 
 import { expect, test } from "vitest";
 import { nativeRecord } from "../../../../test/support/native-records.js";
@@ -22,15 +23,25 @@ function takenBack(times: number, afterMs: number): DisputedInfo {
 }
 
 test.each([
-  ["reverted three times, each within two seconds, is disputed", 3, 1_999, true],
-  ["reverted only twice is not disputed", 2, 10, false],
-  ["reverted only after two seconds is not disputed", 3, 2_000, false],
-])("a name %s", (_, times, afterMs, isDisputed) => {
+  [
+    "counts as disputed if a change to it is reverted three times, each within two seconds",
+    3,
+    1_999,
+    true,
+  ],
+  ["does not count as disputed if a change to it is reverted only twice", 2, 10, false],
+  [
+    "does not count as disputed if each change to it is reverted only after two seconds",
+    3,
+    2_000,
+    false,
+  ],
+])("a member's name %s", (_, times, afterMs, isDisputed) => {
   const end = NOW + 3_000 * times;
   expect(takenBack(times, afterMs).has(MEMBER, end)).toBe(isDisputed);
 });
 
-test("a name that keeps changing without reverting is not disputed", () => {
+test("a member's name that keeps changing without being reverted does not count as disputed", () => {
   const disputed = new DisputedInfo();
   let before = TRUE;
   for (let turn = 0; turn < 10; turn += 1) {
@@ -41,13 +52,13 @@ test("a name that keeps changing without reverting is not disputed", () => {
   expect(disputed.has(MEMBER, NOW + 10)).toBe(false);
 });
 
-test("a dispute expires DISPUTE_MS after its first revert", () => {
+test("a member's repeatedly reverted name stops counting as disputed DISPUTE_MS after the first revert", () => {
   const disputed = takenBack(3, 10);
   expect(disputed.has(MEMBER, NOW + 10 + DISPUTE_MS - 1)).toBe(true);
   expect(disputed.has(MEMBER, NOW + 10 + DISPUTE_MS)).toBe(false);
 });
 
-test("the number of remembered disputes is capped", () => {
+test("a member whose name was repeatedly reverted stops counting as disputed after 300 other members have become disputed, because the tracker is bounded", () => {
   const disputed = takenBack(3, 10);
   for (let index = 0; index < 300; index += 1) {
     const other = { ...TRUE, address: `10.1.0.${index}:7946` };
@@ -63,7 +74,7 @@ test.each([
   [255, true],
   [256, false],
 ])(
-  "after %i other members change their info, a member's last change is still remembered: %s",
+  "after %i other members change their name, a revert of a member's last name change is still detected: %s",
   (others, isRemembered) => {
     const disputed = takenBack(2, 10);
     const atMs = NOW + 6_000;

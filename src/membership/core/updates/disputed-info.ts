@@ -20,7 +20,10 @@ interface Change {
   readonly atMs: number;
 }
 
-/** The members whose info is in dispute. */
+/**
+ * Tracks the members whose name or metadata is disputed: changes to it keep being reverted, which suggests that another
+ * peer is lying about it.
+ */
 export class DisputedInfo {
   /** Each member's last change. */
   readonly #changes = new Map<string, Change>();
@@ -30,7 +33,10 @@ export class DisputedInfo {
     maxSubjects: MAX_REMEMBERED,
   });
 
-  /** Records a change of a member's record, and counts it if it promptly reverts the previous change of the info. */
+  /**
+   * Records a change of a member's record. If the change promptly undoes the previous change of the member's name or
+   * metadata, it is counted as a revert.
+   */
   onChanged(before: MemberRecord, after: MemberRecord, now: number): void {
     const { address } = after;
     if (compareContent(before, after) === 0) return;

@@ -25,7 +25,7 @@ test("a failure report becomes due after its grace period, and takeDue returns i
   expect([failureReports.size, failureReports.takeDue(NOW + GRACE_MS)]).toEqual([0, []]);
 });
 
-test("a repeated report does not restart the grace period, even with another expiry", () => {
+test("a repeated failure report does not restart the grace period for refuting it, even if its tombstone expiry differs", () => {
   const failureReports = new FailureReports(GRACE_MS, LIMIT);
   failureReports.hold(
     { record: FAILED, from: undefined, isDoubted: true, reason: "it is silent" },
@@ -47,7 +47,7 @@ test("a repeated report does not restart the grace period, even with another exp
   expect(failureReports.nextAtMs()).toBe(NOW + GRACE_MS);
 });
 
-test("a report about a later incarnation or generation replaces an earlier one", () => {
+test("a failure report about a later incarnation or generation replaces the pending report about the same member", () => {
   const failureReports = new FailureReports(GRACE_MS, LIMIT);
   failureReports.hold(
     { record: FAILED, from: undefined, isDoubted: true, reason: "it is silent" },
@@ -72,7 +72,7 @@ test("a report about a later incarnation or generation replaces an earlier one",
   expect(failureReports.nextAtMs()).toBe(NOW + 500 + GRACE_MS);
 });
 
-test("a stall of this process does not count towards the grace period", () => {
+test("a stall of this process does not count towards a failure report's grace period", () => {
   const failureReports = new FailureReports(GRACE_MS, LIMIT);
   failureReports.hold(
     { record: FAILED, from: undefined, isDoubted: true, reason: "it is silent" },
@@ -83,7 +83,7 @@ test("a stall of this process does not count towards the grace period", () => {
   expect(failureReports.takeDue(NOW + 30_000 + GRACE_MS)).toHaveLength(1);
 });
 
-test("pending reports are capped per reporter, and the slots are freed when the reports become due", () => {
+test("the pending failure reports from one peer are capped, and that peer may report more after they become due", () => {
   const failureReports = new FailureReports(GRACE_MS, LIMIT);
   const failed = (index: number) => ({ ...FAILED, address: addressOf(index) });
   const hold = (index: number, from: string | undefined, now: number) =>

@@ -6,12 +6,18 @@
 import type { MemberRecord } from "../table/member-record.js";
 import { compareInfo, compareLiveness } from "../table/merge.js";
 
-/** A record in its grace period. */
+/**
+ * A received or self-made claim about a member, usually of its failure, that waits for a grace period so that the
+ * member can refute it.
+ */
 export interface FailureReport {
   readonly record: MemberRecord;
-  /** The reporter; undefined for our own declaration. */
+  /** The address of the peer that sent the report; undefined for our own declaration. */
   readonly from: string | undefined;
-  /** Whether this is a declaration that, even according to its reporter, most watchers have not confirmed. */
+  /**
+   * True if this is a failure declaration that most of the member's watchers have not confirmed, even according to the
+   * peer that sent it.
+   */
   readonly isDoubted: boolean;
   /** Why the member was reported, as human-readable text. */
   readonly reason: string;
@@ -28,7 +34,7 @@ export class FailureReports {
   /** The number of pending reports from each reporter. */
   readonly #counts = new Map<string, number>();
 
-  /** At most `limit` reports from one reporter may be pending. */
+  /** `graceMs` is how long a member has to refute a report. At most `limit` reports from one peer may be pending. */
   constructor(graceMs: number, limit: number) {
     this.#graceMs = graceMs;
     this.#limit = limit;
@@ -39,8 +45,9 @@ export class FailureReports {
   }
 
   /**
-   * Starts the grace period for a record, unless an equal or newer report is pending or the reporter has too many
-   * pending reports. An equal report that is not doubted can shorten the pending report's grace period.
+   * Starts the grace period in which a member may refute a report. Returns `known` if an equal or newer report is
+   * already pending, and `too-many` if the sender has too many pending reports. An equal report with `isDoubted` false
+   * can shorten the pending report's grace period.
    */
   hold(
     failureReport: Omit<FailureReport, "dueAtMs">,
@@ -74,8 +81,8 @@ export class FailureReports {
   }
 
   /**
-   * Called when the table has stored `record`. Removes and returns the member's pending record, unless the pending
-   * record is newer.
+   * Called when the table has stored `record`. Removes the pending report about the same member and returns its record,
+   * unless that report is newer than `record`.
    */
   settle(record: MemberRecord): MemberRecord | undefined {
     const waiting = this.#waiting.get(record.address);

@@ -1,7 +1,8 @@
-// Decides whether to apply a reporter's failure declarations immediately. Records are unsigned, so an invented
-// declaration looks like one that most watchers confirmed. A live member refutes it, however, so we judge each reporter
-// by how often its declarations were refuted. A late refutation does not count against the reporter: the member really
-// was unreachable, as in a split, and a grace period would have changed nothing.
+// Decides whether to apply another peer's (the reporter's) failure declarations immediately. Records are unsigned, so
+// an invented declaration looks the same as a declaration that most watchers confirmed. A live member refutes it,
+// however, so we judge each reporter by how often its declarations were refuted. A late refutation does not count
+// against the reporter: the member really was unreachable, as in a split, and a grace period would have changed
+// nothing.
 
 import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import { RecentCounts } from "../../../base/core/collections/recent-counts.js";
@@ -11,7 +12,10 @@ import {
 } from "../../../base/core/timing/native-timing.js";
 import type { MemberRecord } from "../table/member-record.js";
 
-/** The maximum number of applied declarations, and of mistaken reporters, to remember. */
+/**
+ * The maximum number of entries in each of two records: the failure declarations that we applied immediately, and the
+ * peers whose declarations were refuted.
+ */
 const MAX_REMEMBERED = 1_024;
 
 type TrustTiming = Pick<NativeTiming, "graceMs" | "maxSuspicionMs">;
@@ -23,17 +27,24 @@ interface Believed {
   readonly atMs: number;
 }
 
-/** Tracks which reporters made declarations that were later refuted. */
+/**
+ * Tracks which peers sent us failure declarations that were later refuted, so that we stop applying their declarations
+ * immediately.
+ */
 export class ReporterTrust {
   /** The declarations that we applied immediately, by the address of the member that was declared dead. */
   readonly #believed = new Map<string, Believed>();
-  /** Counts of refuted declarations, both per reporter and per pair of reporter and member. */
+  /**
+   * Counts of refuted failure declarations, both for each peer that sent them, and for each pair of sending peer and
+   * accused member.
+   */
   readonly #wrong: RecentCounts;
   readonly #timing: TrustTiming;
   #missedAtMs = Number.NEGATIVE_INFINITY;
 
   /**
-   * After `limit` of a reporter's declarations were refuted promptly, its declarations stop being applied immediately.
+   * After `limit` failure declarations from one peer have been refuted promptly, that peer's declarations are not
+   * applied immediately any more.
    */
   constructor(limit: number, timing: TrustTiming) {
     this.#timing = timing;
@@ -49,14 +60,14 @@ export class ReporterTrust {
     this.#missedAtMs = now;
   }
 
-  /** Records a declaration from `from` that we applied immediately. */
+  /** Records that we immediately applied a declaration from the peer `from` that a member is dead. */
   onBelieved({ address, generation, incarnation }: MemberRecord, from: string, atMs: number): void {
     setLatest(this.#believed, address, { from, generation, incarnation, atMs }, MAX_REMEMBERED);
   }
 
   /**
-   * Handles a live record. If it promptly refutes a declaration that we applied, that counts against the declaration's
-   * reporter.
+   * Handles a record that shows a member as live. If the record promptly refutes a failure declaration that we applied,
+   * the mistake counts against the peer that sent the declaration.
    */
   onLive({ address, generation, incarnation }: MemberRecord, now: number): void {
     const believed = this.#believed.get(address);
@@ -66,12 +77,15 @@ export class ReporterTrust {
     this.#believed.delete(address);
     if (!isSameBoot || now - believed.atMs > this.#timing.graceMs) return;
     this.#wrong.add(`${believed.from} ${address}`, now);
-    // If we missed acks recently too, a split may just have healed. In that case we keep trusting the reporter about
-    // other members.
+    // If our own probes also went unanswered recently, a split may just have healed. In that case, keep trusting that
+    // peer's declarations about other members.
     if (now - this.#missedAtMs > this.#timing.maxSuspicionMs) this.#wrong.add(believed.from, now);
   }
 
-  /** True if the reporter was wrong too often recently, in general or about this member. */
+  /**
+   * True if too many recent failure declarations from the peer `from` were refuted, either in total or about the member
+   * at `address`.
+   */
   isSpent(from: string, address: string, now: number): boolean {
     return this.#wrong.isOften(from, now) || this.#wrong.isOften(`${from} ${address}`, now);
   }

@@ -19,7 +19,7 @@ function rumorOf(told: MemberRecord, unconfirmed = false): Rumors {
   return { type: "rumors", records: [wholeRecord(told)], first: false, unconfirmed };
 }
 
-test("a peer replies with its own record only to a rumor about it that is marked as unconfirmed", () => {
+test("a peer that receives a rumor about itself replies with its own record only if the rumor is marked as unconfirmed", () => {
   const parts = loneParts();
   const link = linkedMember(parts, ALICE);
   parts.dispatcher.onFrame(link, rumorOf(parts.table.own), 0);
@@ -28,7 +28,7 @@ test("a peer replies with its own record only to a rumor about it that is marked
   expect(framesOn(parts, link)).toMatchObject([{ records: [{ address: parts.address }] }]);
 });
 
-test("a reported leave takes effect as soon as the member's link ends", () => {
+test("a leave that a third party reported for a still linked member takes effect as soon as the link to that member ends", () => {
   const parts = loneParts();
   const link = linkedMember(parts, BOB);
   parts.dispatcher.onFrame(linkedMember(parts, ALICE), rumorOf(forged(BOB, { status: "left" })), 0);
@@ -61,7 +61,7 @@ test("in the largest full mesh, a name change reported by a third party is defer
   ]);
 });
 
-test("an unknown member's tombstone is accepted only if it has not expired", () => {
+test("a peer accepts the tombstone of a member that it does not know only if the tombstone has not expired", () => {
   const lone = new LoneNode();
   const alice = lone.meets(ALICE);
   alice.tells(forged(ALICE), forged(BOB, { status: "left", expiresAt: GENERATION_MINUTES }));
@@ -90,7 +90,7 @@ test("when a silent neighbour answers again, it receives the newest rumor about 
   ]);
 });
 
-test("a peer applies a failure rumor that was queued during its own stall, but does not forward it", () => {
+test("a peer that reads a failure rumor right after its own stall applies the rumor, but does not forward it", () => {
   const parts = loneParts();
   linkedMember(parts, addressOf(9));
   const alice = linkedMember(parts, ALICE);

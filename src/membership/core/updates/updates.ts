@@ -28,8 +28,8 @@ import { ReporterTrust } from "./reporter-trust.js";
 /** The maximum number of hops that a rumor travels in a cluster of thousands of members. */
 const OVERLAY_HOPS = 6;
 /**
- * The delay before forwarding a third party's report of a leave. The member's own announcement usually replaces the
- * report by then.
+ * The delay before we forward a third party's report that a member has left. By then, the member's own announcement has
+ * usually arrived and replaced the report.
  */
 const OWN_WORD_MS = 10;
 
@@ -62,7 +62,7 @@ export class Updates implements Module {
   readonly #reporterTrust: ReporterTrust;
   readonly #disputedInfo = new DisputedInfo();
   readonly #changeRates = new ChangeRates();
-  /** When a listed member last failed. */
+  /** When a member that we listed as live last changed to failed. */
   #failedAtMs = Number.NEGATIVE_INFINITY;
 
   readonly frames: FrameHandlers = {
@@ -130,7 +130,8 @@ export class Updates implements Module {
     const claimKind = unconfirmed ? "reported" : "passed";
     const isUpdate = this.#applyRecord(record, sent, { from, passOn, claimKind }, now);
     if (!isUpdate) return;
-    // We trust only our own clock, so the last hop counts as half of our measured round trip.
+    // Compute the rumor's age. Clocks of different peers cannot be compared, so the last hop counts as half of our
+    // measured round trip to the sender.
     const { roundTripMs } = this.#context.peerStatistics.of(from);
     if (sentAgeMs === undefined || roundTripMs === undefined) return;
     const ageMs = sentAgeMs + roundTripMs / 2;
@@ -138,7 +139,10 @@ export class Updates implements Module {
     if (passOn) this.#context.rumors.noteAge(record.address, ageMs);
   }
 
-  /** Handles a record received in an exchange. If it is a declaration, we cannot know which watchers confirmed it. */
+  /**
+   * Handles a record received in an exchange. If the record says that its member has failed, we cannot know how many
+   * watchers confirmed the failure.
+   */
   #onExchanged(record: MemberRecord, link: LinkState, now: number): void {
     const { address: from } = link;
     if (from === undefined) return;
@@ -156,14 +160,18 @@ export class Updates implements Module {
     if (isOwnWord) this.#context.links.noteGeneration(link, generation);
   }
 
-  /** Applies the claims that nobody contradicted in time. */
+  /**
+   * Applies the pending failure reports and deferred info changes that their member has not refuted within the grace
+   * period.
+   */
   onTimeout(now: number): void {
     const { table, rumors } = this.#context;
     for (const { record, from, isDoubted, reason } of this.#failureReports.takeDue(now)) {
       const merged = table.merge(record, reason, isDoubted);
       if (merged === undefined) continue;
       this.#note(merged, from ?? table.own.address, now);
-      // Forward only deferred info changes here. A declaration was already forwarded when it arrived.
+      // Forward only deferred changes of name or metadata here. A failure declaration was already forwarded when it
+      // arrived.
       if (record.status === "live") rumors.add(wholeRecord(merged), from, false, now);
     }
   }
@@ -186,8 +194,8 @@ export class Updates implements Module {
   }
 
   /**
-   * Called when a member misses our probe. A pending report of its failure then loses the longer grace period that a
-   * member gets while it answers us.
+   * Called when a member misses our probe. A member that answers us gets an extra long grace period to refute a report
+   * of its failure. If such a report is pending, this shortens its grace period to the usual length.
    */
   #onMissed(address: string, sentAtMs: number, now: number): void {
     this.#reporterTrust.onMissed(now);
@@ -235,14 +243,16 @@ export class Updates implements Module {
     }
     if (!this.#context.admission.admits(record, from, now)) return false;
     const listed = this.#listedUnder(record);
-    // Treat this as a third-party declaration even if the member itself sent it as `failed`. A member stores other
-    // peers' declarations about it until it refutes them, so only a leave originates with the member.
+    // Treat a record with the status `failed` as a third party's declaration even if the member itself sent it. A
+    // member stores and passes on other peers' declarations about it until it refutes them. Of the dead statuses, only
+    // `left` originates with the member.
     if (listed !== undefined && (from !== record.address || record.status === "failed")) {
       if (record.status === "failed" && this.#isCutOff(from)) return false;
       if (claimKind !== "passed" || this.#isDoubtful(record, listed, from, now)) {
         return this.#reportFailure(record, source, removalReason(record, from), now);
       }
-      // If we suspect the member too, a later refutation must not count against the reporter.
+      // Hold the sender responsible for this declaration only if we do not suspect the member ourselves. Otherwise a
+      // later refutation must not reduce our trust in the sender.
       if (this.#context.detector.isTrusted(record.address))
         this.#reporterTrust.onBelieved(record, from, now);
     } else if (record.status === "live") {
@@ -280,7 +290,7 @@ export class Updates implements Module {
     this.#note(merged, from, now);
     const isJoin = isUnheard && merged.status === "live";
     if (isJoin) massJoin.onNewMember(merged, from, now);
-    // A newcomer with a single link has nobody to forward the record to.
+    // If our only link leads to the sender, as just after our start, there is nobody to forward the record to.
     if (!passOn || !links.hasReadyBeside(from)) return true;
     const isAsSent = waiting === undefined && merged.version === sent?.version;
     const pauseMs = isJoin ? massJoin.pauseMs(now) : undefined;
@@ -289,15 +299,16 @@ export class Updates implements Module {
     const isToldConfirmed = record.status === "failed" && claimKind === "passed";
     const isUnconfirmed = merged.status === "failed" && !isToldConfirmed;
     rumors.add(isAsSent ? sent : wholeRecord(merged), from, isUnconfirmed, now, pauseMs);
-    // The member that we are joining through receives newcomers before we do, so do not send them back to it.
+    // The member that we are joining through, usually our seed, learns of new members before we do, so do not forward
+    // their records to it.
     const seed = isUnheard ? this.#context.newcomers.joiningThrough(now) : undefined;
     if (seed !== undefined) rumors.noteKnown(record.address, seed);
     return true;
   }
 
   /**
-   * Renews the expiry of a listed member's tombstone that arrives already expired, which happens if the reporter's
-   * clock is far off. The retention time then starts now, by our clock.
+   * If a tombstone for a member that we list as live has already expired on arrival, returns it with a new expiry,
+   * counted from now by our clock. That happens if the sender's clock is far off.
    */
   #withRenewedExpiry(told: MemberRecord, now: number): MemberRecord {
     const { wallClock } = this.#context;
@@ -307,8 +318,8 @@ export class Updates implements Module {
   }
 
   /**
-   * If `record` declares a listed member dead and is newer than our record, returns our listed record. Otherwise
-   * returns undefined.
+   * If `record` is a tombstone for a member that we list as live, and is newer than our live record of that member,
+   * returns our live record. Otherwise returns undefined.
    */
   #listedUnder(record: MemberRecord): MemberRecord | undefined {
     const listed = this.#context.table.live(record.address)?.record;
@@ -381,8 +392,8 @@ export class Updates implements Module {
   }
 
   /**
-   * Whether we consider the reporter itself dead. Such a reporter may just be cut off from all the members that it
-   * reports as failed.
+   * Whether we list the peer that reported a failure as dead itself. Such a peer may just be cut off from all the
+   * members that it reports as failed.
    */
   #isCutOff(reporter: string): boolean {
     const record = this.#context.table.get(reporter)?.record;
@@ -390,8 +401,8 @@ export class Updates implements Module {
   }
 
   /**
-   * Whether `from` may report this death. Listed members may. A peer that has left may report other members' leaves,
-   * because no other peer may have received them.
+   * Whether we trust the peer `from` to report this death. Any member that we list as live is trusted. A peer that has
+   * left is trusted to report other members' leaves, because it may be the only peer that received them.
    */
   #isReporter(from: string, { status }: MemberRecord): boolean {
     const { table } = this.#context;
@@ -400,8 +411,8 @@ export class Updates implements Module {
   }
 
   /**
-   * Holds a declaration for its grace period, notifies the accused member, and forwards the report. Returns whether the
-   * report was new.
+   * Holds a failure declaration for a grace period in which it can be refuted, notifies the accused member, and
+   * forwards the declaration as a failure report. Returns whether the report was new.
    */
   #reportFailure(
     record: MemberRecord,
@@ -413,7 +424,8 @@ export class Updates implements Module {
     const isDoubted = claimKind !== "passed";
     const isUnconfirmed = isDoubted && record.status === "failed";
     const usualMs = isUnconfirmed ? this.#doubtedGraceMs(record.address, now) : timing.graceMs;
-    // If the member still answers us, an unconfirmed claim is no stronger than a suspicion that nobody confirms.
+    // If the member still answers us, an unconfirmed report of its failure is no stronger than a suspicion that nobody
+    // confirms, so it waits as long as such a suspicion would.
     const isWeak = isUnconfirmed && from !== undefined && this.#isAnswering(record.address, now);
     const graceMs = isWeak ? Math.max(usualMs, timing.maxSuspicionMs) : usualMs;
     const held = this.#failureReports.hold({ record, from, isDoubted, reason }, now, graceMs);
@@ -429,8 +441,8 @@ export class Updates implements Module {
   }
 
   /**
-   * Sends a claim to the member that it concerns, so that the member can refute it. The origin may have notified every
-   * peer except that member.
+   * Sends a claim about a member, such as its failure, to that member, so that the member can refute it. The peer that
+   * made the claim may have notified every peer except that member.
    */
   #notifySubject(record: MemberRecord): void {
     const subject = this.#context.links.readyTo(record.address);
