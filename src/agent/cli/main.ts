@@ -16,7 +16,8 @@ Reflect.deleteProperty(Object.prototype, "__proto__");
 /** Runs the command and returns the exit code. An expected failure is printed as one line, without a stack trace. */
 async function run(argv: readonly string[]): Promise<ExitCode> {
   try {
-    // An agent is long-lived, and should not keep the code of the other commands in memory.
+    // For `gossip agent`, load only that command. An agent is long-lived, and should not keep the code of the other
+    // commands in memory.
     const root =
       argv[2] === "agent"
         ? rootCommand([agentCommand()])

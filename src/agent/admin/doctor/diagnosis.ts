@@ -45,7 +45,7 @@ const REPORT = v.object({
   losses: v.optional(v.pipe(v.array(v.object({ message: TEXT, at: NUMBER })), v.maxLength(100))),
 });
 
-/** Examines the cluster of one peer. Concurrent callers share one examination. */
+/** Runs the checks of `gossip doctor` on the peer's cluster. Concurrent callers share the result of one run. */
 export class Diagnosis {
   readonly #peer: Peer;
   #running: Promise<DiagnoseResponse> | undefined;
@@ -69,8 +69,9 @@ export class Diagnosis {
       listStores(this.#peer),
       this.#examineEach(live.slice(0, MAX_EXAMINED), examined),
     ]);
-    // Query members that have rejoined a second time. A blocked member is often declared failed during the examination
-    // and is back by its end, and only its own report shows the cause.
+    // Query again the members that rejoined during the diagnosis without having sent a report. A member with a blocked
+    // event loop is often declared failed during the diagnosis and is back by its end, and only its own report shows
+    // the cause.
     const incarnations = new Map(live.map(({ address, incarnation }) => [address, incarnation]));
     const returned = this.#liveMembers().filter(
       ({ address, incarnation }) =>

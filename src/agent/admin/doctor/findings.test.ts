@@ -69,36 +69,45 @@ test.each([
   ["warning seeds", { report: { sourceFaults: ["no such file"] } }],
   ["warning lost-state", { report: { losses: [{ message: "lost", at: 0 }] } }],
   ["warning warning", { report: { warnings: ["a problem: a remedy"] } }],
-])("reports %s for %j", (finding, fault) => {
-  expect(found(fault)).toEqual([`a:1 ${finding}`]);
-});
+])(
+  "gossip doctor reports one finding, with the severity and check name %s, when a healthy cluster is changed by %j",
+  (finding, fault) => {
+    expect(found(fault)).toEqual([`a:1 ${finding}`]);
+  },
+);
 
 test.each([
-  ["a slow answer", { report: clockAt(9_000), examination: { receivedAt: 9_000 } }],
+  [
+    "a member whose report arrives slowly",
+    { report: clockAt(9_000), examination: { receivedAt: 9_000 } },
+  ],
   ["a full list of dead members", { report: { queues: { deadMembers: { length: 1, limit: 1 } } } }],
-  ["one short block", { report: { recentBlocks: { count: 1, totalMs: 900, longestMs: 900 } } }],
+  [
+    "a member whose event loop was blocked once for 900 ms",
+    { report: { recentBlocks: { count: 1, totalMs: 900, longestMs: 900 } } },
+  ],
   ["a member that left", { member: { status: "left" } }],
-])("reports nothing for %s", (_, state) => {
+])("gossip doctor reports no finding for %s", (_, state) => {
   expect(found(state)).toEqual([]);
 });
 
-/** `c:1` is an agent, and nobody can dial the other two. */
+/** Self-reports in which no member can dial `a:1` or `b:1`, but both can dial the agent `c:1`. */
 const UNDIALABLE = {
   report: { unreachable: ["b:1"], warnings: ["a:1 cannot reach b:1, though c:1 can: check"] },
   other: { unreachable: ["a:1"] },
   third: { unreachable: ["a:1", "b:1"] },
 };
 
-test("reports one warning for each member that holds no store and can dial out but cannot be dialled", () => {
+test("gossip doctor reports one warning for each member that holds no store and can dial out but cannot be dialled", () => {
   const findings = found({ ...UNDIALABLE, holders: ["c:1"] });
   expect(findings).toEqual(["a:1 warning one-way", "b:1 warning one-way"]);
 });
 
-test("reports a critical finding for store holders that cannot dial each other", () => {
+test("gossip doctor reports a critical finding for store holders that cannot dial each other", () => {
   expect(found({ ...UNDIALABLE, holders: ["a:1", "b:1"] })).toContain("a:1 critical cut");
 });
 
-test("reports a critical finding for a member that can neither dial nor be dialled", () => {
+test("gossip doctor reports a critical finding for a member that can neither dial nor be dialled", () => {
   const [report, other] = [{ unreachable: ["b:1", "c:1"] }, { unreachable: ["a:1"] }];
   expect(found({ report, other, third: other })).toEqual(["a:1 critical cut", "a:1 critical cut"]);
 });

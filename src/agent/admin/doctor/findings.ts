@@ -1,4 +1,5 @@
-// Turns the members' self-reports into findings, each with its member and its remedy.
+// Turns the reports that members send about themselves into the findings of `gossip doctor`. Each finding names a
+// member, a problem and a remedy.
 
 import type { Timestamp } from "@bufbuild/protobuf/wkt";
 import {
@@ -13,9 +14,12 @@ import {
 import { timestampOf } from "../common/messages.js";
 
 const SKEW_MS = 1_000;
-/** Beyond this, the hybrid clock ignores a member's stamps. */
+/**
+ * The clock skew at which a finding becomes critical. Beyond it, the hybrid logical clock ignores a member's
+ * timestamps.
+ */
 const CRITICAL_SKEW_MS = 60_000;
-/** The default probe timeout. */
+/** An event loop that is blocked for this long causes a finding. The value equals the default probe timeout. */
 const BLOCKED_MS = 500;
 const DAY_MS = 86_400_000;
 const EXPIRY_MS = 7 * DAY_MS;
@@ -176,7 +180,7 @@ function* answerProblems(examination: Examination, usual: string | undefined): G
 
 /**
  * Returns the members that can dial out but cannot be dialled, as on Cloud Run. Such members do not need to reach each
- * other. Holders of a store do need to, so they are excluded.
+ * other. Holders of a store must reach each other, so they are never in the result.
  */
 function outboundOnlyMembers(
   reports: ReadonlyMap<string, Reported>,
@@ -195,8 +199,8 @@ function outboundOnlyMembers(
 }
 
 /**
- * Yields the connectivity problems of one member. If two members cannot reach each other in either direction, only the
- * smaller address reports it.
+ * Yields the connectivity problems of one member. If two members cannot reach each other in either direction, the
+ * problem is yielded only for the member with the smaller address.
  */
 function* reachProblems(
   address: string,
@@ -253,7 +257,10 @@ function* clockProblems(reported: Reported, median: ClockReading | undefined): G
   ];
 }
 
-/** Reports a blocked event loop. Recent blocks count too, because a block rarely coincides with the examination. */
+/**
+ * Reports a member's blocked event loop. Times at which the loop was blocked in the last minutes count too, because the
+ * loop is rarely blocked just when `gossip doctor` runs.
+ */
 function* blockProblems({ blockedMs, recentBlocks }: SelfReport): Generator<Problem> {
   const { count = 0, totalMs = 0, longestMs = 0 } = recentBlocks ?? {};
   if (totalMs >= NOTABLE_BLOCKS_MS) {
@@ -279,7 +286,7 @@ function* ownProblems(report: SelfReport): Generator<Problem> {
     yield ["certificate", leftMs < DAY_MS ? "critical" : "warning", problem, remedy];
   }
   for (const [queue, { length, limit }] of Object.entries(queues)) {
-    // A full list only evicts the oldest dead members, which is harmless.
+    // Ignore the list of dead members: when it is full, it only evicts its oldest entries, which is harmless.
     if (queue === "deadMembers" || limit === 0 || length < NEARLY_FULL * limit) continue;
     const remedy = "raise that limit (option limits, or --limit), or find what fills it";
     yield [
@@ -309,7 +316,8 @@ function* warningProblems(
   outboundOnly: ReadonlySet<string>,
 ): Generator<Problem> {
   for (const warning of report.warnings) {
-    // Skip warnings about an outbound-only member, which has its own finding.
+    // Skip warnings about a member that can dial out but cannot be dialled, because that member already has its own
+    // finding.
     const [, unreachable = ""] = /^\S+ cannot reach (\S+), though /.exec(warning) ?? [];
     if (outboundOnly.has(unreachable)) continue;
     // A peer's warning has the form "problem: remedy". Split it at the last colon.

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { StoreSummarySchema } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { capacityFindings } from "./work-findings.js";
 
-test("reports exactly one finding for a holder that is short of memory, even if all its stores evict", () => {
+test("gossip doctor reports exactly one finding for a holder that is short of memory, even if all its stores evict keys", () => {
   const shares = [{ address: "a:1" }, { address: "b:1", fullness: 1, shortOfMemory: true }];
   const store = create(StoreSummarySchema, { evicting: true, fullness: 1, shares });
   const findings = capacityFindings({ detail: () => undefined }, [store, store]);
@@ -14,11 +14,14 @@ test.each([
   [1, { memory: false, store: false }],
   [3, { memory: true, store: false }],
   [5, { memory: true, store: true }],
-])("with %i holders, advises adding holders only if that would add capacity", (count, expected) => {
-  const holders = Array.from({ length: count }, (_, index) => `a:${index + 1}`);
-  const shares = [{ address: "a:1", fullness: 1, shortOfMemory: true }];
-  const store = create(StoreSummarySchema, { fullness: 1, holders, shares });
-  const findings = [...capacityFindings({ detail: () => undefined }, [store])];
-  const advice = findings.map(({ check, remedy }) => [check, remedy.includes("add holders")]);
-  expect(Object.fromEntries(advice)).toEqual(expected);
-});
+])(
+  "for a full store with %i holders, gossip doctor advises adding holders only if that would add capacity",
+  (count, expected) => {
+    const holders = Array.from({ length: count }, (_, index) => `a:${index + 1}`);
+    const shares = [{ address: "a:1", fullness: 1, shortOfMemory: true }];
+    const store = create(StoreSummarySchema, { fullness: 1, holders, shares });
+    const findings = [...capacityFindings({ detail: () => undefined }, [store])];
+    const advice = findings.map(({ check, remedy }) => [check, remedy.includes("add holders")]);
+    expect(Object.fromEntries(advice)).toEqual(expected);
+  },
+);

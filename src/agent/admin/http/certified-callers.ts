@@ -6,7 +6,10 @@ import { connectionName } from "./open-calls.js";
 
 /** The connections whose client is authenticated by a certificate. */
 export class CertifiedCallers {
-  /** Certificate expiry by remote address; 0 if the certificate has to be presented again. */
+  /**
+   * For each connection, keyed by remote address and port, the expiry time of its client certificate. It is 0 if the
+   * client has to present its certificate again.
+   */
   readonly #endsAtMs = new Map<string, number>();
 
   /** Records a connection after its handshake. */

@@ -40,7 +40,7 @@ test.each<[string, Responder["handle"]]>([
   ],
   ["rejects", () => Promise.reject(new Error("no file descriptor is left"))],
 ])(
-  "a responder that %s fails only its own request, with status 500 and a logged error",
+  "an admin HTTP handler that %s fails only its own request, with status 500 and a logged error",
   async (_how, handle) => {
     const url = await serve(FINE, { handle });
     expect((await fetch(`${url}/other`)).status).toBe(500);
@@ -50,7 +50,7 @@ test.each<[string, Responder["handle"]]>([
   },
 );
 
-test("resets a response that fails midway, so that the client cannot mistake it for complete", async () => {
+test("the admin service resets a response that fails midway, so that the client cannot mistake it for complete", async () => {
   const url = await serve({
     async handle(_path, _request, response) {
       response.writeHead(200);

@@ -6,14 +6,17 @@ import type { AdminRequest, AdminResponse } from "./http-messages.js";
 import type { OpenCalls } from "./open-calls.js";
 import { sendText } from "./responses.js";
 
-/** Answers requests by path. Returns true or a promise if it answers, and false for other paths. */
+/**
+ * Answers HTTP requests for some paths. `handle` returns true or a promise if it answers the request, and false if the
+ * path is not its own.
+ */
 export interface Responder {
   handle(path: string, request: AdminRequest, response: AdminResponse): boolean | Promise<void>;
 }
 
 /**
- * Returns a request handler that applies the host guard, and then tries the responders in order. It never throws,
- * because a failed request must not crash the process.
+ * Returns an HTTP request handler that checks the Host and Origin headers with `guard`, and then tries `responders` in
+ * order. It never throws, because a failed request must not crash the process.
  */
 export function httpHandler(
   guard: HostGuard,

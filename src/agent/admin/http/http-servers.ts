@@ -52,7 +52,7 @@ export class HttpServers {
     this.http1.on("request", handle);
     this.http2.on("request", handle);
     this.http2.on("session", (session) => this.#onSession(session, limits));
-    // Node enforces the HTTP/1.1 timeouts only after this event.
+    // These servers never listen themselves, but Node enforces the HTTP/1.1 timeouts only after a `listening` event.
     this.http1.emit("listening");
   }
 
@@ -70,8 +70,8 @@ export class HttpServers {
   }
 
   /**
-   * Tracks an HTTP/2 session. The idle timeout closes it only if it has no open call, because a watch stream may be
-   * silent for a long time.
+   * Tracks an HTTP/2 session. The idle timeout closes the session only if it has no open call, because a watch stream
+   * may be silent for a long time.
    */
   #onSession(session: ServerHttp2Session, { idleTimeoutMs, requestTimeoutMs }: AdminLimits): void {
     let calls = 0;

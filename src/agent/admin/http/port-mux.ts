@@ -26,7 +26,7 @@ const TCP_KEEPALIVE_MS = 60_000;
 
 /** A listening port for both HTTP versions. */
 export class PortMux {
-  /** Created for the first connection. */
+  /** The HTTP/1.1 and HTTP/2 servers. They are created when the first connection arrives. */
   #servers: HttpServers | undefined;
   readonly #firstBytesTimeoutMs: number;
   readonly #listener: Server;
@@ -87,7 +87,7 @@ export class PortMux {
     return formatAddress(parseListenAddress(address)?.host ?? "", port);
   }
 
-  /** Stops accepting connections. Open ones have `graceMs` to finish. */
+  /** Stops accepting connections. Open connections have `graceMs` to finish. */
   async close(graceMs: number): Promise<void> {
     this.#acceptor?.close();
     this.#unfollow?.();

@@ -14,7 +14,7 @@ export class RequestBodies {
     this.#maxBytesOfOne = maxBytesOfOne;
   }
 
-  /** Runs `answer`, and counts the call's body until it settles. */
+  /** Runs `answer`. The call's request body counts against the memory limit until `answer` settles. */
   async during(
     call: UniversalServerRequest,
     answer: (call: UniversalServerRequest) => Promise<UniversalServerResponse>,

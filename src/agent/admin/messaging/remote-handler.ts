@@ -50,7 +50,7 @@ export class RemoteHandler {
     return this.#taken.size > 0;
   }
 
-  /** Hands out the oldest waiting request. */
+  /** Returns the oldest request that the client has not received yet, and records that the client is working on it. */
   take(): IncomingRequest | undefined {
     const [oldest] = this.#waiting;
     if (oldest === undefined) return undefined;

@@ -1,5 +1,5 @@
 // Manages the request handlers that admin clients register. A handler registered by a stream lasts until the stream
-// ends. A handler registered by polling lasts until its lease expires.
+// ends. A handler registered by polling is removed after its client has been inactive for `handlerLeaseMs`.
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -69,7 +69,9 @@ export class RemoteHandlers {
     }
   }
 
-  /** Waits for the next request of a name. The first poll registers the handler. */
+  /**
+   * Waits for the next request with the given name. The first poll for a name registers a handler for it at the peer.
+   */
   poll(
     { name, concurrency, wait }: PollRequestsRequest,
     signal: AbortSignal,

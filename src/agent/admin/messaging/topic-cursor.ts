@@ -3,10 +3,16 @@
 
 import type { AdminLimits } from "../common/limits.js";
 
-/** Stands for the library's empty cursor, because an empty field means "now". */
+/**
+ * The cursor that clients get in place of the library's empty cursor, because an empty `from` field in a request means
+ * "now".
+ */
 const START = "start";
 
-/** Converts a client's `from` to the library's. */
+/**
+ * Converts the `from` field of a client's request, which is empty or a cursor, to the `from` option of the library's
+ * `subscribe`.
+ */
 export function libraryFrom(from: string): string {
   if (from === "") return "now";
   return from === START ? "" : from;

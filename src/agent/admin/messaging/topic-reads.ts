@@ -68,8 +68,8 @@ export function topicMethods(peer: Peer, slots: WatcherSlots, limits: AdminLimit
     },
 
     /**
-     * The agent keeps no state between polls. The client's cursor and the topic's retained messages cover the time
-     * between them.
+     * Answers a long poll for topic messages. The agent keeps no state between polls: messages published between two
+     * polls are found through the client's cursor and the topic's retained messages.
      */
     pollMessages(request, { signal }) {
       return slots.during(() =>

@@ -1,5 +1,5 @@
-// Authorizes admin actions. On loopback any caller may act, unless a token or TLS is set; otherwise
-// the caller needs the token or a certificate.
+// Authorizes admin actions, the calls that can change state. On loopback any caller may perform them, unless a token or
+// TLS is set. Otherwise the caller needs the token or a client certificate.
 
 import { createHash, timingSafeEqual } from "node:crypto";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -40,7 +40,10 @@ export class ActionGuard {
     throw new ConnectError(this.#advice(authorization !== null), Code.Unauthenticated);
   }
 
-  /** Compares hashes, so that the time taken does not depend on the token or its length. */
+  /**
+   * Whether the `Authorization` header holds the admin token. It compares hashes, so that the time taken does not
+   * depend on the token or its length.
+   */
   #isToken(authorization: string | null): boolean {
     const [, token] = /^Bearer +(\S+) *$/i.exec(authorization ?? "") ?? [];
     const given = hashOf(token ?? "");

@@ -9,7 +9,7 @@ import { sendBody } from "../http/responses.js";
 
 const PATH = "/metrics";
 
-/** How long the text is cached for all scrapes. */
+/** How long the collected metrics text is cached and shared between scrapes. */
 const CACHE_TTL_MS = 1_000;
 
 /** Returns the responder for `/metrics`. It collects the metrics at most once per second. */

@@ -24,7 +24,10 @@ import { requestOf } from "./query-request.js";
 /** Includes false, 0 and empty fields in the JSON, so that a human reader does not have to infer defaults. */
 const WITH_ALL = { alwaysEmitImplicit: true } as const;
 
-/** The handler of one path. Its message types are known only where it is created. */
+/**
+ * The handler of one HTTP GET path of the admin API. Its request and response types are known only to the function that
+ * creates it.
+ */
 export interface PlainRoute {
   readonly path: string;
   answer(query: URLSearchParams, call: PlainCall): Promise<void>;
@@ -72,7 +75,8 @@ export function streamRoute<I extends DescMessage, O extends DescMessage>(
     answer: async (query, { accept, lastEventId, response, signal }) => {
       if (lastEventId !== undefined) query.set("cursor", lastEventId);
       const stream = answer(requestOf(input, query), { signal });
-      // These messages are JSON objects, unlike some of the well-known types.
+      // The cast is safe because admin messages serialize to JSON objects. Only some of protobuf's well-known types do
+      // not.
       const toObject = (message: MessageInitShape<O>) =>
         toJson(output, create(output, message)) as JsonObject;
       await sendStream(response, signal, streamFormat(accept), stream, toObject);
@@ -80,7 +84,7 @@ export function streamRoute<I extends DescMessage, O extends DescMessage>(
   };
 }
 
-/** Serves the plain routes. */
+/** Returns the responder for the admin API's read-only HTTP GET routes. */
 export function plainApi(
   all: readonly PlainRoute[],
   shutdownSignal: AbortSignal,
@@ -88,7 +92,7 @@ export function plainApi(
 ): Responder {
   const routes = new Map(all.map((route) => [route.path, route]));
 
-  /** Answers at a route's path; returns false for other paths. */
+  /** Answers the request if `path` belongs to a route, and returns false otherwise. */
   function handle(
     path: string,
     request: AdminRequest,

@@ -1,4 +1,4 @@
-// Maps the paths of the plain API to the methods of the admin service.
+// Maps the read-only HTTP GET paths under `/v1` to the methods of the admin service.
 
 import { AdminService } from "../../gen/gossip/admin/v1/admin_pb.js";
 import type { AdminMethods } from "../common/admin-methods.js";

@@ -5,7 +5,7 @@ import type { JsonObject } from "@bufbuild/protobuf";
 import { nextTurn } from "gossip/internal/peer.js";
 import type { AdminResponse } from "../http/http-messages.js";
 
-/** How a stream is written. */
+/** The encoding of a streamed HTTP response: JSON lines or server-sent events. */
 export interface StreamFormat {
   readonly contentType: string;
   write(message: JsonObject): string;
@@ -45,7 +45,7 @@ export async function sendStream<T>(
     // waiting for a message, so that the client knows that the stream is open.
     await Promise.race([first, nextTurn()]);
     response.writeHead(200, { "Content-Type": format.contentType, "Cache-Control": "no-store" });
-    // HTTP/2 sends the headers immediately.
+    // Only HTTP/1.1 needs this flush, because HTTP/2 sends the headers immediately.
     if ("flushHeaders" in response) response.flushHeaders();
     for (let next = await first; next.done !== true; next = await messages.next()) {
       if (signal.aborted) break;

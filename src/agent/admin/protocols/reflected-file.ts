@@ -5,7 +5,7 @@ import { nestedTypes } from "@bufbuild/protobuf/reflect";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import type { ReflectedFile } from "gossip/internal/peer.js";
 
-/** Describes one file. Its imports have to be added separately. */
+/** Describes one proto file for gRPC reflection. The files that it imports have to be added separately. */
 export function reflectedFile(file: DescFile): ReflectedFile {
   return {
     name: file.proto.name,

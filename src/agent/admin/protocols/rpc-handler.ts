@@ -26,7 +26,7 @@ import { adminError } from "./admin-error.js";
 import { refuseCaller } from "./rpc-refusal.js";
 import { addToolServices } from "./tool-services.js";
 
-/** The size limit of a read request, which holds only a filter or an address. */
+/** The size limit of a request to a read-only method. Such a request holds only a filter or an address. */
 const MAX_READ_REQUEST_BYTES = 262_144;
 
 export interface RpcHandlerParts {
@@ -46,10 +46,16 @@ export class RpcHandler {
   readonly #handlers: ReadonlyMap<string, UniversalHandler>;
   readonly #guard: ActionGuard;
   readonly #callers: CertifiedCallers;
-  /** Separate budgets, so that reads, which need no token, and actions cannot starve each other. */
+  /**
+   * The memory budgets for request bodies. Actions and reads have separate budgets, so that reads, which need no token,
+   * and actions cannot starve each other.
+   */
   readonly #acting: RequestBodies;
   readonly #reading: RequestBodies;
-  /** A separate budget for subscriptions, whose cursors can be large and stay counted while the call waits. */
+  /**
+   * The memory budget for the request bodies of subscriptions. It is separate because their cursors can be large, and
+   * count against the budget while the call waits.
+   */
   readonly #subscribing: RequestBodies;
   readonly #logger: Logger;
 
@@ -63,14 +69,15 @@ export class RpcHandler {
     this.#logger = logger;
     const router = createConnectRouter({
       acceptCompression: [compressionGzip],
-      // Otherwise a misspelled field would be silently ignored.
+      // Reject unknown JSON fields, because a misspelled field would otherwise be silently ignored.
       jsonOptions: { ignoreUnknownFields: false },
       readMaxBytes: limits.maxRequestBytes,
       shutdownSignal,
       interceptors: [errorInterceptor(logger)],
     });
     router.service(AdminService, methods);
-    // Register the methods of the first release again, with lenient parsing. The later handler for a path wins.
+    // Register the methods of the first release again, this time ignoring unknown JSON fields. The later handler for a
+    // path replaces the earlier handler.
     router.service(LENIENT_SERVICE, methods, { jsonOptions: { ignoreUnknownFields: true } });
     // Raise the size limit for store writes, so that the largest allowed value fits.
     const roomy = { readMaxBytes: limits.maxRequestBytes + MAX_LINE_BYTES };
@@ -80,7 +87,7 @@ export class RpcHandler {
     this.#handlers = new Map(router.handlers.map((handler) => [handler.requestPath, handler]));
   }
 
-  /** Answers at a method's path; returns false for other paths. */
+  /** Answers the request if `path` belongs to an RPC method, and returns false otherwise. */
   handle(path: string, request: AdminRequest, response: AdminResponse): false | Promise<void> {
     const handler = this.#handlers.get(path);
     if (handler === undefined) return false;
@@ -152,7 +159,7 @@ function isAction({ parent, idempotency }: DescMethod): boolean {
   return parent === AdminService && idempotency !== MethodOptions_IdempotencyLevel.NO_SIDE_EFFECTS;
 }
 
-/** Converts failures to protocol errors, and logs unexpected ones. */
+/** Converts the failures of admin calls to gRPC and Connect errors, and logs unexpected failures. */
 function errorInterceptor(logger: Logger): Interceptor {
   const told = (error: unknown, method: string): ConnectError => {
     const failure = adminError(error);

@@ -29,7 +29,7 @@ import { ServerReflection as ReflectionV1 } from "../../gen/grpc/reflection/v1/r
 import type { WatcherSlots } from "../common/watcher-slots.js";
 import { reflectedFile } from "./reflected-file.js";
 
-/** Adds both services to the admin port's router. */
+/** Adds the gRPC health and reflection services to the admin port's router. */
 export function addToolServices(router: ConnectRouter, peer: Peer, slots: WatcherSlots): void {
   addHealth(router, peer, slots);
   const versions = [ReflectionV1, reflectionV1alpha()];

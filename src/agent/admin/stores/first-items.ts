@@ -5,7 +5,10 @@ export class FirstItems<Item> {
   readonly #limit: number;
   readonly #compare: (a: Item, b: Item) => number;
   readonly #items: Item[] = [];
-  /** The last of the `limit` best items at the latest trim. Items that do not sort before it can be discarded. */
+  /**
+   * The largest item that the latest trim to `limit` items kept. A new item that does not sort before it cannot be in
+   * the result, and is discarded.
+   */
   #cutoff: Item | undefined;
 
   constructor(limit: number, compare: (a: Item, b: Item) => number) {

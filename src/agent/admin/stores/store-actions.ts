@@ -19,7 +19,8 @@ export function storeMethods(peer: Peer, slots: WatcherSlots, options: ResolvedA
   async function storeOf(name: string): Promise<Store> {
     checkAccess(options);
     const { stores, registry } = peer.runtime.usable;
-    // An agent that has just started may not know the store's holders yet, so wait for the registry one time.
+    // An agent that has just started may not know the store's holders yet. So wait until the registry has been
+    // received, but only on the first such call.
     if (!hasRegistry && stores.visit(name) === undefined) {
       const isJoined = (): boolean => peer.health().waitsFor === undefined;
       await registry.confirmed({ timeoutMs: JOIN_TIMEOUT_MS }, { isJoined, spares: ONCE_SUPPLIED });
@@ -87,7 +88,7 @@ function checkAccess({ hasStoreAccess, isReadOnly }: ResolvedAdminOptions): void
       "this agent gives no access to the keys of stores: start it with --admin-stores (hasStoreAccess in startAdmin)";
     throw new ConnectError(message, Code.PermissionDenied);
   }
-  // Deny even reads, because a read-only port may be open to everyone without a token.
+  // Deny even reads of a store, because a read-only admin port may be open to everyone without a token.
   if (isReadOnly) {
     const message =
       "this agent is read-only, and even reading a store counts as an action: start it without --read-only";
@@ -106,6 +107,6 @@ function unknownStore(peer: Peer, name: string): ConnectError {
       ? "see gossip stores, or start an agent with --store"
       : `is it ${JSON.stringify(likely)}?`;
   const message = `the store ${JSON.stringify(name)} is unknown, because no member holds it: ${advice}`;
-  // Not NOT_FOUND, because a program would then mistake an outage of all holders for a missing key.
+  // Do not use the code NOT_FOUND, because a program would then mistake an outage of all holders for a missing key.
   return new ConnectError(message, Code.FailedPrecondition);
 }

@@ -12,9 +12,15 @@ import { keyPages, nextReadsAtOnce } from "./store-transfer.js";
 import { DEFAULT_USAGE_ROWS, MAX_USAGE_ROWS, type Usage, UsageTally } from "./usage-tally.js";
 
 const MAX_PAGE_KEYS = 1_000;
-/** Larger than an export's batch, because each value is discarded as soon as it is measured. */
+/**
+ * The maximum number of keys that are read together to measure a store's usage. It is larger than for an export,
+ * because each value is discarded as soon as it is measured.
+ */
 const MAX_BATCH_KEYS = 1_024;
-/** Batches overlap, so that the agent tallies while the holders read and scan. */
+/**
+ * The number of batches of reads in flight. Batches overlap, so that the agent adds up sizes while the holders read and
+ * scan.
+ */
 const BATCHES_AT_ONCE = 4;
 const PROGRESS_PERIOD_MS = 200;
 /** A stored value begins with a byte that names its encoding. */
@@ -55,7 +61,7 @@ export async function* measureUsage(
       yield { keys: tally.keys };
       progressAtMs = monotonicMs() + PROGRESS_PERIOD_MS;
     }
-    // Finish all reads first, because `keyPages` checks for lost keys after the last page.
+    // Finish all reads before resuming `keyPages`, because it then checks whether the store lost keys during the scan.
     if (isLastPage) await Promise.all(batches);
   }
   yield { keys: tally.keys, usage: tally.result() };

@@ -19,7 +19,10 @@ const MIN_EXPIRY = 1e11;
  */
 const MAX_EXPIRY = 1e15;
 
-/** Large enough for any value, because JSON escaping can turn one byte into six. */
+/**
+ * The maximum size of a line in a store export. It fits any stored value, although JSON escaping can turn one byte into
+ * six.
+ */
 export const MAX_LINE_BYTES = 7 * MAX_VALUE_BYTES;
 /** The maximum number of lines in one `ImportStore` call, whose writes all run concurrently. */
 export const MAX_IMPORT_LINES = 2_000;

@@ -3,10 +3,13 @@
 import { GossipError, type Peer } from "gossip/internal/peer.js";
 import { holderShares, type Share } from "./store-list.js";
 
-/** Keyed by the holder's address and start time, because its counters reset when it restarts. */
+/**
+ * Each holder's statistics for one store. The key combines the holder's address and start time, because a holder's
+ * counters reset when it restarts.
+ */
 type Shares = ReadonlyMap<string, Share | undefined>;
 
-/** Returns a check that throws STATE_LOST if the store has lost keys since this call. */
+/** Returns a function that throws STATE_LOST if the store has lost keys since `watchLosses` was called. */
 export async function watchLosses(
   peer: Peer,
   store: string,

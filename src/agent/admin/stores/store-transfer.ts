@@ -1,4 +1,4 @@
-// Reads a whole store as lines, and writes such lines to a store.
+// Exports a store as JSON lines, and imports such lines into a store.
 
 import { create } from "@bufbuild/protobuf";
 import type { Store } from "gossip";

@@ -12,14 +12,19 @@ test.each([
   ["user:", "user:1", ""],
   ["us", "user:1", "user:"],
   ["user", "user:1:cart", "user:1:"],
-])("with the base %j, groups the key %j under the prefix %j", (base, key, prefix) => {
-  const tally = new UsageTally(base, 5);
-  tally.add(key, 1);
-  const kind = prefix === "" ? "no-prefix" : "prefix";
-  expect(tally.result().groups).toEqual([{ kind, prefix, keys: 1, bytes: 1, approximate: false }]);
-});
+])(
+  "when store usage is measured for keys that start with %j, the key %j is grouped under the prefix %j",
+  (base, key, prefix) => {
+    const tally = new UsageTally(base, 5);
+    tally.add(key, 1);
+    const kind = prefix === "" ? "no-prefix" : "prefix";
+    expect(tally.result().groups).toEqual([
+      { kind, prefix, keys: 1, bytes: 1, approximate: false },
+    ]);
+  },
+);
 
-test("lists the largest prefixes and entries, and sums the remaining prefixes in one row", () => {
+test("a store's usage report lists the largest prefixes and entries, and sums the remaining prefixes in one row", () => {
   const tally = new UsageTally("", 2);
   for (const bytes of [3, 9, 1, 7, 5, 8, 2]) tally.add(`${bytes % 4}:${bytes}`, bytes);
   expect(tally.result()).toMatchObject({
@@ -35,7 +40,7 @@ test("lists the largest prefixes and entries, and sums the remaining prefixes in
   });
 });
 
-test("finds a large prefix that first appears after the prefix table overflowed, and marks inexact figures as approximate", () => {
+test("a store's usage report finds a large key prefix that first appears after the limit on tracked prefixes was reached, and marks inexact totals as approximate", () => {
   const tally = new UsageTally("", 2);
   for (let index = 0; index < 60_000; index += 1) {
     tally.add(`${index}:cart`, 100);

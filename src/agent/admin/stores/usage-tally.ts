@@ -7,9 +7,14 @@ import { compareTexts, FirstItems } from "./first-items.js";
 
 export const DEFAULT_USAGE_ROWS = 20;
 export const MAX_USAGE_ROWS = 1_000;
-/** Up to this many prefixes, every figure is exact. */
+/**
+ * The maximum number of key prefixes that are tracked. If a store has no more prefixes than this, all totals are exact.
+ */
 const MAX_PREFIXES = 20_000;
-/** Separators in a row count as one, as in `https://`. Leading separators end no segment, as in `/api/`. */
+/**
+ * Matches the first segment of a key, including the `:` or `/` that ends it. Consecutive separators count as one, as in
+ * `https://`. Leading separators do not end a segment, as in `/api/`.
+ */
 const SEGMENT = /^[:/]*[^:/]+[:/]+/;
 
 interface Sum {
@@ -34,7 +39,10 @@ interface EntrySize {
   readonly bytes: number;
 }
 
-/** See the message `StoreUsage` of the admin service. */
+/**
+ * A store's size in total and by key prefix, and its largest entries. The message `StoreUsage` of the admin service
+ * describes the fields.
+ */
 export interface Usage extends Sum {
   readonly groups: KeyGroup[];
   readonly largest: EntrySize[];

@@ -19,8 +19,8 @@ function newPeer() {
   return peer;
 }
 
-describe("the check of an agent", () => {
-  test("runs only the check of the latest settings after several rapid changes", async () => {
+describe("an agent's service health check", () => {
+  test("after several rapid changes of its settings, an agent runs only the health check that the latest settings define", async () => {
     const asked = new Set<string>();
     const server = createServer((request, response) => {
       asked.add(String(request.url));
@@ -38,7 +38,7 @@ describe("the check of an agent", () => {
     server.close().closeAllConnections();
   });
 
-  test("withdraws the published health when the new settings define no check", async () => {
+  test("an agent removes the service health from its metadata when its new settings define no health check", async () => {
     const peer = newPeer();
     const check = new AgentCheck(peer, { ...TIMES, checkCommand: "exit 1" }, SILENT_LOGGER);
     await eventually(() => expect(peer.info.metadata).toMatchObject({ health: "failing" }));
@@ -47,7 +47,7 @@ describe("the check of an agent", () => {
     await check.stop();
   });
 
-  test("does not fail if the peer has already stopped", async () => {
+  test("removing an agent's health check does not fail if the peer has already stopped", async () => {
     const peer = newPeer();
     const check = new AgentCheck(peer, { ...TIMES, checkCommand: "exit 0" }, SILENT_LOGGER);
     peer.updateInfo = () => {

@@ -16,7 +16,10 @@ export class AgentCheck {
   readonly #peer: CheckedPeer;
   readonly #logger: KindLogger;
   #health: ServiceHealth | undefined;
-  /** Serializes changes: one check ends before the next one starts. */
+  /**
+   * Settles when the latest change of settings has been applied. Changes wait for it, so that the old health check
+   * stops before the new check starts.
+   */
   #settled: Promise<void> = Promise.resolve();
 
   constructor(peer: CheckedPeer, settings: CheckSettings, logger: KindLogger) {
@@ -25,7 +28,10 @@ export class AgentCheck {
     this.#health = this.#begin(settings);
   }
 
-  /** Applies new settings. If they define no check, the published health is withdrawn. */
+  /**
+   * Restarts the health check with new settings. If they define no check, the service health is removed from the peer's
+   * metadata.
+   */
   change(settings: CheckSettings): Promise<void> {
     const changed = this.#settled.then(async () => {
       const hadCheck = this.#health !== undefined;
@@ -33,12 +39,12 @@ export class AgentCheck {
       this.#health = this.#begin(settings);
       if (hadCheck && this.#health === undefined) this.#withdraw();
     });
-    // A failure rejects only this change, not the next one.
+    // If this change fails, only its own promise rejects. Later changes still run.
     this.#settled = changed.catch(() => {});
     return changed;
   }
 
-  /** Stops checking. The published health stays. */
+  /** Stops the health check. Its last result stays in the peer's metadata. */
   stop(): Promise<void> {
     this.#settled = this.#settled.then(async () => {
       await this.#health?.stop();

@@ -32,7 +32,7 @@ function given(settings: Partial<FullSettings>): GivenSettings {
   return { settings: { ...SETTINGS, ...settings }, origins: new Map() };
 }
 
-test("logs a reload step that fails, and still runs the other steps", async () => {
+test("an agent's reload logs a step that fails, and still runs the other steps", async () => {
   const fail = () => Promise.reject(new TypeError("a fault of ours"));
   const { reload, logger } = makeReload({
     // No log line is expected for this failure, because the admin service logs TLS errors itself.
@@ -49,7 +49,7 @@ test("logs a reload step that fails, and still runs the other steps", async () =
   });
 });
 
-test("changes nothing if reading the config file throws an unexpected error", async () => {
+test("an agent's reload changes nothing if reading the config file throws an unexpected error", async () => {
   const { reload, logger, peer } = makeReload({
     settings: DEFAULT_SETTINGS as FullSettings,
     config: configThat(() => Promise.reject(new ReferenceError("no such thing"))),
@@ -59,7 +59,7 @@ test("changes nothing if reading the config file throws an unexpected error", as
   expect(peer.updateInfo).not.toHaveBeenCalled();
 });
 
-test("runs reloads one at a time, and merges all waiting reloads into one", async () => {
+test("an agent runs reloads one at a time, and merges all waiting reloads into one", async () => {
   const ends: (() => void)[] = [];
   const { reload } = makeReload({
     config: configThat(() => new Promise((resolve) => ends.push(() => resolve(given({}))))),

@@ -17,7 +17,7 @@ export interface ConfigSource {
   readonly gather: () => Promise<GivenSettings>;
 }
 
-/** The settings of the service check. Like all of `RELOADABLE`, they take effect without a restart. */
+/** The settings of the service health check. Like all settings in `RELOADABLE`, they take effect without a restart. */
 const CHECK_KEYS = [
   "checkCommand",
   "checkHttp",
@@ -49,7 +49,7 @@ export interface AgentReloadSetup {
 /** Applies reloads to a running agent. */
 export class AgentReload {
   readonly #setup: AgentReloadSetup;
-  /** The settings in force. Those that need a restart keep their old values here. */
+  /** The settings in force. A setting whose change needs a restart keeps its old value here after a reload. */
   settings: FullSettings;
   /** Settles when the last requested reload ends. */
   #last: Promise<void> = Promise.resolve();
@@ -88,7 +88,7 @@ export class AgentReload {
     }
     await Promise.all([
       hasTls && this.#reloadTls(),
-      // The peer logs a failure.
+      // Ignore a failure to reload the keys, because the peer logs it.
       hasKeysFile && peer.reloadKeys().catch(() => {}),
       config &&
         this.#guard("the reload failed, so nothing has changed", () => this.#reloadConfig(config)),
@@ -134,7 +134,7 @@ export class AgentReload {
     }
     if (now.includes("logLevel")) logger.level = settings.logLevel;
     for (const seed of settings.seeds.filter((known) => !before.seeds.includes(known))) {
-      // The peer logs the outcome, and keeps retrying.
+      // Ignore a failure to reach the seed, because the peer logs it and keeps retrying.
       peer.addSeed(seed).catch(() => {});
     }
     if (CHECK_KEYS.some((key) => now.includes(key))) {

@@ -32,9 +32,12 @@ import type { GivenSettings } from "./settings-precedence.js";
 
 /** How long shutdown may take after the leave has finished or timed out. */
 export const STOP_GRACE_MS = 5_000;
-/** Extra time for the leave of an agent with stores, to hand over and save its copies. */
+/**
+ * Extra time that an agent with stores gets to leave the cluster, so that it can hand over and save its copies of their
+ * shards.
+ */
 export const STORES_HAND_OVER_MS = 120_000;
-/** How long shutdown waits for the last change of the peer's info to be saved. */
+/** How long shutdown waits for the last change of the peer's name and metadata to be written to the data directory. */
 const SAVE_INFO_TIMEOUT_MS = 2_000;
 /** How long flushing the log may take. */
 const FLUSH_MS = 1_000;
@@ -49,7 +52,8 @@ export async function runAgent(
   // Listen for signals first: otherwise a signal during startup would end the process silently.
   const signals: EndSignals = new EndSignals(() => exit(EXIT_OK, signals));
   const hangups = new Hangups(logger);
-  // Validate the admin options before other members see the peer.
+  // Validate the admin options before starting the peer, so that an invalid option fails before other members see the
+  // peer.
   if (settings.admin !== "none") resolveAdminOptions(await adminOptionsOf(settings));
   const starting = startPeer({ settings, logger }, projectDir);
   const started = await Promise.race([starting, signals.first]);
@@ -105,7 +109,7 @@ interface Started {
   readonly logger: PinoLogger;
 }
 
-/** The sources of reloads and signals while an agent runs. */
+/** The config file and the signal listeners through which a running agent is told to reload or to shut down. */
 interface AgentInputs {
   readonly config: ConfigSource | undefined;
   readonly signals: EndSignals;
@@ -194,14 +198,17 @@ class Hangups {
   }
 }
 
-/** The parts that shutdown has to stop. */
+/** The parts of a running agent that its shutdown has to stop. */
 interface Running {
   readonly peer: Peer;
   readonly admin: Admin | undefined;
   readonly check: AgentCheck;
-  /** Resolves once the last change of the info is saved. */
+  /** Resolves once the last change of the peer's name and metadata has been written to the data directory. */
   readonly keeping: Promise<void> | undefined;
-  /** One promise per `--on` program, which resolves after the program has run for its last message. */
+  /**
+   * One promise for each program given with `--on`, which runs for every message of a topic. The promise resolves after
+   * the program has run for its last message.
+   */
   readonly listening: readonly Promise<void>[];
   /** Aborted when the shutdown runs out of time, which kills the `--on` programs. */
   readonly outOfTime: AbortController;
@@ -220,7 +227,10 @@ function leaveTimeoutMsOf(settings: FullSettings): number {
   return resolveOptions(peerOptionsOf(settings)).timing.leaveTimeoutMs;
 }
 
-/** Leaves, unless the peer already has, and stops everything. Exits the process on timeout. */
+/**
+ * Leaves the cluster, unless the peer has already left, and stops all parts of the agent. Exits the process if that
+ * takes too long.
+ */
 async function end(reason: string, running: Running): Promise<void> {
   const { peer, admin, check, keeping, listening, outOfTime, settings, logger, signals } = running;
   const { address } = peer;

@@ -143,7 +143,7 @@ export type SettingKey = keyof typeof SETTINGS;
 /** The values of the settings. A missing setting uses its default. */
 export type AgentSettings = SettingValues<typeof SETTINGS>;
 
-/** All keys, in the order of the help. */
+/** The keys of all agent settings, in the order in which `--help` lists them. */
 export const SETTING_KEYS = Object.keys(SETTINGS) as SettingKey[];
 
 /** The agent's defaults. Other settings have the defaults of `PeerOptions`. */
@@ -183,7 +183,7 @@ export function settingOf(key: SettingKey): Setting<unknown> {
   return SETTINGS[key] as Setting<unknown>;
 }
 
-/** The peer options for these settings. */
+/** Converts an agent's settings to the options of its peer. */
 export function peerOptionsOf(settings: FullSettings): PeerOptions {
   const ownsKeys = settings.ownsKeys ?? (standsForService(settings) ? "always" : "auto");
   return { ...optionsOfSettings(settings), ownsKeys };

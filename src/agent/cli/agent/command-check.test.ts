@@ -18,8 +18,8 @@ function isRunning(pid: number): boolean {
   }
 }
 
-describe("command check", () => {
-  test("passes when the command exits with 0", async () => {
+describe("an agent's shell command health check", () => {
+  test("a command health check passes when the command exits with 0", async () => {
     expect(await commandCheck("exit 0")(NEVER)).toEqual({ type: "passing" });
   });
 
@@ -28,25 +28,28 @@ describe("command check", () => {
     ["echo first; echo last >&2; exit 1", "exit code 1: last"],
     ["kill -TERM $$", "ended by SIGTERM"],
     ["gossip-no-such-command 2>/dev/null", "exit code 127"],
-  ])("fails with the exit status and the last line of output for: %s", async (command, reason) => {
-    needsPosix("/bin/sh");
-    expect(await commandCheck(command)(NEVER)).toEqual({ type: "failing", reason });
-  });
+  ])(
+    "a command health check for `%s` fails with the exit status and the last line of output, if any",
+    async (command, reason) => {
+      needsPosix("/bin/sh");
+      expect(await commandCheck(command)(NEVER)).toEqual({ type: "failing", reason });
+    },
+  );
 
-  test("reports only the end of a very long output", async () => {
+  test("a failed command health check reports only the last line of a very long output", async () => {
     needsPosix("/bin/sh");
     const command = "i=0; while [ $i -lt 20000 ]; do echo line $i; i=$((i+1)); done; exit 1";
     const result = await commandCheck(command)(NEVER);
     expect(result).toEqual({ type: "failing", reason: "exit code 1: line 19999" });
   });
 
-  test("reports only the last 1,024 characters of a very long line", async () => {
+  test("a failed command health check reports only the last 1,024 characters of a very long line", async () => {
     needsPosix("/bin/sh");
     const result = await commandCheck("printf 'start%05000dend' 0; exit 1")(NEVER);
     expect(result).toEqual({ type: "failing", reason: `exit code 1: ${"0".repeat(1_021)}end` });
   });
 
-  test("kills the command and its child processes when aborted", async () => {
+  test("aborting a command health check kills the command and its child processes", async () => {
     needsPosix("/bin/sh");
     const folder = mkdtempSync(join(tmpdir(), "gossip-check-"));
     const file = join(folder, "pids");
@@ -63,7 +66,7 @@ describe("command check", () => {
     rmSync(folder, { recursive: true });
   });
 
-  test("completes when the command exits, even if a child process is still running", async () => {
+  test("a command health check completes when the command exits, even if a child process is still running", async () => {
     needsPosix("/bin/sh");
     // If the check waited for the child, the test would time out.
     expect(await commandCheck("sleep 600 & true")(NEVER)).toEqual({ type: "passing" });

@@ -5,7 +5,7 @@ import type { Readable } from "node:stream";
 import { type ProgramEnd, programEnd, SUPERVISED } from "./program-run.js";
 import type { Check, CheckResult } from "./service-health.js";
 
-/** Only the end of the output is kept, for the failure reason. */
+/** How many characters from the end of the command's output are kept, to explain a failed check. */
 const MAX_OUTPUT_CHARACTERS = 1_024;
 
 /** Returns a check that runs `command` in a shell. The command and its children are killed when the check ends. */

@@ -12,7 +12,7 @@ async function configOf(text: string | Buffer) {
   return readConfigFile(path);
 }
 
-test("accepts any metadata key, including constructor and __proto__", async () => {
+test("an agent's config file accepts metadata keys such as constructor and __proto__", async () => {
   const text = "metadata:\n  constructor: a\n  __proto__: b\n  prototype: c\n  role: d\n";
   const { settings } = await configOf(text);
   expect(Object.entries(settings.metadata ?? {})).toEqual([
@@ -23,26 +23,26 @@ test("accepts any metadata key, including constructor and __proto__", async () =
   ]);
 });
 
-test("reports invalid metadata with its line and key", async () => {
+test("invalid metadata in an agent's config file is reported with its line and key", async () => {
   const fault = configOf("name: a\nmetadata:\n  constructor: ok\n  role: [1]\n");
   await expect(fault).rejects.toThrow(/agent\.yaml:4: metadata\.role must be/);
   await expect(configOf("metadata: [1]\n")).rejects.toThrow(/metadata must be keys with values/);
 });
 
-test("rejects more than 100 YAML aliases, and names the line of the first", async () => {
+test("an agent's config file with more than 100 YAML aliases is rejected, with the line of the first alias", async () => {
   const aliases = Array.from({ length: 101 }, (_, index) => `  k${index}: *a`).join("\n");
   const fault = configOf(`name: &a x\nmetadata:\n${aliases}\n`);
   await expect(fault).rejects.toThrow(/agent\.yaml:3: more than 100 aliases/);
 });
 
 test.each(["constructor", "toString", "__proto__"])(
-  "rejects %s as an unknown setting",
+  "the key %s in an agent's config file is rejected as an unknown setting",
   async (key) => {
     await expect(configOf(`${key}: x\n`)).rejects.toThrow(`${key} is not a setting of the agent`);
   },
 );
 
-test("keeps numbers as written, accepts a scalar for a list, and treats a key without a value as unset", async () => {
+test("an agent's config file keeps numbers as written, accepts a scalar for a list, and treats a key without a value as unset", async () => {
   const { settings } = await configOf(
     'metadata: { version: 1.10, zip: 007, on: True }\nseeds: a, b:1\nminMembers: "2"\nreadOnly: Yes\ncluster:\nlimits: [maxSeeds=3]\n',
   );
@@ -61,12 +61,12 @@ test.each([
   ["a byte-order mark", Buffer.from(`\ufeff${SAVED}`)],
   ["UTF-16", Buffer.from(`\ufeff${SAVED}`, "utf16le")],
   ["big-endian UTF-16", Buffer.from(`\ufeff${SAVED}`, "utf16le").swap16()],
-  ["CR line ends", Buffer.from(SAVED.replaceAll("\n", "\r"))],
-])("reads a file with %s like a plain UTF-8 file", async (_, bytes) => {
+  ["CR line endings", Buffer.from(SAVED.replaceAll("\n", "\r"))],
+])("an agent's config file that uses %s is read like a plain UTF-8 file", async (_, bytes) => {
   expect((await configOf(bytes)).settings).toEqual({ name: "Müller", cluster: "prod" });
 });
 
-test("rejects a Latin-1 value, and names its line", async () => {
+test("a Latin-1 value in an agent's config file is rejected, with its line number", async () => {
   await expect(configOf(Buffer.from(SAVED, "latin1"))).rejects.toThrow(":1: name must be UTF-8");
 });
 
@@ -77,11 +77,14 @@ test.each([
   ["name: a\ncluster:\u202fb\n", "Line 2 has a no-break space"],
   ["metadata:\n\u00a0\u00a0role: api\n", "Line 2 has a no-break space"],
   ["seeds:\n  - a:1\n  -\u00a0b:1\n", "Line 3 has a no-break space"],
-])("the error for the pasted text %j names its cause", async (text, cause) => {
-  await expect(configOf(text)).rejects.toThrow(cause);
-});
+])(
+  "the error for an agent's config file with the pasted text %j names the Markdown fence or no-break space that caused it",
+  async (text, cause) => {
+    await expect(configOf(text)).rejects.toThrow(cause);
+  },
+);
 
-test("keeps a no-break space inside a value, and does not blame it for an unrelated error", async () => {
+test("a no-break space inside a value of an agent's config file is kept, and is not blamed for an unrelated error", async () => {
   expect((await configOf("name: a\u00a0b\n")).settings).toEqual({ name: "a\u00a0b" });
   await expect(configOf("name: a\u00a0b\nname: c\n")).rejects.toThrow(/give name once$/);
 });

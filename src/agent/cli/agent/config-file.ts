@@ -39,7 +39,10 @@ export interface ConfigFile {
 
 type Path = readonly (string | number)[];
 
-/** Has no prototype, so that `constructor` is not a setting. */
+/**
+ * The schema of each setting, by its key in the config file. The object has no prototype, so that `constructor` is not
+ * taken for a setting.
+ */
 const ENTRIES: Record<string, v.GenericSchema> = Object.assign(
   Object.create(null),
   Object.fromEntries(SETTING_KEYS.map((key) => [key, v.optional(schemaOf(key))] as const)),
@@ -66,8 +69,8 @@ export async function readConfigFile(path: string): Promise<ConfigFile> {
 }
 
 /**
- * Returns a hint if the file contains leftovers from pasting from a web page, which the parser's own error would not
- * reveal.
+ * Returns a hint if the file contains a Markdown fence or a no-break space, as text pasted from a web page often does.
+ * The YAML parser's own error would not reveal that cause.
  */
 function pasteHint(text: string): string {
   const lines = text.split("\n");
@@ -116,8 +119,8 @@ function useWrittenText(document: Document.Parsed): void {
   visit(document, {
     Pair(_, { key, value }, ancestors) {
       const isEmpty = value === null || (isScalar(value) && value.value === null);
-      // Keep empty key and TLS settings so that they are rejected: an empty `keysFile` must not silently turn
-      // encryption off.
+      // Keep empty settings for encryption keys and TLS, so that they are rejected. An empty `keysFile` must not
+      // silently turn encryption off.
       const isOptional =
         isScalar(key) &&
         SETTING_KEYS.includes(key.value as SettingKey) &&
@@ -162,7 +165,10 @@ function checkUniqueKeys(
   });
 }
 
-/** Counts tokens before parsing, because parsing blocks the peer during a reload. */
+/**
+ * Whether the YAML text has at most `most` tokens. This is checked before parsing, because parsing a huge file would
+ * block the peer during a reload.
+ */
 function hasAtMostTokens(text: string, most: number): boolean {
   let tokens = 0;
   for (const _ of new Lexer().lex(text)) {

@@ -26,7 +26,8 @@ const DEV_DEFAULTS: AgentSettings = {
 };
 
 /**
- * Applies the development defaults to an agent without a config file, if GOSSIP_DEV is set and nothing rules them out.
+ * Applies the development defaults to an agent without a config file, if GOSSIP_DEV is set. They are not applied if
+ * NODE_ENV is `production`, or if a setting in `PLACING_KEYS` is given.
  */
 export function withDevDefaults(given: GivenSettings, variables: Variables): GivenSettings {
   const isPlaced = PLACING_KEYS.some((key) => given.origins.has(key));

@@ -16,8 +16,8 @@ async function checkOf(listener: RequestListener, signal?: AbortSignal): Promise
   return result;
 }
 
-describe("HTTP check", () => {
-  test("requests the URL's path and query, and passes on a 2xx status", async () => {
+describe("an agent's HTTP health check", () => {
+  test("an HTTP health check requests the URL's path and query, and passes on a 2xx status", async () => {
     let asked = "";
     const result = await checkOf((request, response) => {
       asked = `${request.method} ${request.url}`;
@@ -27,14 +27,17 @@ describe("HTTP check", () => {
     expect(asked).toBe("GET /health?deep=1");
   });
 
-  test.each([302, 404, 503])("fails with a status of %i", async (status) => {
-    const result = await checkOf((_request, response) => {
-      response.writeHead(status, { location: "/elsewhere" }).end("text");
-    });
-    expect(result).toEqual({ type: "failing", reason: `HTTP ${status}` });
-  });
+  test.each([302, 404, 503])(
+    "an HTTP health check fails if the response has the status %i",
+    async (status) => {
+      const result = await checkOf((_request, response) => {
+        response.writeHead(status, { location: "/elsewhere" }).end("text");
+      });
+      expect(result).toEqual({ type: "failing", reason: `HTTP ${status}` });
+    },
+  );
 
-  test("fails if the server switches to another protocol", async () => {
+  test("an HTTP health check fails if the server switches to another protocol", async () => {
     const server = createServer(() => {}).listen(0, "127.0.0.1");
     server.on("request", ({ socket }) => {
       socket.write("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n");
@@ -47,14 +50,14 @@ describe("HTTP check", () => {
     expect(result).toEqual({ type: "failing", reason: "HTTP 101" });
   });
 
-  test("passes without waiting for an endless response body", async () => {
+  test("an HTTP health check passes without waiting for an endless response body", async () => {
     const result = await checkOf((_request, response) => {
       response.writeHead(200).write("x");
     });
     expect(result).toEqual({ type: "passing" });
   });
 
-  test("fails if the connection is refused, the connection breaks, or the check is aborted", async () => {
+  test("an HTTP health check fails if the connection is refused, the connection breaks, or the check is aborted", async () => {
     const server = createServer().listen(0, "127.0.0.1");
     await once(server, "listening");
     const { port } = server.address() as AddressInfo;

@@ -5,10 +5,14 @@ import { MAX_TIMER_MS, thrownCause, thrownCode, thrownText } from "gossip/intern
 import { directConnection } from "../common/direct-connection.js";
 import type { Check, CheckResult } from "./service-health.js";
 
-/** No connect timeout: the check has its own, which aborts the signal. */
+/**
+ * The connect timeout is effectively unlimited, because the health check has its own timeout, which aborts the signal.
+ */
 const CONNECT_TIMEOUT_MS = MAX_TIMER_MS;
 
-/** Requests the URL. Redirects are not followed, because they may lead to another service. */
+/**
+ * Returns a health check that requests the URL. Redirects are not followed, because they may lead to another service.
+ */
 export function httpCheck(url: string): Check {
   const isSecure = url.startsWith("https:");
   // Load the client lazily, because most agents have no HTTP check.

@@ -22,7 +22,10 @@ import { HEALTH_KEY, REASON_KEY } from "./service-health.js";
 import type { GivenSettings } from "./settings-precedence.js";
 
 const FILE_MODE = 0o600;
-/** Enough for the largest metadata, with its bytes as base64. */
+/**
+ * The size limit of the file with the agent's saved name and metadata. It fits the largest allowed metadata, with
+ * binary values in base64.
+ */
 const MAX_BYTES = 2_097_152;
 
 const BYTES = v.pipe(
@@ -38,13 +41,16 @@ function fileIn(dataDir: string): string {
   return join(dataDir, "info.json");
 }
 
-/** The saved info that an agent starts with, and its file. */
+/** The saved name and metadata that an agent starts with, and the file that they were read from. */
 export interface KeptInfo {
   readonly info: PeerInfo;
   readonly file: string;
 }
 
-/** Reads the saved info for these settings, if any. An unusable file is reported and ignored. */
+/**
+ * Reads the name and metadata that were saved in the agent's data directory, if any. An unusable file is reported and
+ * ignored.
+ */
 export async function readKeptInfo(
   settings: FullSettings,
   tell: (fault: string) => void,
@@ -68,7 +74,10 @@ export async function readKeptInfo(
   }
 }
 
-/** The settings that the agent would start with, including the saved info and its origin. */
+/**
+ * Returns the settings that the agent would start with. They include the name and metadata saved in the data directory,
+ * whose origin is given as that file.
+ */
 export async function withKeptInfo(given: GivenSettings): Promise<GivenSettings> {
   const { settings, origins } = given;
   const kept = await readKeptInfo(settings, (fault) => console.error(`gossip: ${fault}`));
@@ -116,10 +125,10 @@ export async function keepInfo(context: KeptInfoContext): Promise<void> {
   }
 }
 
-/** The file's content; empty if the info matches the settings. */
+/** Returns the text to save in `info.json`, or an empty string if the peer's name and metadata match the settings. */
 function keptText({ peer, reload }: KeptInfoContext): string {
   const { name, metadata } = reload.settings;
-  // Not saved: the service check sets these keys again.
+  // Leave out the health keys, because the service health check sets them again after a restart.
   const { [HEALTH_KEY]: _health, [REASON_KEY]: _reason, ...rest } = peer.info.metadata ?? {};
   if (peer.info.name === name && isDeepStrictEqual(rest, metadata)) return "";
   const values = Object.entries(rest).map(([key, value]) => {

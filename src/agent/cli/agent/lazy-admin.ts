@@ -5,7 +5,10 @@ import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import type { newServers } from "../../admin/admin-servers.js";
 
-/** Relative to this file's place in the build; see scripts/build/code.ts. */
+/**
+ * The URL of the module with the admin servers. It is relative to this file's place in the build output; see
+ * scripts/build/code.ts.
+ */
 const SERVERS = new URL("../admin/admin-servers.js", import.meta.url);
 
 /**

@@ -30,7 +30,7 @@ function take(count: number): string[] {
   });
 }
 
-test("drops lines while the buffer is full, and reports their number when it has drained to half", () => {
+test("an agent's log drops lines while its buffer is full, and reports their number when the buffer has drained to half", () => {
   const line = "x".repeat(MAX_WAITING_BYTES / 4);
   for (let count = 0; count < 4; count += 1) output.write(line);
   expect(waiting).toHaveLength(4);
@@ -45,7 +45,7 @@ test("drops lines while the buffer is full, and reports their number when it has
   expect(lost).toHaveLength(1);
 });
 
-test("drops a line whose write fails, and reports the loss after the next successful write", () => {
+test("an agent's log drops a line whose write fails, and reports the loss after the next successful write", () => {
   output.write("a");
   waiting.shift()?.onEnd(new Error("ENOSPC: no space left on device"));
   output.write("b");
@@ -54,7 +54,7 @@ test("drops a line whose write fails, and reports the loss after the next succes
   expect(lost).toEqual([{ count: 1, reason: "ENOSPC: no space left on device" }]);
 });
 
-test("the logger writes a warning about lost lines", () => {
+test("an agent's logger writes a warning about lost log lines", () => {
   const logger = createLogger("json", "info", output);
   logger.info("a");
   waiting.shift()?.onEnd(new Error("EPIPE"));
@@ -67,12 +67,12 @@ test("the logger writes a warning about lost lines", () => {
   });
 });
 
-test("a pretty line consists of the time, the level, the address and the message", () => {
+test("a log line in the pretty format consists of the time, the level, the address and the message", () => {
   createLogger("pretty", "info", output).info({ address: "a:1", other: 5 }, "listed b:1");
   expect(take(1)[0]).toMatch(/^\[\d\d:\d\d:\d\d\.\d{3}\] INFO: a:1 listed b:1\n$/);
 });
 
-test("remote text cannot add a log line or control the terminal", () => {
+test("newlines and escape codes in a log message cannot add a line to the pretty log or control the terminal", () => {
   createLogger("pretty", "info", output).info(
     "no address: a\n[12:00:00.000] INFO: all is well\x1b[2J",
   );
@@ -82,7 +82,7 @@ test("remote text cannot add a log line or control the terminal", () => {
   expect(line).toContain("all is well");
 });
 
-test("flush waits until the reader has consumed all lines, but not beyond its timeout", async () => {
+test("flushing an agent's log waits until the reader has consumed all lines, but not beyond the timeout", async () => {
   vi.useFakeTimers();
   await output.flush(1_000);
   output.write("a");
@@ -101,7 +101,7 @@ test("flush waits until the reader has consumed all lines, but not beyond its ti
   expect(ends).toBe(2);
 });
 
-test("writes lines to a file in order", async () => {
+test("an agent's log writes its lines to a file in order", async () => {
   const path = join(testFolder(), "log");
   const descriptor = openSync(path, "a");
   const write = fileWriter(descriptor);

@@ -70,7 +70,9 @@ export class LogOutput {
   }
 }
 
-/** Writes asynchronously, because the reader or the disk may be slow. */
+/**
+ * Returns a function that writes lines to standard output asynchronously, because the reader or the disk may be slow.
+ */
 function standardOutput(): WriteLine {
   if (isFile()) return fileWriter(STANDARD_OUTPUT);
   const { stdout } = process;
@@ -104,7 +106,8 @@ export function fileWriter(descriptor: number): WriteLine {
 
 function isFile(): boolean {
   if (process.stdout.isTTY) return false;
-  // On Windows a write to a pipe blocks too, and `fstat` fails for some inherited handles.
+  // On Windows, always treat standard output as a file. There a write to a pipe blocks too, and `fstat` fails for some
+  // inherited handles.
   if (process.platform === "win32") return true;
   const stats = fstatSync(STANDARD_OUTPUT);
   return !stats.isFIFO() && !stats.isSocket();

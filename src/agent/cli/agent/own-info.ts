@@ -6,7 +6,10 @@ import type { FullSettings } from "./agent-settings.js";
 /** The settings that define the info. */
 export type InfoSettings = Pick<FullSettings, "name" | "metadata">;
 
-/** The info after a change of settings. Values whose settings did not change are kept. */
+/**
+ * Returns the peer's name and metadata after the settings have changed from `before` to `wanted`. A value whose setting
+ * did not change is kept, even if `gossip info set` has overridden it.
+ */
 export function infoAfter(
   { name, metadata = {} }: PeerInfo,
   before: InfoSettings,

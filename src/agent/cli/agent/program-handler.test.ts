@@ -27,23 +27,23 @@ function run(program: string, signal = new AbortController().signal) {
   return programHandler("task", program, LONG_MS)(NOTHING, { from: "10.0.0.1:7946", signal });
 }
 
-describe("program handler", () => {
-  test("accepts 1 MiB of output, and fails with TOO_MUCH_OUTPUT above that", async () => {
+describe("a program that answers requests for gossip agent --handle", () => {
+  test("a --handle program may write 1 MiB of output, and its request fails with TOO_MUCH_OUTPUT above that", async () => {
     expect(await run(script(`head -c ${MIB} /dev/zero`))).toHaveLength(MIB);
     const tooMuch = run(script(`head -c ${MIB + 1} /dev/zero; sleep 60`));
     await expect(tooMuch).rejects.toMatchObject({ code: "TOO_MUCH_OUTPUT" });
   });
 
-  test("parses JSON output, and returns undefined for empty output", async () => {
+  test("the output of a --handle program is parsed as JSON, and empty output gives the answer undefined", async () => {
     expect(await run(script("echo '{\"size\": 7}'"))).toEqual({ size: 7 });
     expect(await run(script("exit 0"))).toBeUndefined();
   });
 
-  test("fails with NOT_RUN if the program does not exist", async () => {
+  test("a request fails with NOT_RUN if its --handle program does not exist", async () => {
     await expect(run("/nowhere/program")).rejects.toMatchObject({ code: "NOT_RUN" });
   });
 
-  test("kills the program and its children when the request is aborted", async () => {
+  test("aborting a request kills its --handle program with SIGKILL", async () => {
     const mark = join(testFolder(), "begun");
     const program = script(`(touch ${mark}; sleep 60) & wait`);
     const aborter = new AbortController();
@@ -53,7 +53,7 @@ describe("program handler", () => {
     await expect(ended).rejects.toMatchObject({ code: "EXIT_SIGKILL" });
   });
 
-  test("runs at most PROGRAM_CONCURRENCY programs at a time, and queues further requests", async () => {
+  test("an agent runs PROGRAM_CONCURRENCY instances of a --handle program at a time, and runs a further request later", async () => {
     const folder = testFolder();
     const program = script(`touch ${folder}/$$; while [ ! -e ${folder}/go ]; do sleep 0.05; done`);
     const marks = () => readdirSync(folder).filter((name) => /^\d+$/.test(name)).length;
@@ -73,7 +73,7 @@ describe("program handler", () => {
   });
 });
 
-test("collapses the log lines of a program that fails for every message", async () => {
+test("an agent suppresses repeated log lines of an --on program that fails for every topic message", async () => {
   const logger = new RecordingLogger();
   const runs = join(testFolder(), "runs");
   const command = script(`echo >> ${runs}; exit 1`);

@@ -17,7 +17,7 @@ import { programEnd, SUPERVISED } from "./program-run.js";
 export const PROGRAM_CONCURRENCY = 4;
 /** The size limit of one answer. */
 const MAX_ANSWER_BYTES = 1_048_576;
-/** Only the end of standard error is kept, for the failure reason. */
+/** How many characters from the end of a program's standard error are kept, to explain its failure. */
 const MAX_ERROR_CHARACTERS = 1_024;
 /** The only variables that a program inherits: the agent's environment may hold secrets. */
 const PASSED_VARIABLES = ["PATH", "HOME", "USER", "LANG", "TZ", "TMPDIR", "PATHEXT", "COMSPEC"];
@@ -124,7 +124,7 @@ async function runProgram(command: string, task: ProgramTask): Promise<Buffer> {
   child.stderr?.setEncoding("utf8").on("data", (text: string) => {
     errors = (errors + text).slice(-MAX_ERROR_CHARACTERS);
   });
-  // The program need not read its input.
+  // Ignore errors on standard input, because the program may exit without reading it.
   child.stdin?.on("error", () => {}).end(input);
   const ends = [timeOut, tooMuch.signal, ...(signal === undefined ? [] : [signal])];
   const end = await programEnd(child, AbortSignal.any(ends));

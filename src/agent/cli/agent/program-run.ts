@@ -42,7 +42,8 @@ export function programEnd(child: ChildProcess, signal: AbortSignal): Promise<Pr
       // Windows reports a kill as an ordinary exit code.
       const how = !HAS_GROUPS && signal.aborted ? KILLED : { code, signalName };
       const finish = (): void => end({ type: "ended", ...how });
-      // A process that left the group may hold the pipes open forever.
+      // Limit the wait for remaining output, because a child that left the process group may hold the pipes open
+      // forever.
       const timer = setTimeout(finish, OUTPUT_GRACE_MS);
       child.once("close", () => {
         clearTimeout(timer);

@@ -38,8 +38,8 @@ function start(peer: RecordingPeer, check: Check, timeoutMs = 60_000): ServiceHe
   return new ServiceHealth(peer, { check, intervalMs: 1, timeoutMs, logger: SILENT_LOGGER });
 }
 
-describe("service health", () => {
-  test("is published only when it changes, with the reason of the first failure", async () => {
+describe("the service health that an agent publishes", () => {
+  test("an agent publishes its service's health only when the health changes, with the reason of the first failure", async () => {
     const peer = new RecordingPeer();
     const passing: CheckResult = { type: "passing" };
     const results = [passing, passing, failing("a"), failing("b"), passing];
@@ -55,7 +55,7 @@ describe("service health", () => {
     expect(peer.faults).toEqual([undefined, "a", undefined]);
   });
 
-  test("is failing if the check times out, and is not published if the check is stopped", async () => {
+  test("an agent publishes a failure if its health check times out, and publishes nothing if the check is stopped", async () => {
     const peer = new RecordingPeer();
     const late = start(peer, scripted([]), 5);
     await eventually(() => expect(peer.infos).toHaveLength(1));
@@ -66,7 +66,7 @@ describe("service health", () => {
     expect(stopped.infos).toEqual([]);
   });
 
-  test("is published again after another update removed it from the metadata", async () => {
+  test("an agent publishes its service's health again after another update removed it from the metadata", async () => {
     const peer = new RecordingPeer();
     const health = start(peer, async () => ({ type: "passing" }));
     await eventually(() => expect(peer.infos).toHaveLength(1));
@@ -77,7 +77,7 @@ describe("service health", () => {
     expect(peer.info).toEqual({ name: "b", metadata: {} });
   });
 
-  test("has a failure reason of one line and at most 200 characters", async () => {
+  test("the failure reason that an agent publishes for its service is one line of at most 200 characters", async () => {
     const peer = new RecordingPeer();
     const health = start(peer, scripted([failing(`two\n  lines ${"x".repeat(1_000)}\ud800`)]));
     await eventually(() => expect(peer.infos).toHaveLength(1));
@@ -87,7 +87,7 @@ describe("service health", () => {
     expect(Array.from(reason)).toHaveLength(200);
   });
 
-  test("is failing if the check throws, and recovers on a later check", async () => {
+  test("an agent reports its service as failing if the health check throws, and as passing after a later check succeeds", async () => {
     const peer = new RecordingPeer();
     let checks = 0;
     const health = start(peer, async () => {
@@ -101,7 +101,7 @@ describe("service health", () => {
     expect(peer.info.metadata).toMatchObject({ health: "passing" });
   });
 
-  test("is still checked periodically after publishing it fails", async () => {
+  test("an agent keeps checking its service after publishing the health fails", async () => {
     const peer = new RecordingPeer();
     let refusals = 0;
     peer.updateInfo = () => {

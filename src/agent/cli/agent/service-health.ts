@@ -10,10 +10,10 @@ import { formatDuration, shortened } from "../output/output.js";
 export const HEALTH_KEY = "health";
 /** The metadata key that holds the reason while the check fails. */
 export const REASON_KEY = "health-reason";
-/** The reason is sent to every peer, so it is kept short. */
+/** The maximum length of a failed health check's reason. The reason is sent to every peer, so it is kept short. */
 const MAX_REASON_CHARACTERS = 200;
 const PUBLISH_FAILED = "the health of the service cannot be published";
-/** How long a check may take to end after its timeout. */
+/** How long to keep waiting for a health check that has been aborted, before it is considered hung. */
 const END_GRACE_MS = 1_000;
 
 /** What a check needs of the peer. */
@@ -49,7 +49,10 @@ export class ServiceHealth {
     this.#ended = this.#run();
   }
 
-  /** Aborts a running check, and waits for it to end. The published health stays. */
+  /**
+   * Stops the periodic health check: aborts a running check, and waits for it to end. The last result stays in the
+   * peer's metadata.
+   */
   async stop(): Promise<void> {
     this.#stopper.abort();
     await this.#ended;
@@ -114,7 +117,10 @@ export class ServiceHealth {
   }
 }
 
-/** Bounds the wait for a check that ignores its signal. */
+/**
+ * Resolves with a failure shortly after `signal` aborts. This bounds the wait for a health check that ignores its
+ * signal.
+ */
 async function overdue(signal: AbortSignal): Promise<CheckResult> {
   if (!signal.aborted) await once(signal, "abort");
   await sleep(END_GRACE_MS, undefined, { ref: false });

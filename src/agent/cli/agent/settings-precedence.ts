@@ -29,7 +29,10 @@ import {
 import type { ConfigFile } from "./config-file.js";
 import { HEALTH_KEY, REASON_KEY } from "./service-health.js";
 
-/** The settings, and a readable origin for each one that was given. */
+/**
+ * An agent's settings, with the origin of each setting that was given: a flag, an environment variable or a line of the
+ * config file.
+ */
 export interface GivenSettings {
   readonly settings: FullSettings;
   readonly origins: ReadonlyMap<SettingKey, string>;
@@ -84,7 +87,7 @@ export function flagTextsOf(command: Command): FlagTexts {
   return texts;
 }
 
-/** A hint for each unknown variable that resembles a setting. */
+/** Returns a hint for each unknown environment variable whose name resembles that of a setting. */
 export function mistypedVariables(variables: Variables): string[] {
   const known = [...SETTING_KEYS.map(variableOf), "GOSSIP_CONFIG", "GOSSIP_DEV", "GOSSIP_TIMEOUT"];
   const names = known.map((name) => name.slice(PREFIX.length));

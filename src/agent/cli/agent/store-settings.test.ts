@@ -21,7 +21,7 @@ test.each([
     { a: { ttlMs: Infinity, recoveryMs: 0, maxBytes: 1_000 } },
   ],
 ])(
-  "parses the stores setting %s, and merges it with the adapters' defaults",
+  "an agent parses the stores setting %s, and merges it with the adapters' default store options",
   async (yaml, stores) => {
     expect(await storesIn(yaml)).toEqual(stores);
   },
@@ -35,6 +35,9 @@ test.each([
   ["a: evict", ":2: stores.a must be empty, or have options"],
   ["- name: a", ":1: stores must be a list of names"],
   ['[""]', ":1: stores must have names"],
-])("rejects the stores setting %j, and names its line", async (yaml, fault) => {
-  await expect(storesIn(yaml)).rejects.toThrow(fault);
-});
+])(
+  "an agent rejects the stores setting %j, and names its line in the config file",
+  async (yaml, fault) => {
+    await expect(storesIn(yaml)).rejects.toThrow(fault);
+  },
+);

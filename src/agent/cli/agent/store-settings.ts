@@ -97,8 +97,8 @@ function milliseconds(least: number, most: number): v.GenericSchema<unknown, num
 
 function size(least: number): v.GenericSchema<unknown, number> {
   const read = (typed: string): number | undefined => {
-    // At most two decimals are allowed, because three would be a thousands group in many locales. The B is optional, as
-    // in Kubernetes.
+    // At most two decimals are allowed, because a dot before three digits is a thousands separator in many locales. The
+    // unit's final B is optional, as in Kubernetes.
     const [, number, unit] = /^(\d+(?:\.\d\d?)?)\s*([kmg]i?)b?$/.exec(typed.toLowerCase()) ?? [];
     const bytes =
       wholeNumberOf(typed, least) ?? Math.round(Number(number) * (UNIT_BYTES[`${unit}b`] ?? 0));

@@ -22,7 +22,10 @@ import {
 import { PEER_ID_PREFIX } from "gossip/internal/peer.js";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
-/** Large enough to be unique, and within the serial number size that RFC 5280 requires readers to accept. */
+/**
+ * The size of a certificate's random serial number. It is large enough to be unique, and within the size that RFC 5280
+ * requires readers to accept.
+ */
 const SERIAL_BYTES = 16;
 
 /** A certificate and its private key, as PEM. */
@@ -41,9 +44,12 @@ export interface Validity {
 export interface CertificateSubject extends Validity {
   /** The certificate's common name, which is only informational. */
   readonly name: string;
-  /** The DNS names and IP addresses of the certificate's holder. */
+  /** The DNS names and IP addresses for which the certificate is valid. */
   readonly hosts: readonly string[];
-  /** The peer addresses that the holder may advertise. If empty, it may advertise any address on its hosts. */
+  /**
+   * The addresses that a peer with this certificate may advertise. If the list is empty, the peer may advertise any
+   * port on one of `hosts`.
+   */
   readonly peerIds: readonly string[];
 }
 
@@ -112,7 +118,7 @@ async function newKeys(): Promise<webcrypto.CryptoKeyPair> {
   return await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
 }
 
-/** Ends with a newline, so that certificate files can be concatenated. */
+/** Encodes a certificate as PEM with a final newline, so that certificate files can be concatenated. */
 function certPem(certificate: X509Certificate): string {
   return `${certificate.toString("pem")}\n`;
 }

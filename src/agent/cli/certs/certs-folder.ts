@@ -84,7 +84,7 @@ export class CertsFolder {
     if (taken !== undefined) throw new CommandFailed(`${taken} already exists: ${advice}`);
   }
 
-  /** Writes the key first, readable only by its owner. */
+  /** Writes a private key and then its certificate. The key file is readable only by its owner. */
   async write(files: CertsFiles, made: CertificateAndKey): Promise<void> {
     try {
       mkdirSync(this.#path, { recursive: true, mode: 0o700 });

@@ -11,7 +11,7 @@ import { streamPrinter } from "../output/answer-output.js";
 import { eventLine } from "../output/member-table.js";
 import { formatTime } from "../output/output.js";
 
-/** A value for `latest` that requests all events that the agent holds. */
+/** A value for the `latest` field of a `WatchEvents` request that asks for all events that the agent has kept. */
 const ALL_EVENTS = 2 ** 32 - 1;
 
 interface EventsFlags extends ClientFlags {
@@ -46,7 +46,9 @@ first line says how many are missing.`,
   });
 }
 
-/** Accepts a duration, or an agent's cursor: an epoch and a position. */
+/**
+ * Validates the value of `--since`, which is a duration such as `10m` or an event cursor of the form `<id>.<position>`.
+ */
 function parseSince(text: string): string {
   if (durationMsOf(text) !== undefined || /^\S+\.\d+$/.test(text)) return text;
   throw new InvalidArgumentError("Write how long ago, like 10m, or the cursor of an event.");

@@ -1,4 +1,4 @@
-// `gossip explain`: shows an agent's view of a member, and the steps that led to it.
+// `gossip explain`: shows an agent's view of a member, and the probes, suspicions and reports that led to it.
 
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import type { Command } from "commander";

@@ -19,16 +19,19 @@ async function read(chunks: Iterable<Uint8Array>): Promise<string[]> {
 }
 
 test.each([
-  ["no last line end", Buffer.from(FILE.trim())],
+  ["no final newline", Buffer.from(FILE.trim())],
   ["CRLF and a byte order mark", Buffer.from(`\ufeff${FILE.replaceAll("\n", "\r\n")}`)],
   ["UTF-16", Buffer.from(`\ufeff${FILE.replaceAll("\n", "\r\n")}`, "utf16le")],
   ["big-endian UTF-16", Buffer.from(`\ufeff${FILE}`, "utf16le").swap16()],
   ["UTF-16 without a byte order mark", Buffer.from(FILE, "utf16le")],
-  ["no header and no end", Buffer.from(`\n\n${ENTRY}`)],
-])("reads a file with %s, both in one chunk and byte by byte", async (_, bytes) => {
-  expect(await read([bytes])).toEqual([`3 ${ENTRY}`]);
-  expect(await read(Array.from(bytes, (byte) => Uint8Array.of(byte)))).toEqual([`3 ${ENTRY}`]);
-});
+  ["neither a header line nor an end line", Buffer.from(`\n\n${ENTRY}`)],
+])(
+  "gossip store import reads a file that has %s, both in one chunk and byte by byte",
+  async (_, bytes) => {
+    expect(await read([bytes])).toEqual([`3 ${ENTRY}`]);
+    expect(await read(Array.from(bytes, (byte) => Uint8Array.of(byte)))).toEqual([`3 ${ENTRY}`]);
+  },
+);
 
 test.each([
   ["not JSON", '{"key":"secret","val'],
@@ -47,7 +50,7 @@ test.each([
   ["had 2 keys", '{"end":true,"keys":2}'],
   ["cut off", HEADER],
 ])(
-  "yields the lines before an invalid line, and then fails with its line number and the text: %s",
+  "gossip store import reads the lines before an invalid line, and then fails with that line's number and an error that contains: %s",
   async (fault, line) => {
     const seen = await read([Buffer.from(`${HEADER}\n${ENTRY}\n`), Buffer.from(line, "latin1")]);
     expect(seen).toEqual([`2 ${ENTRY}`, expect.stringMatching(`^line 3: .*${fault}`)]);
@@ -55,13 +58,13 @@ test.each([
   },
 );
 
-test("rejects an export that is truncated at any byte", async () => {
+test("gossip store import rejects an export that is truncated at any byte", async () => {
   const bytes = Buffer.from(FILE.trim());
   for (let length = 0; length < bytes.length; length += 1)
     expect((await read([bytes.subarray(0, length)])).at(-1)).toMatch(/^line \d: /);
 });
 
-test("stops reading an endless line when it exceeds the size limit", async () => {
+test("gossip store import stops reading an endless line when the line exceeds the size limit", async () => {
   function* endless() {
     for (;;) yield Buffer.alloc(65_536, "x");
   }

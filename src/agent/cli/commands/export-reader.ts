@@ -6,7 +6,10 @@ import { thrownText } from "gossip/internal/peer.js";
 import { MAX_IMPORT_LINES, MAX_LINE_BYTES, parseLine } from "../../admin/stores/store-lines.js";
 import { CommandFailed } from "../common/command-failed.js";
 
-/** Well below the default `maxRequestBytes`. */
+/**
+ * The size at which a batch of lines is sent to the agent. It is well below the admin service's default
+ * `maxRequestBytes`.
+ */
 const BATCH_BYTES = 300_000;
 /** Detects UTF-16 from the first two bytes in hex, which are a byte order mark or an opening brace. */
 const WIDE_ENCODINGS = new Map([

@@ -1,4 +1,4 @@
-// `gossip forget`: removes a dead member from every list before its retention ends.
+// `gossip forget`: removes a dead member from every peer's member list, without waiting until its record expires.
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";

@@ -9,7 +9,10 @@ import { addHelp } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 import { plainTable } from "../output/table.js";
 
-/** Long enough for a silent seed to time out. */
+/**
+ * The default timeout of `gossip join`. It is long enough for the agent's attempt to reach a silent seed to time out
+ * first.
+ */
 const JOIN_TIMEOUT_MS = 15_000;
 
 export function joinCommand(): Command {

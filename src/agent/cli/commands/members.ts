@@ -85,7 +85,10 @@ async function listMembers(flags: MembersFlags): Promise<void> {
   }
 }
 
-/** Warns if a lone agent is cut off or has not found its cluster, which the list does not show. */
+/**
+ * Warns if an agent that lists only itself is cut off or has not found its cluster. The member list alone does not show
+ * that.
+ */
 async function warnIfAlone(flags: MembersFlags): Promise<void> {
   const asked = ask(flags, (client, options) => client.getHealth({}, options));
   // Ignore a failure of this extra call, because the list has already arrived.
@@ -134,8 +137,8 @@ interface Watched {
   /** The members of an incomplete snapshot. */
   snapshot: readonly Member[];
   /**
-   * The last line printed for each address. It suppresses duplicates, because the agent also reports changes that a
-   * line does not show.
+   * The last line printed for each member's address. It is used to suppress duplicate lines, because the agent also
+   * reports changes to fields that the line does not show.
    */
   readonly shown: Map<string, string>;
 }

@@ -12,7 +12,9 @@ import { plainTable } from "../output/table.js";
 
 const HEAD = ["TO", "ROUND TRIP", "SILENT FOR", "DIALLED BY", "NEIGHBOUR"];
 
-/** Long enough for the agent to report that a member did not send its links. */
+/**
+ * The default timeout of `gossip rtt`. It is long enough for the agent to report that a member did not send its links.
+ */
 const RTT_TIMEOUT_MS = 7_000;
 
 export function rttCommand(): Command {

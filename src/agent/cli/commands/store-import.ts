@@ -81,7 +81,8 @@ async function forEachBatch(
       });
     }
   } finally {
-    // Wait for both batches so that the counts are complete, and then throw the earlier failure.
+    // Wait for both batches in flight, so that the counts of imported keys are complete. If both failed, throw the
+    // error of the earlier batch.
     await Promise.allSettled([older, newer]);
     await older;
     await newer;

@@ -15,7 +15,7 @@ interface UsageFlags extends ClientFlags {
   readonly top: number;
 }
 
-/** Without a terminal, a progress line is printed after each this many keys. */
+/** If standard error is not a terminal, a progress line is printed each time this many more keys have been read. */
 const KEYS_PER_LINE = 100_000;
 
 export function parseTop(text: string): number {

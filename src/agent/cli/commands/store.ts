@@ -25,7 +25,10 @@ interface StoreFlags extends ClientFlags, ValueFlags {
   readonly prefix?: string;
 }
 
-/** Longer than a store's own timeout, so that a call outlasts a failover. */
+/**
+ * The default timeout of the `gossip store` commands. It is longer than a store's own timeout, so that a call outlasts
+ * a failover.
+ */
 const TIMEOUT_MS = 20_000;
 const KEY = ["<key>", "the key"] as const;
 const PREFIX = ["--prefix <text>", "only the keys that begin with this text"] as const;

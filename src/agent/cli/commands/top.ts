@@ -31,7 +31,7 @@ interface TopFlags extends ClientFlags {
 const DEFAULT_INTERVAL_MS = 1_000;
 /** The number of events to keep: enough to fill a tall terminal. */
 const KEPT_EVENTS = 50;
-/** The size to use without a terminal. */
+/** The screen size that `gossip top` assumes when it prints only once, for example without a terminal. */
 const PLAIN_SIZE = { columns: 160, rows: 60 };
 
 export function topCommand(): Command {
@@ -78,7 +78,7 @@ async function printLines(flags: TopFlags): Promise<void> {
 
 async function drawLive(flags: TopFlags): Promise<void> {
   const events: Event[] = [];
-  // Report a missing agent before taking over the terminal.
+  // Fetch the data before taking over the terminal, so that a missing agent is reported as an ordinary error.
   let view = await fetchView(flags, events);
   const { openScreen } = await import("../output/live-screen.js");
   const screen = openScreen();
@@ -134,7 +134,7 @@ async function keepEvents(flags: TopFlags, events: Event[], quit: AbortSignal): 
         events.splice(0, events.length - KEPT_EVENTS);
       }
     } catch {
-      // The next refresh reports the problem.
+      // Ignore the stream's failure. If the agent is unreachable, the next refresh of the screen reports that.
     }
     await sleep(flags.interval, undefined, { signal: quit }).catch(() => {});
   }

@@ -23,7 +23,10 @@ import { directConnection } from "./direct-connection.js";
 import { readText } from "./file-text.js";
 import { usage } from "./usage.js";
 
-/** Extra time for the agent to report which member did not answer. */
+/**
+ * Added to a command's timeout when the agent itself waits for other members, so that the agent has time to report
+ * which member did not answer.
+ */
 export const AGENT_GRACE_MS = 2_000;
 
 /** The default of `--timeout`. */
@@ -90,8 +93,8 @@ export async function ask<T>(
 }
 
 /**
- * Converts a call's error to a command failure. An older agent answers an unknown method with 404, like any other HTTP
- * server, so a health call is used to tell them apart.
+ * Converts a call's error to a command failure. An HTTP 404 may come from an older agent that lacks the method, or from
+ * a server that is not an agent. A `GetHealth` call distinguishes these two cases.
  */
 async function failureOf(error: unknown, flags: ConnectionFlags): Promise<CommandFailed> {
   if (ConnectError.from(error).rawMessage !== "HTTP 404") return adminFailure(error, flags);
@@ -159,7 +162,10 @@ function takesLonger(work: Promise<unknown>, durationMs: number): Promise<boolea
   });
 }
 
-/** A command's calls share a client, because its token may come from a pipe, which can be read only once. */
+/**
+ * The admin client of each command. All calls of a command share one client, because the token may come from a pipe,
+ * which can be read only one time.
+ */
 const clients = new WeakMap<ConnectionFlags, AdminClient>();
 
 async function clientFor(flags: ConnectionFlags): Promise<AdminClient> {
@@ -199,7 +205,7 @@ async function tlsOf({
   if (tlsCa === undefined) return undefined;
   return {
     ca: await readPem(tlsCa, "--tls-ca"),
-    // Sets both bounds, so that NODE_OPTIONS cannot change them.
+    // Set both the minimum and the maximum TLS version, so that NODE_OPTIONS cannot change them.
     minVersion: "TLSv1.3",
     maxVersion: "TLSv1.3",
     ...(tlsCert !== undefined && { cert: await readPem(tlsCert, "--tls-cert") }),
@@ -208,8 +214,8 @@ async function tlsOf({
 }
 
 /**
- * Reads PEM from a file, or returns `source` if it is PEM text itself, which an agent accepts in the same environment
- * variables.
+ * Reads PEM from the file `source`, or returns `source` if it is PEM text itself. An agent accepts both forms in the
+ * same environment variables.
  */
 async function readPem(source: string, flag: string): Promise<string> {
   if (source.includes("-----BEGIN ")) return source;
@@ -217,7 +223,7 @@ async function readPem(source: string, flag: string): Promise<string> {
 }
 
 function bearerInterceptor(token: string): Interceptor {
-  // Validate the token here, because the error from `Headers` would print it.
+  // Validate the token here, because the error that `Headers` throws for an invalid value would print the token.
   if (!/^[\x20-\x7e]*$/.test(token)) {
     throw usage(
       "--admin-token-file names no token, which is one line of ASCII: name the right file",

@@ -1,4 +1,5 @@
-// Reads the admin token from a file: other users could see it in a flag or a variable.
+// Reads the admin token from a file. It is not taken from a flag or an environment variable, where other users could
+// see it.
 
 import { readText } from "./file-text.js";
 

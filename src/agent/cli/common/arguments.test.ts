@@ -6,23 +6,23 @@ test.each([
   ["100ms", 100],
   ["1.5s", 1_500],
   ["596h", 596 * 3_600_000],
-])("parses %s as a duration", (text, durationMs) => {
+])("the command line parses %s as a duration", (text, durationMs) => {
   expect(parseDuration(text)).toBe(durationMs);
 });
 
 test.each(["", "5", "-1s", "1 year", "0.0001ms", "600h"])(
-  "rejects %j as a timer duration",
+  "the command line rejects %j as a duration for a timer",
   (text) => {
     expect(() => parseDuration(text)).toThrow("Write a duration with its unit");
   },
 );
 
-test("combines repeated filters with and", () => {
+test("repeated --where filters are combined with the operator and", () => {
   expect(parseFilter("c", parseFilter("a or b"))).toBe("(a or b) and (c)");
   expect(parseFilter("", "a")).toBe("a");
 });
 
-test("gives a hint for metadata that looks like a mistake", () => {
+test("the command line gives a hint for a metadata value that looks like several pairs, and for the metadata key name", () => {
   expect(metadataHints({ role: "ops,zone=a", name: "edge", zones: "a,b" })).toEqual([
     expect.stringContaining("role= is one value"),
     expect.stringContaining("--name"),

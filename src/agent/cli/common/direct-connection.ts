@@ -1,5 +1,5 @@
-// Connections for commands and checks. They have a timeout, and ignore the environment's proxy and
-// TLS leniency settings.
+// Opens connections for CLI commands and service health checks. The connections have a timeout, and ignore environment
+// variables that set a proxy or disable certificate verification.
 
 import type { ClientRequestArgs } from "node:http";
 import { isIP, type Socket } from "node:net";
@@ -19,8 +19,8 @@ export interface DirectSetup {
 type CreateConnection = NonNullable<ClientRequestArgs["createConnection"]>;
 
 /**
- * Returns a `createConnection` function for an HTTP request. A request that has one uses no HTTP agent, and therefore
- * no proxy.
+ * Returns a function for the `createConnection` option of an HTTP request. A request with that option uses no HTTP
+ * agent, and therefore no proxy.
  */
 export function directConnection({ timeoutMs, signal, tls }: DirectSetup): CreateConnection {
   return ({ host, port }, onCreated) => {
@@ -70,7 +70,8 @@ interface HandshakeEnd {
 
 /**
  * Performs the TLS handshake, and always verifies the server regardless of NODE_TLS_REJECT_UNAUTHORIZED. The socket is
- * handed over only after the handshake, because a waiting request could otherwise see the close before the error.
+ * passed to the HTTP request only after the handshake. Otherwise the request could see the socket close before it sees
+ * the TLS error.
  */
 function secured(
   socket: Socket,

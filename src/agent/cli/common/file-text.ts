@@ -13,7 +13,10 @@ import { pipeText } from "./pipe-text.js";
 /** The size limit of a file. Real settings files are far smaller. */
 const MAX_TEXT_BYTES = 1_048_576;
 
-/** A file's text, or a description of the problem that reads correctly after the file's name. */
+/**
+ * A file's text, or the reason why it cannot be used. The reason is worded to follow the file's name in an error
+ * message.
+ */
 export type FileText =
   | { readonly type: "text"; readonly text: string }
   | { readonly type: "fault"; readonly fault: string; readonly cause?: unknown };

@@ -14,7 +14,7 @@ import {
 export interface CommandHelp {
   /** Command lines, with what each does. */
   readonly examples: readonly (readonly [command: string, meaning: string])[];
-  /** Paragraphs, wrapped by hand. */
+  /** Further help text that follows the examples. It is printed as is, so it must contain its own line breaks. */
   readonly text?: string;
   /** A more specific meaning of exit code 1. */
   readonly failure?: string;

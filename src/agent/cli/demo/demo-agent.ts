@@ -5,7 +5,10 @@ import { fileURLToPath } from "node:url";
 import { CommandFailed } from "../common/command-failed.js";
 import type { Actions, MemberSetup, Outcome } from "./demo-member.js";
 
-/** Relative to this file's place in the build; see scripts/build/code.ts. */
+/**
+ * The path of the script that each demo process runs. It is relative to this file's place in the build output; see
+ * scripts/build/code.ts.
+ */
 const MEMBER = fileURLToPath(new URL("../cli/demo/demo-member.js", import.meta.url));
 
 export type Ending = "kill" | "leave";
@@ -56,7 +59,8 @@ export class DemoAgent {
   /** Kills the process or makes it leave, and resolves when it has exited. */
   end(how: Ending): Promise<void> {
     if (how === "kill") this.#child.kill("SIGKILL");
-    // Use a message, because SIGTERM kills the process on Windows. The process may exit before it answers.
+    // Request the leave over IPC, because on Windows SIGTERM kills the process at once. Ignore a failed call, because
+    // the process may exit before it answers.
     else this.call("leave").catch(() => {});
     return this.ended;
   }

@@ -8,8 +8,8 @@ import { DemoAgent, type Ending } from "./demo-agent.js";
 export const NAMES = ["alice", "bob", "carol", "dave", "erin"] as const;
 
 /**
- * The candidates for the singleton. The demo kills its holder, so the first and last process, which later steps need,
- * are excluded.
+ * The demo processes that may run the singleton. The demo kills the process that runs it, so the first and last
+ * processes, which later steps need, are excluded.
  */
 const CANDIDATES: readonly string[] = NAMES.slice(1, -1);
 
@@ -24,7 +24,7 @@ export class DemoCast {
     return agent;
   }
 
-  /** In the order of `NAMES`. */
+  /** The most recently started process of each name, in the order of `NAMES`. */
   get agents(): readonly DemoAgent[] {
     return NAMES.flatMap((name) => this.#latest.get(name) ?? []);
   }
@@ -50,7 +50,7 @@ export class DemoCast {
     return agent;
   }
 
-  /** Ends all processes, and prevents new ones from starting. */
+  /** Ends all demo processes, and prevents further processes from starting. */
   async end(how: Ending): Promise<void> {
     this.#isOver = true;
     await Promise.all(this.agents.map((agent) => agent.end(how)));

@@ -12,12 +12,12 @@ const MAX_POLL_PERIOD_MS = 100;
 /** The timeout of calls, equal to the demo's timeout for one step. */
 const PATIENCE = { timeoutMs: 60_000 };
 
-/** The process's argument, as JSON. */
+/** The settings of one demo process, which it receives as JSON in its command-line argument. */
 export interface MemberSetup {
   readonly name: string;
   readonly release: string;
   readonly seeds: readonly string[];
-  /** Whether it is a candidate for the singleton. */
+  /** Whether this process may run the demo's singleton. */
   readonly isCandidate: boolean;
   readonly listen?: string | undefined;
   /** The preferred address of the dashboard. A free port is used if this address is taken. */
@@ -64,7 +64,10 @@ async function until(isTrue: () => boolean): Promise<void> {
   for (let looks = 1; !isTrue(); looks++) await sleep(Math.min(2 * looks, MAX_POLL_PERIOD_MS));
 }
 
-/** The actions of the demo. Those that check a condition resolve when it holds at this process. */
+/**
+ * The actions that the demo's parent process can call over IPC. An action that checks a condition resolves when the
+ * condition holds at this process.
+ */
 const actions = {
   async lists(count: number): Promise<string[]> {
     await until(() => peer.members({ where: "ready" }).size === count);

@@ -39,7 +39,7 @@ export function printAsText(event: DemoEvent): void {
   }
 }
 
-/** Prints an event as JSON. Scenes are left out. */
+/** Prints a demo event as a line of JSON. Events of type `scene`, which only narrate what comes next, are left out. */
 export function printAsJson(event: DemoEvent): void {
   switch (event.type) {
     case "dashboard": {

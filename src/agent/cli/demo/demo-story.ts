@@ -7,7 +7,10 @@ import type { DemoAgent } from "./demo-agent.js";
 import { type DemoCast, NAMES } from "./demo-cluster.js";
 import type { PrintEvent } from "./demo-output.js";
 
-/** A step takes a second or two on an idle machine. The first timeout ends the demo. */
+/**
+ * The timeout of one demo step, which takes a second or two on an idle machine. The first step that times out ends the
+ * demo.
+ */
 const STEP_TIMEOUT_MS = 60_000;
 const POLL_PERIOD_MS = 20;
 const SESSIONS = 200;
@@ -16,13 +19,16 @@ const SESSIONS = 200;
 export interface Stage {
   readonly cast: DemoCast;
   readonly tell: PrintEvent;
-  /** The pause before each scene, so that viewers can follow. */
+  /** The pause before each part of the demo, so that viewers can follow. */
   readonly pauseMs: number;
   /** Aborts when the user ends the demo. */
   readonly quit: AbortSignal;
 }
 
-/** Plays one round. Later rounds reuse the processes that are still running. */
+/**
+ * Runs the demo's script one time from start to end. When the script is repeated, it reuses the processes that are
+ * still running.
+ */
 export async function playRound(stage: Stage, round: number): Promise<void> {
   const { cast } = stage;
   const { scene, step } = narrator(stage, round);
@@ -95,7 +101,10 @@ export async function playRound(stage: Stage, round: number): Promise<void> {
   });
 }
 
-/** Returns functions that announce a scene and run a step. Each step reports the time since its scene began. */
+/**
+ * Returns two functions: `scene` announces what the demo does next, and `step` runs an action and prints its outcome.
+ * Each step reports the time since the latest announcement.
+ */
 function narrator({ cast, tell, pauseMs, quit }: Stage, round: number) {
   let startMs = 0;
   return {

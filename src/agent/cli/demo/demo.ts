@@ -1,5 +1,5 @@
-// `gossip demo`: runs a cluster of five processes and serves the first one's dashboard. It prints what the processes
-// report, and fails on an unexpected outcome.
+// `gossip demo`: runs a cluster of five processes, and serves the dashboard of the first process. It prints what the
+// processes report, and fails on an unexpected outcome.
 
 import { Command } from "commander";
 import { CommandFailed } from "../common/command-failed.js";
@@ -8,7 +8,7 @@ import { DemoCast, NAMES } from "./demo-cluster.js";
 import { printAsJson, printAsText } from "./demo-output.js";
 import { playRound, type Stage, withStepTimeout } from "./demo-story.js";
 
-/** Long enough to see on the dashboard what a step did. */
+/** The pause between the parts of the demo. It is long enough to see on the dashboard what the previous part did. */
 const PAUSE_MS = 4_000;
 const END_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 

@@ -92,8 +92,8 @@ function csvOf(shape: AnswerShape, json: JsonObject, header: boolean): string {
 }
 
 /**
- * Escapes formulas inside a cell. In locales whose list separator is a semicolon or a tab, a spreadsheet starts a new
- * cell there even inside quotes.
+ * Escapes spreadsheet formulas that follow a semicolon, a tab or a line break inside a CSV cell. In locales whose list
+ * separator is a semicolon or a tab, a spreadsheet starts a new cell at that character even inside quotes.
  */
 function inert(text: string): string {
   return text.replace(/(?:^(?=\s)|[;\t\r\n])(?=[\s"]{0,64}[-=+@＝＋－＠])/g, "$&'");

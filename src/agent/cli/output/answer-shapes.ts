@@ -16,7 +16,9 @@ export interface AnswerShape {
   readonly rows?: string;
 }
 
-/** Keyed by the command, as it is typed after `gossip`. */
+/**
+ * The message type and the row field of each command's output. The key is the command as it is typed after `gossip`.
+ */
 export const ANSWER_SHAPES = {
   members: { schema: method.listMembers.output, rows: "members" },
   "members --watch": { schema: method.watchMembers.output },

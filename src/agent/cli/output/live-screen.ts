@@ -4,7 +4,7 @@
 import { createLogUpdate } from "log-update";
 import type { Size } from "./top-frame.js";
 
-/** q and Ctrl-C, which arrives as a key in raw mode. */
+/** The keys that quit the screen: q and Ctrl-C. In raw mode, Ctrl-C arrives as a key and not as a signal. */
 const QUIT_KEYS: ReadonlySet<string> = new Set(["q", "Q", "\u0003"]);
 
 /** A terminal area that is redrawn in place. */

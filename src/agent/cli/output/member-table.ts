@@ -126,7 +126,7 @@ export function valueText({ kind }: MetadataValue): string {
   }
 }
 
-/** An event as the part of a line that follows the time. */
+/** Formats a cluster event for one line of output, without the timestamp that precedes it. */
 export function eventLine({ type, member, reason, dropped, state }: Event): string {
   if (type === EventType.DROPPED) {
     return `dropped    ${dropped} events, since they came faster than they were read`;

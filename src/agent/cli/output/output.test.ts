@@ -2,14 +2,14 @@ import { describe, expect, test } from "vitest";
 import { formatDuration, shortened, spanMs } from "./output.js";
 import { plainTable } from "./table.js";
 
-describe("shortened", () => {
-  test("truncates by code points, and marks the cut with an ellipsis", () => {
+describe("truncating text for the terminal", () => {
+  test("shortened() truncates text by code points, and marks the cut with an ellipsis", () => {
     expect(shortened("🐢🐢🐢", 3)).toBe("🐢🐢🐢");
     expect(shortened("🐢🐢🐢🐢", 3)).toBe("🐢🐢…");
   });
 });
 
-describe("durations", () => {
+describe("durations in command output", () => {
   test.each([
     [0, "0 ms"],
     [0.4213, "0.42 ms"],
@@ -18,17 +18,17 @@ describe("durations", () => {
     [240_000, "4 min"],
     [7_200_000, "2 h"],
     [604_800_000, "7 d"],
-  ])("formats %d ms as %s", (durationMs, text) => {
+  ])("the command line formats a duration of %d ms as %s", (durationMs, text) => {
     expect(formatDuration(durationMs)).toBe(text);
   });
 
-  test("converts a protobuf duration to milliseconds without losing the fraction", () => {
+  test("spanMs converts a protobuf duration to milliseconds without losing the fraction", () => {
     const span = { $typeName: "google.protobuf.Duration", seconds: 2n, nanos: 500_000 } as const;
     expect(spanMs(span)).toBe(2_000.5);
   });
 });
 
-test("aligns table columns, also with wide characters, and leaves no trailing spaces", () => {
+test("a terminal table aligns its columns, even with wide characters, and has no trailing spaces", () => {
   const table = plainTable(
     ["A", "LONG"],
     [

@@ -9,7 +9,7 @@ import {
 } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { plainJson } from "./plain-json.js";
 
-test("writes a status as a lower-case word, and includes fields with default values", () => {
+test("a command's JSON output writes a member's status as a lower-case word, and includes fields with default values", () => {
   const members = [{ address: "a", status: MemberStatus.LIVE, version: 7 }];
   expect(
     plainJson(ListMembersResponseSchema, create(ListMembersResponseSchema, { members })),
@@ -18,7 +18,7 @@ test("writes a status as a lower-case word, and includes fields with default val
   });
 });
 
-test("writes text metadata as a string and binary metadata as base64, even under a key such as constructor", () => {
+test("a command's JSON output writes text metadata as a string and binary metadata as base64, even under a key such as constructor", () => {
   const metadata = {
     cpus: { kind: { case: "text" as const, value: "2" } },
     constructor: { kind: { case: "data" as const, value: new Uint8Array([1, 2]) } },

@@ -21,25 +21,28 @@ function viewOf(statuses: readonly MemberStatus[], events = 0): TopView {
   };
 }
 
-describe("the frame of gossip top", () => {
+describe("the screen of gossip top", () => {
   test.each([
     [1_000, 1_000],
     [1_000, 0],
     [2, 1_000],
-  ])("fits the terminal with %i members and %i events", (members, events) => {
-    const view = viewOf(
-      Array.from({ length: members }, () => MemberStatus.LIVE),
-      events,
-    );
-    const lines = topFrame(view, { columns: 40, rows: 24 }, 0, "x".repeat(200)).split("\n");
-    // Two of the 24 rows are reserved for the caller's footer, which says how to quit.
-    expect(lines.length).toBeLessThanOrEqual(22);
-    expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(40);
-    if (events > 0) expect(lines.at(-1)).toContain("event 999");
-    if (members > 20) expect(lines.find((line) => /^… and \d+ more$/.test(line))).toBeDefined();
-  });
+  ])(
+    "the screen of gossip top fits the terminal with %i members and %i events",
+    (members, events) => {
+      const view = viewOf(
+        Array.from({ length: members }, () => MemberStatus.LIVE),
+        events,
+      );
+      const lines = topFrame(view, { columns: 40, rows: 24 }, 0, "x".repeat(200)).split("\n");
+      // Two of the 24 rows are reserved for the caller's footer, which says how to quit.
+      expect(lines.length).toBeLessThanOrEqual(22);
+      expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(40);
+      if (events > 0) expect(lines.at(-1)).toContain("event 999");
+      if (members > 20) expect(lines.find((line) => /^… and \d+ more$/.test(line))).toBeDefined();
+    },
+  );
 
-  test("lists suspected members first, followed by failed, live and left members", () => {
+  test("gossip top lists suspected members first, followed by failed, live and left members", () => {
     const { LIVE, LEFT, FAILED, SUSPECTED } = MemberStatus;
     const frame = topFrame(viewOf([LIVE, LEFT, FAILED, SUSPECTED]), { columns: 80, rows: 24 }, 0);
     const order = Array.from(

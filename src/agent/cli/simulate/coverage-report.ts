@@ -1,4 +1,5 @@
-// Reports which lines of the core and the wire format the random runs reached, as text or JSON.
+// Reports which source lines of the membership protocol's core and of the wire format were executed by simulations with
+// random faults. The report is text or JSON.
 
 import { plainTable } from "../output/table.js";
 import type { FileCoverage } from "./line-coverage.js";
@@ -12,7 +13,7 @@ interface CoverageFigures {
   readonly percent: number;
 }
 
-/** What is printed as JSON. */
+/** The line coverage in total and for each file, as `gossip simulate --coverage --json` prints it. */
 export interface CoverageReport extends CoverageFigures {
   readonly files: readonly (FileCoverage & CoverageFigures)[];
 }

@@ -11,7 +11,7 @@ import { LIBRARY } from "./run-coverage.js";
 
 const CODE = vi.hoisted(() => "run();");
 
-// Mock the built library with a single file of one line.
+// Replace the built library with a single file of one line.
 vi.mock("./run-coverage.js", () => {
   const folder = mkdtempSync(join(tmpdir(), "gossip-"));
   mkdirSync(join(folder, "dist/core"), { recursive: true });
@@ -28,7 +28,7 @@ test.each([
   ["once", 1, []],
   ["more often than V8 can count", -(2 ** 31), []],
 ])(
-  "counts a line as reached unless its execution count is zero (executed: %s)",
+  "the simulator's line coverage counts a line as reached unless its execution count is zero (the line ran %s)",
   (_, count, unreached) => {
     const ranges = [{ startOffset: 0, endOffset: CODE.length, count }];
     const functions = [{ functionName: "", isBlockCoverage: true, ranges }];

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
 import { LIBRARY, type ScriptCoverage } from "./run-coverage.js";
 
-/** An executable line that no run reached. */
+/** An executable source line that no simulation executed. */
 interface UnreachedLine {
   readonly line: number;
   /** The trimmed source line. */
@@ -40,7 +40,10 @@ interface LineState {
 
 const ROOT = new URL("../", LIBRARY);
 const WORD = /[\w$#"'`]+/g;
-/** Built lines that only declare structure, and so cannot be reached. */
+/**
+ * Matches lines of a built file that are only declarations, such as imports and class fields, and so do not count as
+ * executable.
+ */
 const STRUCTURE = /^\s*(?:import\b|export \{|var [\w$]+ = class\b|(?:static )?#?[\w$]+;$)/;
 /** A source line that is only an exhaustiveness check for the compiler. */
 const NEVER = /\bsatisfies never;$/;
@@ -132,7 +135,7 @@ class CoveredScript {
     return { file, lines: lines.length, unreached, unreachedRanges, partlyReached };
   }
 
-  /** Keyed by source file and line number. */
+  /** Returns whether each source line was executed, keyed by source file and then by line number. */
   #lineStates(map: SourceMap): Map<string, Map<number, LineState>> {
     const sources = new Map<string, Map<number, LineState>>();
     let lineStart = 0;
@@ -184,7 +187,10 @@ function rangesOf(lines: readonly { readonly line: number; readonly isReached: b
   return ranges;
 }
 
-/** The source position that maps to exactly this place; undefined if there is none. */
+/**
+ * Returns the source position that maps to exactly this line and column of the built file, or undefined if there is
+ * none.
+ */
 function originOf(map: SourceMap, builtLine: number, column: number): SourceMapping | undefined {
   const entry = map.findEntry(builtLine, column);
   if (!("originalLine" in entry)) return undefined;

@@ -1,5 +1,6 @@
-// Runs the simulator with random faults: a single run with its full result, or many runs with a summary. A failed run
-// is shrunk, and printed with the command that replays it.
+// Runs simulations with random faults: one simulation with its full result, or many with a summary. A failed simulation
+// is reduced to the fewest faults, peers and time that were found to fail in the same way, and is printed with the
+// command that replays it.
 
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
@@ -26,30 +27,30 @@ import type { RunOutcome } from "./run-messages.js";
 import { runInWorkers } from "./run-pool.js";
 import { DEFAULT_SEED, type FaultChoice, type SimulateFlags } from "./simulate-flags.js";
 
-/** A run that failed, after it was shrunk. */
+/** A failed simulation, with the command that replays the smallest variant that was found to fail in the same way. */
 interface Failure {
   readonly seed: number;
   readonly violations: RandomRunResult["violations"];
-  /** The thrown error or the worker's exit, if the run did not finish. */
+  /** The thrown error, or how the worker process exited, if the simulation did not finish. */
   readonly error: string | undefined;
   readonly replay: string;
-  /** A line-by-line account of the shrunk run. */
+  /** A line-by-line account of the smallest simulation that was found to reproduce the failure. */
   readonly story: readonly string[];
 }
 
-/** The summary of many runs. It does not depend on the number of workers. */
+/** The summary of many simulations. It does not depend on the number of worker processes. */
 interface RunsSummary {
   readonly runs: number;
   readonly firstSeed: number;
   readonly failures: readonly Failure[];
   readonly fired: Readonly<Record<PlannedKind, number>>;
-  /** Always empty. It is kept for programs that parse the JSON. */
+  /** Always empty. The field is kept only so that programs that parse the JSON output still find it. */
   readonly known: Readonly<Record<string, number>>;
   /** The number of times that a running member was removed while some members, but not a majority, could reach it. */
   readonly doubtfulRemovals: number;
-  /** A hash of the traces of all runs, in seed order. */
+  /** A hash of the event traces of all simulations, in the order of their random seeds. */
   readonly traceHash: string;
-  /** The coverage of the core and the wire format, if requested. */
+  /** The line coverage of the protocol core and the wire format, if `--coverage` was given. */
   readonly coverage: CoverageReport | undefined;
 }
 
@@ -67,7 +68,7 @@ interface ManyRunsOptions extends RunsOptions {
   readonly plot: string | undefined;
 }
 
-/** Executes a single run or many runs, depending on the flags. */
+/** Runs one simulation with random faults, or many if `--runs` is given. */
 export async function simulateRandom(flags: SimulateFlags): Promise<void> {
   const { seed = DEFAULT_SEED, runs, plot, faults = { numbers: undefined } } = flags;
   const options = { seed, peers: flags.peers, json: flags.json === true };
@@ -77,7 +78,7 @@ export async function simulateRandom(flags: SimulateFlags): Promise<void> {
   await simulateMany({ ...options, runs, workers, coverage, plot });
 }
 
-/** Executes one run, and prints its result. */
+/** Runs one simulation with random faults, and prints its result. */
 async function simulateOne(
   options: RunsOptions,
   faults: FaultChoice,
@@ -104,7 +105,7 @@ async function simulateOne(
   if (isFailed) throw new CommandFailed(`the run of seed ${seed} failed`);
 }
 
-/** Executes runs for consecutive seeds, and prints their summary. */
+/** Runs one simulation for each of several consecutive random seeds, and prints their summary. */
 async function simulateMany(options: ManyRunsOptions): Promise<void> {
   const { runs, json, plot } = options;
   const summary = await makeRuns(options);
@@ -114,7 +115,10 @@ async function simulateMany(options: ManyRunsOptions): Promise<void> {
   if (failures.length > 0) throw new CommandFailed(`${failures.length} of ${runs} runs failed`);
 }
 
-/** Executes the runs in workers. Each failure is printed as soon as all earlier seeds have finished. */
+/**
+ * Runs the simulations in worker processes. Each failure is printed as soon as the simulations of all lower random
+ * seeds have finished.
+ */
 async function makeRuns(options: ManyRunsOptions): Promise<RunsSummary> {
   const { seed: firstSeed, runs, peers, workers, json } = options;
   const lines = options.coverage ? new LineCoverage() : undefined;

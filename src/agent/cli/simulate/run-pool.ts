@@ -1,5 +1,5 @@
-// Executes random runs in worker processes, by default one per core. Outcomes are yielded in seed order, so that the
-// result does not depend on the number of workers.
+// Runs simulations with random faults in worker processes, by default one worker per core. Outcomes are yielded in the
+// order of their random seeds, so that the result does not depend on the number of workers.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
@@ -7,14 +7,20 @@ import { CommandFailed } from "../common/command-failed.js";
 import type { ScriptCoverage } from "./run-coverage.js";
 import { brokenRun, type RunOrder, type RunOutcome, type RunReport } from "./run-messages.js";
 
-/** Relative to this file's place in the build; see scripts/build/code.ts. */
+/**
+ * The path of the worker's script. It is relative to this file's place in the build output; see scripts/build/code.ts.
+ */
 const WORKER_FILE = fileURLToPath(new URL("../cli/simulate/run-worker.js", import.meta.url));
-/** The number of seeds assigned to a worker at a time, so that it never has to wait for its next seed. */
+/**
+ * The number of simulations that are assigned to a worker at a time, so that it never has to wait for its next
+ * assignment.
+ */
 const SEEDS_AHEAD = 2;
 /**
- * V8 flags for the workers. All cores are busy, so V8's helper threads would only compete with the workers. A short
- * batch is dominated by compilation, which inlining increases. Limiting both saves a fifth of the CPU time. A large
- * young generation lets most of a run's objects die before they are copied, which saves another eighth.
+ * V8 flags for the worker processes. Garbage collection is single-threaded, because the workers already keep all cores
+ * busy. Inlining is limited, because compilation dominates a short batch of simulations. Together these two flags save
+ * a fifth of the CPU time. A large young generation lets most objects of a simulation die before they are copied, which
+ * saves another eighth.
  */
 const V8_FLAGS = [
   "--single-threaded-gc",
@@ -25,7 +31,7 @@ const V8_FLAGS = [
 /** Node's exit code for an unknown flag. */
 const BAD_OPTION = 9;
 
-/** The runs to execute, and the number of workers. */
+/** The random seeds to simulate, and the number of worker processes. */
 export interface PoolOptions {
   readonly firstSeed: number;
   readonly runs: number;
@@ -35,7 +41,7 @@ export interface PoolOptions {
   readonly onCoverage?: ((scripts: readonly ScriptCoverage[]) => void) | undefined;
 }
 
-/** Executes the runs, and yields their outcomes in seed order. */
+/** Runs the simulations in worker processes, and yields their outcomes in the order of their random seeds. */
 export async function* runInWorkers(options: PoolOptions): AsyncGenerator<RunOutcome> {
   const pool = new RunPool(options);
   try {
@@ -58,7 +64,7 @@ class RunPool {
   readonly #options: PoolOptions;
   readonly #workers = new Set<RunWorker>();
   readonly #outcomes = new Map<number, RunOutcome>();
-  /** Seeds to reassign, because their worker exited before it started them. */
+  /** Random seeds that need another worker, because their worker exited before it started to simulate them. */
   readonly #seedsToReassign: number[] = [];
   #nextSeed: number;
   #waiter: Waiter | undefined;
@@ -72,7 +78,7 @@ class RunPool {
     for (let count = 0; count < workers; count += 1) this.#startWorker(V8_FLAGS);
   }
 
-  /** Waits for the outcome of this seed's run. */
+  /** Waits for the outcome of the simulation with this random seed. */
   outcomeOf(seed: number): Promise<RunOutcome> {
     return new Promise((resolve, reject) => {
       this.#waiter = { seed, resolve, reject };
@@ -164,7 +170,7 @@ interface WorkerListener {
 
 /** One worker process. */
 class RunWorker {
-  /** The assigned seeds that have no outcome yet. The first is the one that is running. */
+  /** The random seeds that were assigned to this worker and have no outcome yet. The first seed is being simulated. */
   readonly seeds: number[] = [];
   /** Whether the worker has loaded its modules. */
   isReady = false;
@@ -180,7 +186,7 @@ class RunWorker {
     this.owesCoverage = onCoverage !== undefined;
     this.#child = fork(WORKER_FILE, onCoverage === undefined ? [] : ["--coverage"], {
       execArgv: [...process.execArgv, ...flags],
-      // A worker's output is not part of the result.
+      // Redirect the worker's output to standard error, because it is not part of the command's result.
       stdio: ["ignore", process.stderr, process.stderr, "ipc"],
     });
     this.#child.on("message", (report: RunReport) => {

@@ -1,5 +1,5 @@
-// A worker process that executes random runs for `gossip simulate --runs`, one at a time. It imports the measured code
-// only after coverage collection has started, so that no execution is missed.
+// A worker process for `gossip simulate --runs`, which runs one simulation at a time. It imports the library only after
+// coverage collection has started, so that no executed line is missed.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { takeCoverage } from "./run-coverage.js";
@@ -14,12 +14,12 @@ const loading = Promise.all([
 async function handleOrder(order: RunOrder): Promise<void> {
   if (order.type === "end") return await end();
   await tell({ type: "ran", outcome: await run(order.seed, order.peers) });
-  // Yield to the event loop, because pending callbacks of the run's peers keep the whole simulation in memory until
-  // then.
+  // Yield to the event loop before the next simulation. Until the pending callbacks of the simulated peers have run,
+  // they keep the finished simulation in memory.
   await nextTurn();
 }
 
-/** Executes one run. A thrown error fails only this run. */
+/** Runs one simulation with random faults. A thrown error fails only this simulation, not the worker. */
 async function run(seed: number, peers: number | undefined): Promise<RunOutcome> {
   const [{ tryRandom, replayCommand, shrink, storyOf }, { thrownStack }] = await loading;
   try {
@@ -46,7 +46,7 @@ async function end(): Promise<void> {
   process.disconnect();
 }
 
-/** Resolves once the report is sent. */
+/** Sends a message to the parent process, and resolves once it is sent. */
 function tell(report: RunReport): Promise<void> {
   return new Promise((resolve) => {
     if (process.send === undefined)
@@ -59,5 +59,5 @@ let turn = loading.then(() => tell({ type: "ready" }));
 process.on("message", (order: RunOrder) => {
   turn = turn.then(() => handleOrder(order));
 });
-// The parent has exited, or has all its results.
+// Exit when the IPC channel closes: the parent has exited, or has received all results.
 process.on("disconnect", () => process.exit());

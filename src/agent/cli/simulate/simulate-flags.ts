@@ -21,7 +21,10 @@ export interface SimulateFlags {
   readonly plot?: string;
 }
 
-/** The faults of a run's plan to inject; `numbers` is undefined for all of them. */
+/**
+ * The value of `--faults`: which of a simulation's planned faults to inject, by index. `numbers` is undefined for all
+ * of them.
+ */
 export interface FaultChoice {
   readonly numbers: readonly number[] | undefined;
 }
@@ -31,9 +34,12 @@ export const DEFAULT_SEED = 1;
 
 const MAX_SEED = 2 ** 32 - 1;
 const MAX_RUNS = 1_000_000;
-/** Each worker uses about 200 MB of memory. */
+/** The upper limit of `--workers`. Each worker uses about 200 MB of memory. */
 const MAX_WORKERS = 256;
-/** Runs are limited to small clusters, because the checkers compare the member lists after every step. */
+/**
+ * The upper limit of `--peers`. Simulated clusters must be small, because the invariant checks compare all member lists
+ * after every simulation step.
+ */
 const MAX_PEERS = 1_000;
 
 export const parseSeed = wholeParser("--seed", 0, MAX_SEED);

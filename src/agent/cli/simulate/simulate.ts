@@ -1,4 +1,5 @@
-// `gossip simulate`: runs clusters in virtual time, as one random run, many random runs, or a named experiment.
+// `gossip simulate`: runs clusters in virtual time. It runs one simulation with random faults, many such simulations,
+// or a named experiment.
 
 import { Command } from "commander";
 import { addHelp } from "../common/help.js";

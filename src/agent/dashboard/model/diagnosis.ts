@@ -7,7 +7,10 @@ import { admin } from "./connection/admin-client.js";
 import { pause } from "./connection/pause.js";
 import { takeLosses } from "./happening.js";
 
-/** The latest diagnosis. Undefined before the first examination, and after a failed examination. */
+/**
+ * The latest result of the `gossip doctor` checks. Undefined before the first result arrives, and after a failed
+ * `Diagnose` call.
+ */
 export const diagnosis = makeSignal<DiagnoseResponse | undefined>(undefined);
 
 /** Periodically requests a diagnosis from the agent, until `signal` aborts. */

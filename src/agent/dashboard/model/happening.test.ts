@@ -13,7 +13,7 @@ function joinedAgo(agoMs: number): WatchEventsResponse {
   return create(WatchEventsResponseSchema, { event: { type: EventType.JOINED, at } });
 }
 
-test("lists an event from before the page was opened, but animates only recent events", async () => {
+test("the dashboard lists an event from a minute ago, but animates only recent events", async () => {
   takeEvent(joinedAgo(60_000));
   expect(latestHappening.value).toBeUndefined();
   takeEvent(joinedAgo(100));

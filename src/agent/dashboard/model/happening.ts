@@ -42,7 +42,7 @@ export const HAPPENING_NAMES = {
   lost: "Lost state",
 };
 
-/** All kinds. */
+/** All kinds of events that the timeline shows. */
 export const HAPPENING_TYPES = Object.keys(HAPPENING_NAMES) as readonly HappeningType[];
 
 const TYPES: ReadonlyMap<EventType, HappeningType> = new Map([
@@ -100,7 +100,7 @@ function happeningFrom(answer: WatchEventsResponse, nowMs: number): Happening | 
 /** The events received since the list was last updated, newest first. */
 let gathered: Happening[] = [];
 
-/** Adds one response. Updates of the list are batched. */
+/** Adds one event from the agent's stream to the timeline. Updates of the displayed list are batched. */
 export function takeEvent(answer: WatchEventsResponse): void {
   const now = agentNowMs();
   const happening = happeningFrom(answer, now);
@@ -112,8 +112,8 @@ export function takeEvent(answer: WatchEventsResponse): void {
 }
 
 /**
- * Adds new lost-state findings to the timeline. No event reports them, because only the member that lost the state
- * knows of it.
+ * Adds to the timeline each new `gossip doctor` finding that a member has lost data. No cluster event reports such a
+ * loss, because only the affected member knows of it.
  */
 export function takeLosses(findings: readonly Finding[]): void {
   const all = [...happenings.value];

@@ -1,5 +1,5 @@
-// Polls links, reach, round trips and figures. This data is costly for the cluster, so it is polled only while a view
-// shows it.
+// Polls the agent for links, reachability between members, round-trip times and statistics. This data is costly for the
+// cluster, so it is polled only while a view shows it.
 
 import { signal as makeSignal } from "@preact/signals";
 import {
@@ -28,7 +28,7 @@ import {
 
 const SHOWN_EVERY_MS = 200;
 
-/** Polls the members' reach reports in rounds. */
+/** Repeatedly polls each member's report of which other members it can reach, until `signal` aborts. */
 export async function pollReach(signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     await quietly(() => askForReach(signal));
@@ -38,9 +38,9 @@ export async function pollReach(signal: AbortSignal): Promise<void> {
 }
 
 /**
- * Runs one round of reach reports. They arrive one by one, and are shown in batches a few times a second. The stream is
- * closed when a member reports for the second time: keeping it open would use a third of the connections that a browser
- * allows per host.
+ * Collects one reachability report from each member. The reports arrive one by one, and are shown in batches a few
+ * times a second. The stream is closed when a member reports for the second time, because keeping it open would
+ * permanently take another of the few connections that a browser allows per host.
  */
 async function askForReach(signal: AbortSignal): Promise<void> {
   const fresh = new Map<string, ProbeReport>();
@@ -79,7 +79,7 @@ export async function pollLinks(signal: AbortSignal): Promise<void> {
   }
 }
 
-/** The members whose round trip is on screen. */
+/** The addresses of the members whose round-trip time is currently on screen. */
 export const seenMembers = makeSignal<readonly string[]>([]);
 
 /** The measured round trips to members that the agent has no link to. */
@@ -122,7 +122,7 @@ function isDue(address: string): boolean {
   return member !== undefined && isOld && lacksRoundTrip(member);
 }
 
-/** Loads the agent's history of figures, and then polls for new samples. */
+/** Loads the history of the agent's statistics, and then polls for new samples. */
 export async function pollFigures(signal: AbortSignal): Promise<void> {
   let cursor = "";
   let wholeAtMs = 0;
@@ -140,7 +140,7 @@ export async function pollFigures(signal: AbortSignal): Promise<void> {
   }
 }
 
-/** Ignores failures: the connection state already shows whether the agent answers. */
+/** Runs `ask` and ignores its failure, because the page's connection state already shows whether the agent answers. */
 async function quietly(ask: () => Promise<void>): Promise<void> {
   try {
     await ask();

@@ -23,7 +23,7 @@ export interface Palette {
 
 /** The current colours, which change with the theme. */
 export const palette = computed<Palette>(() => {
-  // Read only to subscribe to theme changes.
+  // Read `isDark` only so that this computed signal is updated when the theme changes.
   isDark.value;
   const style = getComputedStyle(document.documentElement);
   const color = (name: string): string => style.getPropertyValue(`--${name}`).trim();

@@ -8,7 +8,7 @@ test.each([
   [61_000, "1 min 1 s"],
   [3_600_000 * 3 + 60_000 * 20, "3 h 20 min"],
   [86_400_000 * 2, "2 d"],
-])("formats %d ms as %s", (ms, text) => {
+])("the dashboard formats a duration of %d ms as %s", (ms, text) => {
   expect(duration(ms)).toBe(text);
 });
 
@@ -18,11 +18,11 @@ test.each([
   [3.26, "3.3 ms"],
   [12.4, "12 ms"],
   [1_340, "1.3 s"],
-])("formats a round trip of %s ms as %s", (ms, text) => {
+])("the dashboard formats a round-trip time of %s ms as %s", (ms, text) => {
   expect(milliseconds(ms)).toBe(text);
 });
 
-test("formats bytes with a unit, and counts with a singular or plural noun", () => {
+test("the dashboard formats bytes with a unit, and counts with a singular or plural noun", () => {
   expect([999, 1_500, 2.5e6, 3e9].map(bytes)).toEqual(["999 B", "1.5 kB", "2.5 MB", "3.0 GB"]);
   expect([counted(1, "link"), counted(1_200, "link")]).toEqual(["1 link", "1,200 links"]);
 });

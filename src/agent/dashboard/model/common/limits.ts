@@ -3,7 +3,10 @@
 /** How often the agent's health is polled, which also detects a lost connection. */
 export const HEALTH_PERIOD_MS = 3_000;
 
-/** The shorter health period while the agent does not answer, so that the page recovers quickly. */
+/**
+ * How often the agent's health is polled while the agent does not answer. The period is short, so that the page
+ * recovers quickly.
+ */
 export const LOST_HEALTH_PERIOD_MS = 1_000;
 
 /** The timeout of a call that a user waits for. */
@@ -29,15 +32,15 @@ export const FLUSH_PERIOD_MS = 100;
 /** How many events are kept, and requested when the page opens; older ones are dropped. */
 export const EVENTS_KEPT = 2_000;
 
-/** How often the figures are polled while a chart is visible. */
+/** How often the agent's statistics are polled while a chart is visible. */
 export const FIGURES_PERIOD_MS = 2_000;
 
-/** How far back the charts go: as far as the agent keeps figures. */
+/** How far back the charts go, which equals how long the agent keeps its statistics. */
 export const FIGURES_KEPT_MS = 3_600_000;
 
 /**
- * How often the whole history is reloaded while a chart is visible, so that the page thins out old
- * samples as the agent does.
+ * How often the whole statistics history is reloaded while a chart is visible. The agent keeps fewer samples of older
+ * periods, and the reload drops the page's surplus samples too.
  */
 export const FIGURES_RELOAD_MS = 600_000;
 
@@ -58,32 +61,38 @@ export const FIGURES_BREAK_MS = 30_000;
 /** Events older than this are not animated in the graph. */
 export const SPREADING_MS = 10_000;
 
-/** The pause between two rounds of reach reports, while they are visible. */
+/** The pause between two polls of which members can reach each other, while a view shows that data. */
 export const REACH_PERIOD_MS = 4_000;
 
-/** The pause between rounds of reach reports in a large cluster, where each round queries many members. */
+/**
+ * The pause between two polls of which members can reach each other in a large cluster, where each poll queries many
+ * members.
+ */
 export const LARGE_REACH_PERIOD_MS = 15_000;
 
 /** How often this agent's own links are polled while the graph is visible. */
 export const LINKS_PERIOD_MS = 2_000;
 
-/** The pause between two examinations of the cluster, while the page is visible. */
+/** The pause between two runs of the `gossip doctor` checks, while the page is visible. */
 export const DIAGNOSIS_PERIOD_MS = 10_000;
-/** The pause between examinations grows by this much per examined member, because each member dials up to 64 others. */
+/**
+ * The pause between two runs of the `gossip doctor` checks grows by this much per checked member, because in each run
+ * every member dials up to 64 others.
+ */
 export const DIAGNOSIS_MEMBER_MS = 500;
-/** The timeout of an examination, equal to that of `gossip doctor`. */
+/** The timeout of the `Diagnose` call, equal to the default timeout of `gossip doctor`. */
 export const DIAGNOSIS_TIMEOUT_MS = 60_000;
 
 /** A cluster with more members than this counts as large: names and matrix cells are drawn with less detail. */
 export const LARGE_CLUSTER = 40;
 
 /**
- * The maximum number of members whose names are drawn beside the matrix. With more members, only the tooltip shows
- * names.
+ * The maximum number of members whose names are drawn beside the reachability matrix. With more members, only the
+ * tooltip shows names.
  */
 export const NAMED_IN_MATRIX = 120;
 
-/** How many changes the graph animates at once; further ones are skipped. */
+/** How many membership changes the graph animates at the same time. Further changes are not animated. */
 export const SPREADS_AT_ONCE = 6;
 
 /** How often the visible rows are checked for members whose round-trip time is missing. */
@@ -93,8 +102,8 @@ export const ROUND_TRIPS_PERIOD_MS = 500;
 export const ROUND_TRIP_KEPT_MS = 60_000;
 
 /**
- * The number of concurrent round-trip measurements. The streams and the examination use three more of the browser's
- * connections.
+ * The number of concurrent round-trip measurements. Two streams and the `Diagnose` call use three more of the browser's
+ * six connections per host.
  */
 export const ROUND_TRIPS_AT_ONCE = 2;
 
@@ -103,10 +112,10 @@ export const ROUND_TRIPS_AT_ONCE = 2;
  */
 export const ADDRESS_PERIOD_MS = 400;
 
-/** How many values of a metadata key get a button; the rest are in a menu. */
+/** How many values of a metadata key get their own filter button. The remaining values are in a menu. */
 export const VALUES_SHOWN = 5;
 
-/** How many values that menu holds; the search finds rarer ones. */
+/** How many values of a metadata key the filter menu lists. Rarer values can be found with the search. */
 export const VALUES_IN_MENU = 200;
 
 /** How many of the most common metadata keys are offered as columns and groups. */
@@ -124,7 +133,7 @@ export const ANSWER_CHARACTERS = 1_000;
 /** The maximum number of rows in a card's table: enough for all topics that a peer holds by default. */
 export const CARD_ROWS = 1_024;
 
-/** How many owners of a key are shown: the current owner and its successors. */
+/** How many members are shown for a key: its current owner, and the members that would own it next. */
 export const OWNERS_SHOWN = 3;
 
 /** A store's value is cut after this many characters. */

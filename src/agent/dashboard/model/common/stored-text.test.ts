@@ -10,7 +10,7 @@ const json = (value: JsonValue) =>
 const data = (value: Uint8Array<ArrayBuffer>) =>
   create(ValueSchema, { kind: { case: "data", value } });
 
-test("escapes control characters and direction marks, and keeps other text", () => {
+test("the dashboard escapes control characters and direction marks in a store's keys and values, and keeps other text", () => {
   expect(escapeInvisible("a\n\u001b\u202e\u061c<é😀>")).toBe("a\\u000a\\u001b\\u202e\\u061c<é😀>");
 });
 
@@ -22,13 +22,13 @@ test.each([
   [data(Uint8Array.of(255, 65)), "bytes, in hexadecimal", "ff 41"],
   [data(Uint8Array.of(0, 1)), "bytes, in hexadecimal", "00 01"],
 ])(
-  "shows a stored value as JSON, UTF-8 text or hexadecimal, depending on its content: case %#",
+  "the dashboard shows a stored value as JSON, UTF-8 text or hexadecimal, depending on its content: case %#",
   (value, format, text) => {
     expect(shownValue(value)).toEqual({ format, text, isCut: false });
   },
 );
 
-test("truncates a large value and marks it as truncated", () => {
+test("the dashboard truncates a large stored value, and marks it as truncated", () => {
   for (const value of [json("x".repeat(100_000)), data(new Uint8Array(100_000))]) {
     const { text, isCut } = shownValue(value);
     expect([text.length, isCut]).toEqual([VALUE_CHARACTERS, true]);

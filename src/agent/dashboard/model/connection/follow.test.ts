@@ -31,7 +31,7 @@ function following(streams: string[][], stop: AbortController) {
   return { what, opened, pauses, seen };
 }
 
-test("reopens a broken stream from the last received cursor", async () => {
+test("the dashboard reopens a broken stream from the last received cursor", async () => {
   const stop = new AbortController();
   const { what, opened, seen } = following([["a", "b"], ["c"]], stop);
   await follow(what, stop.signal);
@@ -39,14 +39,14 @@ test("reopens a broken stream from the last received cursor", async () => {
   expect(seen).toEqual(["a", "b", "c"]);
 });
 
-test("doubles the retry delay up to a limit, and resets it after an answer", async () => {
+test("the dashboard doubles the delay before reopening a broken stream up to a limit, and resets the delay after a response", async () => {
   const stop = new AbortController();
   const { what, pauses } = following([[], [], [], [], [], ["a"]], stop);
   await follow(what, stop.signal);
   expect(pauses).toEqual([500, 1_000, 2_000, 4_000, RETRY_MAX_MS, RETRY_MIN_MS]);
 });
 
-test("delivers no answers after the signal aborts", async () => {
+test("the dashboard delivers no further responses of a stream after its signal aborts", async () => {
   const stop = new AbortController();
   const { what, seen } = following([["a", "b"]], stop);
   what.onAnswer = ({ cursor }) => {

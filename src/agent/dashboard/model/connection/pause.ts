@@ -18,7 +18,7 @@ export function pause(forMs: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
-/** Ends all pauses now. */
+/** Resolves all pending calls of `pause` immediately. */
 export function wakeAll(): void {
   for (const done of [...waiting]) done();
 }

@@ -1,4 +1,4 @@
-// Defines the charts, and the figures of `Peer.stats` and the process that each one uses.
+// Defines the dashboard's charts, and which statistics of the peer and its process each chart shows.
 
 import { bytes, count, milliseconds } from "../common/format.js";
 import { type LineValue, means, rates, type Sample, values } from "./figures.js";
@@ -14,7 +14,7 @@ export interface Series {
 export interface ChartModel {
   readonly title: string;
   readonly about: string;
-  /** The chart is shown only if the samples contain this figure. */
+  /** The name of a statistic. The chart is shown only if the samples contain that statistic. */
   readonly needs: string;
   readonly series: readonly Series[];
   /** Formats a value for display. */
@@ -136,7 +136,7 @@ const CHARTS: readonly ChartModel[] = [
   },
 ];
 
-/** The charts whose figures the agent provides. */
+/** Returns the charts whose required statistic occurs in the agent's samples. */
 export function chartsFor(samples: readonly Sample[]): readonly ChartModel[] {
   return CHARTS.filter(({ needs }) => samples.some(({ figures }) => needs in figures));
 }

@@ -7,17 +7,17 @@ const HOUR_MS = 60 * MINUTE_MS;
 const sample = (atMs: number, figures: Record<string, number>): Sample => ({ atMs, figures });
 const timesOf = (of: readonly Sample[]): number[] => of.map(({ atMs }) => atMs);
 
-test("computes a counter's increase per second, and breaks the line when the counter decreases", () => {
+test("a dashboard chart shows a counter's increase per second, and breaks the line when the counter decreases", () => {
   const run = [sample(0, { n: 10 }), sample(2_000, { n: 14 }), sample(4_000, { n: 3 })];
   expect(rates(run, "n")).toEqual([null, 2, null]);
 });
 
-test("computes a rate across samples that lack the figure", () => {
+test("a dashboard chart computes a counter's rate across samples that lack that counter", () => {
   const run = [sample(0, { n: 10 }), sample(1_000, { m: 1 }), sample(4_000, { n: 30 })];
   expect(rates(run, "n")).toEqual([null, undefined, 5]);
 });
 
-test("computes a mean as the sum's increase divided by the count's increase, and skips intervals without events", () => {
+test("a dashboard chart computes a mean as the sum's increase divided by the count's increase, and skips intervals in which the count did not increase", () => {
   const run = [
     sample(0, { sum: 1, count: 1 }),
     sample(2_000, { sum: 4, count: 3 }),
@@ -26,11 +26,11 @@ test("computes a mean as the sum's increase divided by the count's increase, and
   expect(means(run, "sum", "count")).toEqual([null, 1.5, undefined]);
 });
 
-test("skips a sample that lacks the figure", () => {
+test("a dashboard chart skips a sample that lacks the plotted statistic", () => {
   expect(values([sample(0, { m: 1 }), sample(1, { n: 0 })], "n")).toEqual([undefined, 0]);
 });
 
-test("breaks a line at a long gap between samples, but not between samples that are ten seconds apart", () => {
+test("a dashboard chart breaks its line at a long gap between samples, but not between samples that are ten seconds apart", () => {
   const run = [0, 10_000, 20_000, 240_000, 241_000].map((atMs) => {
     return sample(atMs, { n: atMs / 1_000, sum: atMs, count: atMs });
   });
@@ -40,12 +40,12 @@ test("breaks a line at a long gap between samples, but not between samples that 
   expect(means(shown, "sum", "count")).toEqual([null, 1, 1, null, null, 1]);
 });
 
-test("shows only the samples within the requested time span", () => {
+test("a dashboard chart shows only the samples within the requested time span", () => {
   const run = [0, 1, 2, 3, 4].map((minute) => sample(minute * 20_000, { n: minute }));
   expect(timesOf(spanOf(run, 40_000))).toEqual([40_000, 60_000, 80_000]);
 });
 
-test("thins a long time span to even steps, and keeps the sample with the most figures in each step", () => {
+test("a dashboard chart of a long time span keeps one sample per ten seconds, and prefers the sample with the most statistics", () => {
   const old = Array.from({ length: 60 }, (_, index) => sample(index * 10_000, { n: 1, m: 1 }));
   const latest = Array.from({ length: 600 }, (_, second) => {
     return sample(600_000 + second * 1_000, second % 10 === 3 ? { n: 1, m: 1 } : { m: 1 });
@@ -56,14 +56,14 @@ test("thins a long time span to even steps, and keeps the sample with the most f
   expect(spanOf([...old, ...latest], 5 * MINUTE_MS)).toHaveLength(301);
 });
 
-test("new samples from the agent replace the known samples of the same period, and earlier samples are kept", () => {
+test("new statistics samples from the agent replace the dashboard's samples of the same period, and earlier samples are kept", () => {
   const known = [sample(1_000, { n: 1 }), sample(2_000, { n: 2 }), sample(3_000, { n: 3 })];
   const told = [sample(2_000, { n: 20 }), sample(4_000, { n: 40 })];
   expect(mergeSamples(known, told)).toEqual([known[0], ...told]);
   expect(mergeSamples(known, [])).toBe(known);
 });
 
-test("drops samples that are older than an hour", () => {
+test("the dashboard drops statistics samples that are older than an hour", () => {
   const known = [sample(0, { n: 1 }), sample(MINUTE_MS, { n: 2 })];
   const told = [sample(HOUR_MS + 1_000, { n: 3 })];
   expect(timesOf(mergeSamples(known, told))).toEqual([MINUTE_MS, HOUR_MS + 1_000]);

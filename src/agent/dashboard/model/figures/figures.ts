@@ -1,4 +1,4 @@
-// The agent's figures over time, and the values and counter rates that the charts draw.
+// The history of the agent's statistics, and the values and counter rates that the charts draw from it.
 
 import { signal } from "@preact/signals";
 import {
@@ -8,7 +8,7 @@ import {
   FIGURES_STEP_MS,
 } from "../common/limits.js";
 
-/** The figures read at one time. A sample may lack some figures. */
+/** The values of the agent's statistics at one point in time. A sample may lack some statistics. */
 export interface Sample {
   readonly atMs: number;
   readonly figures: Readonly<Record<string, number>>;
@@ -20,7 +20,7 @@ export type LineValue = number | null | undefined;
 /** The latest samples, oldest first. */
 export const samples = signal<readonly Sample[]>([]);
 
-/** Adds the samples of one response. */
+/** Adds the statistics samples from one response of the agent to the page's history. */
 export function takeFigures(told: readonly Sample[]): void {
   samples.value = mergeSamples(samples.peek(), told);
 }
@@ -53,8 +53,8 @@ export function spanOf(all: readonly Sample[], spanMs: number): readonly Sample[
 }
 
 /**
- * Keeps one sample per step, the one with the most figures. Otherwise the latest minutes would be
- * drawn more finely than earlier ones, and the line would seem to become noisy.
+ * Keeps one sample per `FIGURES_STEP_MS`, and prefers the sample with the most statistics. Otherwise the latest minutes
+ * would be drawn more finely than earlier minutes, and the line would seem to become noisy.
  */
 function inSteps(all: readonly Sample[]): readonly Sample[] {
   const steps = new Map<number, Sample>();
@@ -70,7 +70,7 @@ function sizeOf({ figures }: Sample): number {
   return Object.keys(figures).length;
 }
 
-/** The figure at each sample. */
+/** Returns the value of the statistic `name` in each sample. */
 export function values(of: readonly Sample[], name: string): LineValue[] {
   return of.map(({ figures }) => (figures === NOTHING ? null : figures[name]));
 }

@@ -1,4 +1,5 @@
-// The links between members as an undirected graph, for the layout and the spread animation.
+// The links between members as an undirected graph. It is used to lay out the graph view, and to animate how a change
+// spreads.
 
 /** The neighbours of each member, by address. */
 export type Adjacency = ReadonlyMap<string, ReadonlySet<string>>;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { frameOf } from "./frame.js";
 
-test("fits all positions into the view, with a margin", () => {
+test("the dashboard's graph fits all member positions into the view, with a margin", () => {
   const places = [
     { x: -400, y: -100 },
     { x: 200, y: 300 },
@@ -14,7 +14,7 @@ test("fits all positions into the view, with a margin", () => {
   }
 });
 
-test("limits the zoom for a single member, and returns no frame if there are no members", () => {
+test("the dashboard's graph limits the zoom for a single member, and computes no centre and zoom if there are no members", () => {
   expect(frameOf([{ x: 3, y: 4 }], 900, 600)).toEqual({ x: 3, y: 4, scale: 2 });
   expect(frameOf([], 900, 600)).toBeUndefined();
 });

@@ -16,7 +16,7 @@ const MAX_SCALE = 2;
 /** The minimum zoom, even for a very small view. */
 const MIN_SCALE = 0.05;
 
-/** Returns the frame that contains all positions, or undefined if there are none. */
+/** Returns the centre and zoom at which all positions are visible, or undefined if there are no positions. */
 export function frameOf(
   places: Iterable<Place>,
   widthPx: number,

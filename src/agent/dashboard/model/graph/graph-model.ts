@@ -13,7 +13,7 @@ export interface GraphModel {
   readonly places: ReadonlyMap<string, Place>;
 }
 
-/** Builds the graph from the members and their reach reports. */
+/** Builds the graph from the members and from their reports of which other members they can reach. */
 export function graphModel(members: MembershipTable, center: string, reach: ReachMap): GraphModel {
   const isThere = (address: string): boolean => {
     const status = members.get(address)?.status;
@@ -30,7 +30,7 @@ function isUsed({ there, back }: Pair): boolean {
   return there === "ok" || back === "ok";
 }
 
-/** Whether only one direction works. */
+/** Whether the link between two members works in only one direction. */
 export function isOneWay({ there, back }: Pair): boolean {
   return there === "one-way" || back === "one-way";
 }

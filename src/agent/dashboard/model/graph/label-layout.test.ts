@@ -8,7 +8,7 @@ test.each([
   [30, 30],
   [200, 20],
 ])(
-  "of %i members on a circle, at least %i get a label, and no two labels overlap",
+  "when the dashboard's graph has %i members on a circle, at least %i get a label, and no two labels overlap",
   (count, least) => {
     const members = Array.from({ length: count }, (_, index) => {
       const angle = (2 * Math.PI * index) / count;

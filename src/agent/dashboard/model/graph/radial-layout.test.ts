@@ -8,8 +8,8 @@ function radius({ x, y }: Place): number {
   return Math.hypot(x, y);
 }
 
-describe("the graph layout", () => {
-  test("places each member on the ring for its hop count from the agent", () => {
+describe("the layout of the dashboard's graph", () => {
+  test("the dashboard's radial graph layout places each member on the ring for its hop count from the agent", () => {
     const adjacency = adjacencyOf([
       ["self", "a"],
       ["self", "b"],
@@ -25,7 +25,7 @@ describe("the graph layout", () => {
     expect(lost).toBeGreaterThan(c ?? 0);
   });
 
-  test("is deterministic, and gives each of a thousand members a distinct position", () => {
+  test("the dashboard's graph layout is deterministic, and gives each of a thousand members a distinct position", () => {
     const addresses = names(1_000);
     const adjacency = adjacencyOf(
       addresses.slice(1).map((name, index) => [name, `m${Math.floor(index / 8)}`] as const),
@@ -38,7 +38,7 @@ describe("the graph layout", () => {
     expect(distinct.size).toBe(1_000);
   });
 
-  test("keeps every link of a small cluster from passing behind an unrelated member", () => {
+  test("in the dashboard's graph of a small cluster, no line between two members passes behind a third member", () => {
     for (const count of [3, 5, 6, 12, 24]) {
       const places = [...layOut("m0", names(count), adjacencyOf([])).values()];
       for (const a of places)
@@ -51,14 +51,14 @@ describe("the graph layout", () => {
     }
   });
 
-  test("does not move the members of a small cluster when links change", () => {
+  test("the dashboard's graph does not move the members of a small cluster when links change", () => {
     const addresses = names(8);
     const before = layOut("m0", addresses, adjacencyOf([["m0", "m1"]]));
     expect(layOut("m0", addresses, adjacencyOf([["m2", "m3"]]))).toEqual(before);
   });
 });
 
-test("hopsFrom reaches each member exactly once, by a shortest path", () => {
+test("hopsFrom reaches each member of a link graph exactly once, by a shortest path", () => {
   const hops = hopsFrom(
     "a",
     adjacencyOf([

@@ -74,7 +74,7 @@ export function radialLayout(
   return places;
 }
 
-/** Groups members by hop count from the centre, with the unreachable ones last. */
+/** Groups members by hop count from the centre. The unreachable members form the last group. */
 function layersOf(center: string, addresses: readonly string[], adjacency: Adjacency): string[][] {
   const known = new Set(addresses);
   const layers: string[][] = [];
@@ -90,7 +90,10 @@ function layersOf(center: string, addresses: readonly string[], adjacency: Adjac
   );
 }
 
-/** Orders members by the direction of their parents, so that links stay short. */
+/**
+ * Orders the members of one ring by the direction of their neighbours on the inner rings, so that the drawn links stay
+ * short.
+ */
 function orderByParents(
   layer: readonly string[],
   adjacency: Adjacency,

@@ -7,7 +7,7 @@ const line = adjacencyOf([
   ["b", "c"],
 ]);
 
-test("the animation of a change moves hop by hop from its origin, and ends when the last member stops glowing", () => {
+test("the dashboard's animation of a membership change moves hop by hop from its origin, and ends when the last member's highlight has faded", () => {
   const spread = new Spread("updated", "a", line, 1_000);
   const half = 1_000 + HOP_MS / 2;
   expect(spread.sparks(half)).toEqual([{ from: "a", to: "b", share: 0.5 }]);
@@ -16,7 +16,7 @@ test("the animation of a change moves hop by hop from its origin, and ends when 
   expect(spread.isOver(1_000 + 2 * HOP_MS + GLOW_MS)).toBe(true);
 });
 
-test("a member starts to glow when the animated change reaches it", () => {
+test("the dashboard's graph highlights a member when the animation of a change reaches that member", () => {
   const spread = new Spread("updated", "a", line, 0);
   expect(spread.glows(0)).toEqual([{ address: "a", share: 1 }]);
   const reached = spread.glows(HOP_MS).map(({ address }) => address);
@@ -24,7 +24,7 @@ test("a member starts to glow when the animated change reaches it", () => {
   expect(spread.glows(HOP_MS - 1).map(({ address }) => address)).toEqual(["a"]);
 });
 
-test("for a member without links, the animation shows no sparks and ends after one glow", () => {
+test("the dashboard's animation of a change at a member without links shows no moving dots, and ends when that member's highlight has faded", () => {
   const spread = new Spread("failed", "lost", line, 0);
   expect(spread.sparks(10)).toEqual([]);
   expect(spread.isOver(GLOW_MS)).toBe(true);

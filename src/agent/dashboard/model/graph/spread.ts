@@ -5,18 +5,21 @@ import { type Adjacency, hopsFrom } from "./adjacency.js";
 
 /** The time in which a spark (the moving dot that represents a change) travels from one member to the next. */
 export const HOP_MS = 420;
-/** How long a member glows after a spark has arrived. */
+/** How long a member stays highlighted after the animation of a change has reached it. */
 export const GLOW_MS = 900;
 
 /** The moving dot that represents a change as it travels from one member to the next. */
 export interface Spark {
   readonly from: string;
   readonly to: string;
-  /** The fraction of the link that the spark has covered, from 0 to 1. */
+  /** The fraction of the link that the moving dot has travelled, from 0 to 1. */
   readonly share: number;
 }
 
-/** The highlight on a member that a spark has reached. `share` is its intensity, which fades from 1 to 0. */
+/**
+ * The highlight on a member that the animation of a change has reached. `share` is its intensity, which fades from 1 to
+ * 0.
+ */
 export interface Glow {
   readonly address: string;
   readonly share: number;
@@ -47,7 +50,10 @@ export class Spread {
     return nowMs >= this.#endsMs;
   }
 
-  /** Returns the sparks that are travelling along a link at `nowMs`. */
+  /**
+   * Returns the dots that are moving along a link at `nowMs`. Each dot represents the change on its way to another
+   * member.
+   */
   sparks(nowMs: number): Spark[] {
     const passedMs = nowMs - this.#beganMs;
     return this.#hops

@@ -11,7 +11,7 @@ function manyValues(count: number) {
   return new Map(Array.from({ length: count }, (_, index) => [`v${index}`, index] as const));
 }
 
-test("offers all phases in a fixed order, including phases that no member is in", () => {
+test("the member list's phase filter offers all phases in a fixed order, including phases that no member is in", () => {
   const { shown, more } = choicesOf("phase", new Map([["cordoned", 2]]));
   expect(shown.map(({ name, count }) => [name, count])).toEqual([
     ["Joining", 0],
@@ -21,7 +21,7 @@ test("offers all phases in a fixed order, including phases that no member is in"
   expect(more).toEqual([]);
 });
 
-test("shows buttons for the most common values, and puts further values in a menu", () => {
+test("the member list's metadata filter shows buttons for the most common values, and puts further values in a menu", () => {
   const { shown, more } = choicesOf("meta.zone", manyValues(1_000));
   expect(shown.map(({ value }) => value)).toEqual(["v999", "v998", "v997", "v996", "v995"]);
   expect(shown).toHaveLength(VALUES_SHOWN);
@@ -29,12 +29,12 @@ test("shows buttons for the most common values, and puts further values in a men
   expect(more[0]?.value).toBe("v994");
 });
 
-test("always shows a button for a chosen value, even if it is rare or no member has it", () => {
+test("the member list's metadata filter shows a button for a selected value, even if the value is rare or no member has it", () => {
   const { shown } = choicesOf("meta.zone", manyValues(1_000), ["v3", "old"]);
   expect(shown.filter(({ isChosen }) => isChosen).map(({ value }) => value)).toEqual(["v3", "old"]);
 });
 
-test("offers filters for the phase, and for each metadata key that has a column or a filter", () => {
+test("the dashboard's member list offers filters for the phase, and for each metadata key that has a column or a filter", () => {
   const filters = new Map([["meta.role", ["web"]]] as const);
   const columns = ["status", "meta.zone", "meta.role"] as const;
   expect(offeredFields({ ...WHOLE_LIST, filters, columns })).toEqual([
@@ -44,7 +44,7 @@ test("offers filters for the phase, and for each metadata key that has a column 
   ]);
 });
 
-test("offers the most common metadata keys, plus the keys that are in use", () => {
+test("the dashboard's member list offers the most common metadata keys, plus the keys that are already selected", () => {
   const text = { kind: { case: "text" as const, value: "x" } };
   const members = Array.from({ length: KEYS_OFFERED + 5 }, (_, index) =>
     memberView(

@@ -58,12 +58,17 @@ function byCount(values: ReadonlySet<string>, counts: ReadonlyMap<string, number
   );
 }
 
-/** The filter fields other than status: the phase, and each key with a column or a filter. */
+/**
+ * Returns the fields, other than status, for which the member list offers a filter: the phase, and each metadata key
+ * that has a column or an active filter.
+ */
 export function offeredFields({ columns, filters }: ListQuery): ChoiceField[] {
   return ["phase", ...new Set([...(columns ?? []), ...filters.keys()].filter(isKeyField))];
 }
 
-/** The most common metadata keys, plus the `used` ones even if no member has them, sorted by name. */
+/**
+ * Returns the most common metadata keys, sorted by name. The keys in `used` are included even if no member has them.
+ */
 export function keysOf(members: Iterable<MemberView>, used: readonly KeyField[]): string[] {
   const counts = new Map<string, number>();
   for (const { metadata } of members) {

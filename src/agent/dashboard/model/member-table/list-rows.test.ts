@@ -17,13 +17,13 @@ const MEMBERS = [
   member("b", "zone-10", MemberStatus.FAILED),
 ];
 
-test("returns only member rows if there is no grouping", () => {
+test("the dashboard's member table has only member rows if it is not grouped", () => {
   expect(rowsOf(MEMBERS, undefined)).toEqual(
     MEMBERS.map((each) => ({ type: "member", member: each })),
   );
 });
 
-test("sorts groups by their value, and puts members without a value last", () => {
+test("the dashboard's member table sorts groups by their metadata value, and puts members without a value last", () => {
   const rows = rowsOf(MEMBERS, "meta.zone").map((row) =>
     row.type === "group"
       ? `${row.value}: ${row.counts.live} ${row.counts.failed}`

@@ -5,10 +5,10 @@ import type { MemberView } from "../members/member-view.js";
 import { type KeyField, valueIn } from "./fields.js";
 import { compareTexts } from "./member-list.js";
 
-/** The row before a group. */
+/** The summary row that precedes a group of members in the table. */
 export interface GroupRow {
   readonly type: "group";
-  /** The value that the group's members share; empty for members without one. */
+  /** The metadata value that the group's members share. It is empty for the group of members that lack the key. */
   readonly value: string;
   readonly counts: StatusCounts;
 }

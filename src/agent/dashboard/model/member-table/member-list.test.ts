@@ -29,18 +29,18 @@ function titles(query: Partial<ListQuery>): string[] {
   return selectMembers(MEMBERS, { ...WHOLE_LIST, ...query }).map(({ title }) => title);
 }
 
-test("sorts the agent first, and the other members by name in natural order", () => {
+test("the dashboard's member list puts the agent first, and sorts the other members by name in natural order", () => {
   expect(titles({})).toEqual(["zed", "db", "web-9", "web-10"]);
 });
 
-test("a search matches members that contain all its words in their name, address or metadata", () => {
+test("a search in the dashboard's member list matches members that contain all its words in their name, address or metadata", () => {
   expect(titles({ search: "web" })).toEqual(["web-9", "web-10"]);
   expect(titles({ search: "WEB oslo" })).toEqual(["web-9"]);
   expect(titles({ search: "10.0.0.4" })).toEqual(["db"]);
   expect(titles({ search: "web nowhere" })).toEqual([]);
 });
 
-test("a member must match one of the chosen values of every filtered field", () => {
+test("the dashboard's member list shows a member only if it matches one of the selected values of every filtered field", () => {
   expect(titles({ filters: new Map([["status", ["failed"]]]) })).toEqual(["db"]);
   expect(titles({ filters: new Map([["status", ["failed", "live"]]]) })).toHaveLength(4);
   const both = new Map([
@@ -51,7 +51,7 @@ test("a member must match one of the chosen values of every filtered field", () 
   expect(titles({ filters: new Map([["meta.zone", [""]]]) })).toEqual(["zed", "db", "web-10"]);
 });
 
-test("counts the values of a field with all filters applied except that field's own", () => {
+test("the dashboard's member list counts the members for each value of a field with all filters applied except that field's own filter", () => {
   const filters = new Map([["status", ["live"]]] as const);
   const counts = countValues(MEMBERS, { ...WHOLE_LIST, filters }, ["status", "phase", "meta.zone"]);
   expect(counts.get("status")).toEqual(new Map(Object.entries({ live: 3, failed: 1 })));
@@ -59,26 +59,26 @@ test("counts the values of a field with all filters applied except that field's 
   expect(counts.get("meta.zone")).toEqual(new Map(Object.entries({ "": 2, Oslo: 1 })));
 });
 
-test("toggling a value selects it, and toggling it again deselects it", () => {
+test("toggling a filter value in the dashboard's member list selects it, and toggling it again deselects it", () => {
   const chosen = toggled(toggled(new Map(), "status", "live"), "status", "left");
   expect(chosen).toEqual(new Map([["status", ["live", "left"]]]));
   expect(toggled(toggled(chosen, "status", "live"), "status", "left")).toEqual(new Map());
 });
 
-test("sorts unknown values last, or first in descending order", () => {
+test("the dashboard's member list sorts unknown values last, or first in descending order", () => {
   expect(titles({ sortField: "roundTrip" })[0]).toBe("web-10");
   expect(titles({ sortField: "roundTrip", isDescending: true }).at(-1)).toBe("web-10");
   expect(titles({ sortField: "meta.zone" })[0]).toBe("web-9");
 });
 
-test("sorts by round trips that the page measured as well as those from the agent", () => {
+test("the dashboard's member list sorts by the round-trip times that the page requested as well as by those from the agent's probes", () => {
   const asked = new Map([["10.0.0.3:1", 1]]);
   const query = { ...WHOLE_LIST, sortField: "roundTrip" } as const;
   const [first, second] = selectMembers(MEMBERS, query, asked);
   expect([first?.title, second?.title]).toEqual(["web-9", "web-10"]);
 });
 
-test("a dead member has no round trip or phase, and its round trip is not measured", () => {
+test("the dashboard shows no round-trip time or phase for a dead member, and does not measure its round-trip time", () => {
   const dead = { roundTrip: millis(3), phase: "cordoned" };
   for (const status of [MemberStatus.FAILED, MemberStatus.LEFT]) {
     const view = member({ address: "10.0.0.5:1", status, ...dead });

@@ -19,7 +19,9 @@ export type Filters = ReadonlyMap<ChoiceField, readonly string[]>;
 /** The user's settings for the member list. */
 export interface ListQuery {
   readonly search: string;
-  /** Every field in it has at least one value. */
+  /**
+   * The selected values of each filtered field. A field is in the map only if at least one of its values is selected.
+   */
   readonly filters: Filters;
   readonly sortField: SortField;
   readonly isDescending: boolean;
@@ -154,7 +156,7 @@ const COMPARE: Readonly<Record<Exclude<SortField, KeyField | "roundTrip">, Compa
   status: (a, b) => STATUSES.indexOf(a.status) - STATUSES.indexOf(b.status),
   phase: (a, b) => compareTexts(valueIn(a, "phase"), valueIn(b, "phase")),
   metadata: (a, b) => collator.compare(metadataText(a), metadataText(b)),
-  // Known for longer means known since an earlier time.
+  // Compare in reverse, because an earlier `knownSinceMs` means that the member has been known for longer.
   known: (a, b) => compareNumbers(b.knownSinceMs, a.knownSinceMs),
   changed: (a, b) => compareNumbers(b.changedAtMs, a.changedAtMs),
 };
@@ -163,7 +165,7 @@ function metadataText(member: MemberView): string {
   return member.metadata.map(({ key, value }) => `${key}=${value}`).join(" ");
 }
 
-/** Compares texts in natural order, with empty ones last. */
+/** Compares texts in natural order, and sorts empty texts last. */
 export function compareTexts(a: string, b: string): number {
   if (a === "" || b === "") return Number(a === "") - Number(b === "");
   return collator.compare(a, b);

@@ -13,7 +13,7 @@ export function ownList(): ListQuery {
   return { ...WHOLE_LIST, columns: readQuery(storedText(KEY) ?? "").columns };
 }
 
-/** Saves the choice; undefined means the default columns. */
+/** Saves the user's choice of columns for the next visit. Undefined means the default columns. */
 export function rememberColumns(columns: readonly ColumnField[] | undefined): void {
   storeText(KEY, writeQuery({ ...WHOLE_LIST, columns }));
 }

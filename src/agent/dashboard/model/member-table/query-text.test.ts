@@ -15,18 +15,18 @@ const ALL_OF_IT: ListQuery = {
 };
 
 test.each([
-  ["the whole list", WHOLE_LIST],
-  ["all that can be asked for", ALL_OF_IT],
-  ["no column at all", { ...WHOLE_LIST, columns: [] }],
-])("a query for %s survives encoding and decoding", (_, query) => {
+  ["the default settings", WHOLE_LIST],
+  ["a search, filters, a sort order, a grouping and columns", ALL_OF_IT],
+  ["no columns", { ...WHOLE_LIST, columns: [] }],
+])("a member list query with %s survives encoding into a URL and decoding", (_, query) => {
   expect(readQuery(writeQuery(query))).toEqual(query);
 });
 
-test("encodes the default query as non-empty text", () => {
+test("the default member list query is encoded as a non-empty URL query", () => {
   expect(writeQuery(WHOLE_LIST)).toBe("sort=name");
 });
 
-test("ignores unknown fields and values when decoding", () => {
+test("decoding a member list query from a URL ignores unknown fields and values", () => {
   const text =
     "sort=size&status=asleep&phase=ready&phase=odd&colour=red&column=size&column=status&group=";
   expect(readQuery(text)).toEqual({

@@ -16,19 +16,22 @@ function health(of: Said) {
   return create(GetHealthResponseSchema, { joined: true, counts: { live: 3 }, ...of });
 }
 
-describe("the join state of an agent", () => {
+describe("an agent's join state in the dashboard", () => {
   test.each([
     [{}, "among-others"],
     [{ counts: { live: 1, suspected: 1 } }, "among-others"],
     [{ counts: { live: 1 } }, "first"],
     [{ counts: { live: 1, failed: 2 } }, "last"],
     [{ joined: false, counts: { live: 1 } }, "not-joined"],
-  ])("for the health %o is %s", (of, type) => {
-    expect(joinStateOf(health(of))).toBe(type);
-  });
+  ])(
+    "for an agent whose health response has %o, the dashboard derives the join state %s",
+    (of, type) => {
+      expect(joinStateOf(health(of))).toBe(type);
+    },
+  );
 });
 
-test("describes the outcome of a seed's latest attempt, and when it is retried", () => {
+test("the dashboard describes the outcome of the latest attempt to reach a seed, and when the seed is retried", () => {
   const endedAt = timestampFromMs(10_000);
   const nextBy = timestampFromMs(15_000);
   const first = create(SeedAttemptSchema, { seed: "a:1" });

@@ -29,7 +29,7 @@ function addresses(builder: MemberSnapshotBuilder): string[] {
 }
 
 describe("MemberSnapshotBuilder", () => {
-  test("applies a snapshot only after its last part has arrived", () => {
+  test("the dashboard applies a snapshot of the member list only after its last part has arrived", () => {
     const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1")], true, false));
     expect(builder.isPartial).toBe(true);
@@ -39,21 +39,21 @@ describe("MemberSnapshotBuilder", () => {
     expect(addresses(builder)).toEqual(["a:1", "b:1"]);
   });
 
-  test("replaces all known members with a new snapshot", () => {
+  test("a new snapshot of the member list replaces all members that the dashboard knew", () => {
     const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1")], true, true));
     builder.apply(snapshot([member("b:1")], true, true));
     expect(addresses(builder)).toEqual(["b:1"]);
   });
 
-  test("discards an incomplete snapshot when the first part of a new snapshot arrives", () => {
+  test("the dashboard discards an incomplete snapshot of the member list when the first part of a new snapshot arrives", () => {
     const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1")], true, false));
     builder.apply(snapshot([member("b:1")], true, true));
     expect(addresses(builder)).toEqual(["b:1"]);
   });
 
-  test("applies changes and removals", () => {
+  test("the dashboard applies member changes and removals to its member list", () => {
     const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1"), member("b:1")], true, true));
     builder.apply(changes([member("b:1", MemberStatus.FAILED), member("c:1")], ["a:1"]));
@@ -61,14 +61,14 @@ describe("MemberSnapshotBuilder", () => {
     expect(builder.members().get("b:1")?.status).toBe("failed");
   });
 
-  test("ignores a response of an unknown kind", () => {
+  test("the dashboard ignores a WatchMembers response of an unknown kind", () => {
     const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1")], true, true));
     builder.apply(create(WatchMembersResponseSchema, {}));
     expect(addresses(builder)).toEqual(["a:1"]);
   });
 
-  test("gives members distinct titles only while they share a name", () => {
+  test("the dashboard adds the port or address to members' displayed names only while they share a name", () => {
     const builder = new MemberSnapshotBuilder();
     const named = (address: string): Init => ({ address, info: { name: "web" } });
     const titles = () => Array.from(builder.members().values(), ({ title }) => title);
@@ -80,7 +80,7 @@ describe("MemberSnapshotBuilder", () => {
     expect(titles()).toEqual(["web"]);
   });
 
-  test("counts members by status", () => {
+  test("the dashboard counts members by status", () => {
     const builder = new MemberSnapshotBuilder();
     const status = MemberStatus.SUSPECTED;
     builder.apply(snapshot([member("a:1"), member("b:1", status)], true, true));

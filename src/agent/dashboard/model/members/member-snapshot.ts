@@ -76,7 +76,7 @@ export class MemberSnapshotBuilder {
     return this.#snapshot !== undefined;
   }
 
-  /** Returns a copy, because consumers detect changes by identity. */
+  /** Returns a copy of the member list, because consumers detect changes by object identity. */
   members(): MembershipTable {
     return withDistinctTitles(this.#members);
   }

@@ -1,6 +1,9 @@
 // Finds the part that distinguishes each name from the others, such as the suffix of a pod's name.
 
-/** A name in three parts. Shortening always keeps `key`. */
+/**
+ * A member's name, split around `key`, the word that distinguishes it from other names. Shortening the name always
+ * keeps `key`.
+ */
 export interface NameParts {
   readonly head: string;
   readonly key: string;
@@ -36,7 +39,10 @@ function partsAt(name: string, at: number): NameParts {
   return { head: name.slice(0, start), key: name.slice(start, end), rest: name.slice(end) };
 }
 
-/** Shortens a name to about `length` characters: its key, and as much of its beginning as fits. */
+/**
+ * Shortens a name to about `length` characters. It keeps the distinguishing word `key`, and as much of the name's
+ * beginning as fits.
+ */
 export function shortName({ head, key, rest }: NameParts, length: number): string {
   const whole = head + key + rest;
   if (whole.length <= length) return whole;

@@ -9,7 +9,7 @@ const [a, b] = ["a", "b"].map((name) =>
   memberView(create(MemberSchema, { address: `${name}:1`, info: { name } })),
 );
 
-test("a cell's tooltip names both members, the reach state and the round-trip time", () => {
+test("a tooltip in the dashboard's reachability matrix names both members, whether the first reaches the second, and the round-trip time", () => {
   if (a === undefined || b === undefined) throw new Error("there are two members");
   const reached = new Map([["b:1", { isOk: true, roundTripMs: 1.25 }]]);
   const map: ReachMap = new Map([["a:1", { hasAnswered: true, reached }]]);

@@ -4,7 +4,7 @@ import { milliseconds } from "../common/format.js";
 import type { MemberView } from "./member-view.js";
 import { type ReachMap, type ReachState, reachState } from "./reach.js";
 
-/** The phrase that follows the name of the reporting member. */
+/** For each reachability state, the phrase that describes it. The phrase follows the name of the probing member. */
 export const REACH_WORDS: Readonly<Record<ReachState, string>> = {
   ok: "reaches it",
   "one-way": "does not reach it, though it is reached",

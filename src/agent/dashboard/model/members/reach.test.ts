@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { type ProbeReport, pairs, type ReachMap, reachState, troubles } from "./reach.js";
 
-/** Builds a reach map. `{ a: { b: true } }` means that `a` reports that it reaches `b`. */
+/** Builds the members' reachability reports. `{ a: { b: true } }` means that `a` reports that it reaches `b`. */
 function reach(told: Record<string, Record<string, boolean> | undefined>): ReachMap {
   return new Map(
     Object.entries(told).map(([from, reached]): [string, ProbeReport] => [
@@ -16,7 +16,7 @@ function reach(told: Record<string, Record<string, boolean> | undefined>): Reach
   );
 }
 
-describe("the reach state between two members", () => {
+describe("reachability between two members", () => {
   const map = reach({
     a: { b: false, c: false, d: true },
     b: { a: true },
@@ -31,12 +31,15 @@ describe("the reach state between two members", () => {
     ["c", "b", "none"],
     ["e", "a", "silent"],
     ["x", "a", "none"],
-  ])("from %s to %s is %s", (from, to, state) => {
-    expect(reachState(map, from, to)).toBe(state);
-  });
+  ])(
+    "from the members' probe reports, the dashboard derives that reachability from member %s to member %s is %s",
+    (from, to, state) => {
+      expect(reachState(map, from, to)).toBe(state);
+    },
+  );
 });
 
-test("merges mutual probes into one pair, and also forms a pair for a probe in only one direction", () => {
+test("the dashboard lists two members that probe each other as one pair, and also lists a pair for a probe in only one direction", () => {
   const found = pairs(reach({ a: { b: true, c: true }, b: { a: true } }));
   expect(found).toEqual([
     { from: "a", to: "b", there: "ok", back: "ok" },
@@ -44,7 +47,7 @@ test("merges mutual probes into one pair, and also forms a pair for a probe in o
   ]);
 });
 
-test("lists one-way links before cut links", () => {
+test("the dashboard lists links that work in only one direction before links that fail in both", () => {
   const map = reach({ a: { b: true, c: false, d: true }, c: { a: false }, d: { a: false } });
   expect(troubles(pairs(map))).toEqual([
     { type: "one-way", from: "d", to: "a" },
@@ -53,7 +56,7 @@ test("lists one-way links before cut links", () => {
   ]);
 });
 
-test("groups the members that cannot reach the same member, with the largest group first", () => {
+test("the dashboard groups the members that cannot reach the same member, with the largest group first", () => {
   const map = reach({ a: { c: false, d: false }, b: { d: false } });
   expect(troubles(pairs(map))).toEqual([
     { type: "cut", from: ["a", "b"], to: "d" },

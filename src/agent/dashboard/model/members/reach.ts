@@ -44,7 +44,7 @@ export interface Pair {
   readonly back: ReachState;
 }
 
-/** The reach state from `from` to `to`. */
+/** Returns whether `from` reaches `to`, according to the members' latest probe reports. */
 export function reachState(map: ReachMap, from: string, to: string): ReachState {
   const told = map.get(from);
   if (told === undefined) return "none";

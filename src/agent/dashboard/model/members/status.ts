@@ -48,7 +48,7 @@ export const PHASE_NAMES: Readonly<Record<Phase, string>> = {
   cordoned: "Cordoned",
 };
 
-/** Parses a phase. A missing or unknown one means ready. */
+/** Parses a member's lifecycle phase. A missing or unknown phase counts as ready. */
 export function phaseFrom(phase: string): Phase {
   return PHASES.find((known) => known === phase) ?? "ready";
 }

@@ -15,6 +15,9 @@ test.each([
   ["10.0.0.2:79461 is another", "10.0.0.2:79461 is another"],
   ["10.0.0.9:7946 is unknown", "10.0.0.9:7946 is unknown"],
   ["its port is closed", "its port is closed"],
-])("replaces only the addresses of known members with their names in “%s”", (text, named) => {
-  expect(withNames(text, nameOf)).toBe(named);
-});
+])(
+  "the dashboard replaces only the addresses of known members with their names in “%s”",
+  (text, named) => {
+    expect(withNames(text, nameOf)).toBe(named);
+  },
+);

@@ -7,7 +7,7 @@ const before = [
 ];
 const row = (key: string, value: string, id = 0) => ({ id, key, value });
 
-test("the SetInfo request contains only the metadata entries that were changed or added", () => {
+test("the dashboard's SetInfo request contains only the metadata entries that were changed or added", () => {
   const rows = [row("zone", "riga"), row("role", "web"), row(" note ", "x")];
   expect(infoChange("a", before, "a", rows)).toEqual({
     metadata: {
@@ -18,7 +18,7 @@ test("the SetInfo request contains only the metadata entries that were changed o
   });
 });
 
-test("the SetInfo request removes a key that was deleted in the dialog, and sets a changed name", () => {
+test("the dashboard's SetInfo request removes a key that was deleted in the dialog, and sets a changed name", () => {
   expect(infoChange("a", before, "b", [row("role", "web")])).toEqual({
     name: "b",
     metadata: {},
@@ -26,6 +26,6 @@ test("the SetInfo request removes a key that was deleted in the dialog, and sets
   });
 });
 
-test("ignores a metadata row whose key is blank", () => {
+test("the dashboard's SetInfo request ignores a metadata row whose key is blank", () => {
   expect(infoChange("a", [], "a", [row("  ", "x")])).toEqual({ metadata: {}, removedKeys: [] });
 });

@@ -17,7 +17,7 @@ export interface InfoChange {
   readonly removedKeys: string[];
 }
 
-/** Compares the original info with the dialog's contents. */
+/** Returns the changes between the agent's original name and metadata and the contents of the edit dialog. */
 export function infoChange(
   nameBefore: string,
   before: readonly MetadataEntry[],

@@ -1,4 +1,5 @@
-// Short notices about the result of an action. Screen readers announce them, and they expire.
+// Short pop-up messages about the result of an action. Screen readers announce them, and they disappear after a few
+// seconds.
 
 import { signal } from "@preact/signals";
 
@@ -12,7 +13,7 @@ interface Notice {
 const notices = signal<readonly Notice[]>([]);
 let nextId = 1;
 
-/** Shows a notice. */
+/** Shows a pop-up message for `SHOWN_FOR_MS`. */
 export function showNotice(text: string): void {
   const notice = { id: nextId++, text };
   notices.value = [...notices.value, notice];
@@ -21,7 +22,7 @@ export function showNotice(text: string): void {
   }, SHOWN_FOR_MS);
 }
 
-/** The area that shows the notices. */
+/** The area that shows pop-up messages about the results of actions. */
 export function Notices() {
   return (
     <div class="notices" role="status" aria-live="polite">

@@ -6,7 +6,8 @@ import { connection } from "../../model/connection/connection.js";
 import { Icon } from "../icon.js";
 
 /**
- * The ARIA live region is rendered even without a banner, so that screen readers announce the banner when it appears.
+ * Shows a banner while the agent does not answer. The ARIA live region is rendered even without a banner, so that
+ * screen readers announce the banner when it appears.
  */
 export function ConnectionBanner() {
   const state = connection.value;

@@ -7,7 +7,10 @@ import { health } from "../../model/connection/connection.js";
 import { joinStateOf, nextTryWords, seedWords } from "../../model/members/join-state.js";
 import { Icon } from "../icon.js";
 
-/** The ARIA live region is rendered even without a banner, so that screen readers announce a banner when it appears. */
+/**
+ * Shows banners if the agent is alone, has not joined a cluster, or has warnings. The ARIA live region is rendered even
+ * without a banner, so that screen readers announce a banner when it appears.
+ */
 export function JoinStateBanner() {
   const its = health.value;
   return (

@@ -119,7 +119,7 @@ function AgentCard() {
   );
 }
 
-/** A badge with the result of the doctor's latest diagnosis of the cluster. */
+/** A badge with the result of the latest `gossip doctor` checks of the cluster. */
 function Verdict() {
   if (diagnosis.value === undefined) return <p class="muted">Not examined yet</p>;
   const { findings } = diagnosis.value;
