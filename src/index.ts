@@ -97,7 +97,8 @@ export type { MemberChange, MovesOptions, WatchOptions } from "./peer/members/li
 export type { SeedAttempt, SeedEnd } from "./peer/members/seeds.js";
 export type { SeenOptions } from "./peer/members/update-acks.js";
 export type { PeerHealth } from "./peer/network/peer-health.js";
-// These types and defaults also have the deprecated names of earlier releases.
+// `Limits` and `DEFAULT_LIMITS` are exported from this module so that they also include the deprecated limit names of
+// earlier releases.
 export { DEFAULT_LIMITS, type Limits } from "./peer/options/deprecated-options.js";
 export type { InfoChange } from "./peer/options/info-validation.js";
 export type { FailureDetection, PeerOptions, ReadyMode } from "./peer/options/options.js";

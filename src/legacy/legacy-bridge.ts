@@ -17,7 +17,7 @@ import type { LegacySetup } from "./legacy-driver.js";
 import { LegacyDriver } from "./legacy-driver.js";
 import { LegacyTransport } from "./legacy-transport.js";
 
-/** Maximum number of legacy peers that a hello names. */
+/** The maximum number of legacy peers' addresses in a hello frame. */
 const MAX_HELLO_PEERS = 64;
 /**
  * The longest time that a join waits for dials to the addresses that legacy peers list. The wait is bounded because
@@ -41,11 +41,17 @@ export class LegacyBridge implements BridgeHooks {
   readonly #environment: Environment;
   readonly #transport: LegacyTransport;
   readonly #isSeedDialectOff: boolean;
-  /** The deadline of the search for native members. It is set when the first legacy peer is listed. */
+  /**
+   * When to stop waiting for a native member to turn up among the addresses that legacy peers list. It is set when the
+   * first legacy peer is listed.
+   */
   #searchUntilMs: number | undefined;
   #wasSearching = false;
 
-  /** `drainNative` carries out the native core's effects, and is called after each input to that core. */
+  /**
+   * `drainNative` executes the effects that the native protocol's state machine has queued, such as frames to send. It
+   * must be called after each input to that state machine.
+   */
   constructor(setup: BridgeSetup, native: Node, drainNative: () => void) {
     const { address, options, environment } = setup;
     const { info, limits, timing } = options;
@@ -74,8 +80,8 @@ export class LegacyBridge implements BridgeHooks {
     const now = this.#environment.now();
     this.#searchUntilMs ??= now + MAX_SEARCH_MS;
     if (now >= this.#searchUntilMs) return false;
-    // An open native link also counts, because a native member is listed only after the exchange on that link has
-    // completed.
+    // Keep searching while a native link is open, too. The peer at its other end is listed as a member only after the
+    // first exchange on that link has completed.
     return this.core.isDialling || this.#native.sizes.links > 0;
   }
 
@@ -122,7 +128,10 @@ export class LegacyBridge implements BridgeHooks {
     this.driver.drain();
   }
 
-  /** Legacy peers may list a dead native member for ever unless we correct them. */
+  /**
+   * Called when a native member has died. Starts sending its tombstone to legacy peers, which might otherwise list it
+   * for ever.
+   */
   onNativeDead(): void {
     if (this.core.liveCount === 1) return;
     this.core.onDead(this.#environment.now());
@@ -142,14 +151,16 @@ export class LegacyBridge implements BridgeHooks {
   #listener(listener: EngineListener): EngineListener {
     return {
       onCoreChanged: () => {
-        // Our version rose because a legacy peer deleted us. The native members need the new version too.
+        // If the version of our legacy record has risen, for example because a legacy peer deleted us, raise the
+        // version of our native record to match.
         const { version } = this.core.own;
         if (version > this.#native.own.version) {
           this.#native.raiseVersion(version, this.#environment.now());
           this.#drainNative();
         }
         listener.onCoreChanged();
-        // The join's progress is evaluated only after the native core runs, so drain that core when the search ends.
+        // The search for native members among the addresses that legacy peers list has just finished. Run the native
+        // core, because the join's progress is re-evaluated only after that core has run.
         const wasSearching = this.#wasSearching;
         this.#wasSearching = this.isSearching;
         if (wasSearching && !this.#wasSearching) this.#drainNative();
@@ -183,7 +194,8 @@ export class LegacyBridge implements BridgeHooks {
   #findDialect(address: string): void {
     const { now, setTimer } = this.#environment;
     // A peer that has yielded its address to another process must stay silent in both protocols. Otherwise legacy peers
-    // would relay each one's record to the other, and both would keep raising their versions to refute it.
+    // would relay each process's record to the other process, and both would keep raising their versions to refute each
+    // other.
     if (this.#native.hasYielded || this.#native.lists(address)) {
       const dialect = this.#native.hasYielded ? "unreachable" : "native";
       setTimer(() => this.#transport.onDialect(address, dialect), 0);

@@ -40,7 +40,7 @@ function hex(text: string): Uint8Array {
   return Uint8Array.from(Buffer.from(text.replaceAll(" ", ""), "hex"));
 }
 
-/** The record of {@link ADDRESS} at version 7, with the name "me". */
+/** The protobuf encoding, in hexadecimal, of a record for {@link ADDRESS} with version 7 and the name "me". */
 const WHOLE = "0a0d 31302e302e302e313a37393436 1007 2202 6d65";
 
 const hosts = fc.oneof(
@@ -61,14 +61,14 @@ const records: fc.Arbitrary<PeerRecord> = fc.record({
   ),
 });
 
-test("the method paths match the service in gossip.proto, and the ping message is empty", () => {
+test("the legacy protocol's gRPC method paths match the service in gossip.proto, and its ping message is empty", () => {
   const paths = GossipService.methods.map(({ name }) => `/${GossipService.typeName}/${name}`);
   expect([PING_METHOD, SHARE_DATA_METHOD]).toEqual(paths);
   expect(EMPTY_MESSAGE.length).toBe(0);
 });
 
 describe("every record survives a round trip", () => {
-  test("when it is decoded from the middle of a larger buffer, as received from a socket", () => {
+  test("a legacy record survives a round trip when it is decoded from the middle of a larger buffer", () => {
     fc.assert(
       fc.property(records, fc.uint8Array(), fc.uint8Array(), (record, before, after) => {
         const bytes = encodeRecord(record);
@@ -79,7 +79,7 @@ describe("every record survives a round trip", () => {
     );
   });
 
-  test("when its fields are in any order or are repeated, in which case the last occurrence wins", () => {
+  test("a legacy record is decoded correctly when its fields are reordered or repeated, and the last occurrence of a field wins", () => {
     const reversed = hex("2202 6d65 1800 1007 0a0d 31302e302e302e313a37393436");
     const twice = hex(`2201 78 1003 1801 ${WHOLE} 1800`);
     const record = { address: ADDRESS, version: 7, deleted: false, name: "me" };
@@ -93,16 +93,40 @@ describe("an unknown field is passed on unchanged", () => {
   test.each([
     ["a string", "2a03 616263"],
     ["a number", "2801"],
-    ["a fixed 32-bit number", "2d 01020304"],
-    ["a fixed 64-bit number", "29 0102030405060708"],
+    [
+      "an unknown fixed 32-bit field in a legacy record is preserved when the record is re-encoded",
+      "2d 01020304",
+    ],
+    [
+      "an unknown fixed 64-bit field in a legacy record is preserved when the record is re-encoded",
+      "29 0102030405060708",
+    ],
     ["a group", "2b 0801 2c"],
-    ["a field with a very high field number", "f2ffffff0f 01 00"],
-    ["an empty length-delimited field", "2a00"],
+    [
+      "an unknown field with a very high field number in a legacy record is preserved when the record is re-encoded",
+      "f2ffffff0f 01 00",
+    ],
+    [
+      "an unknown empty length-delimited field in a legacy record is preserved when the record is re-encoded",
+      "2a00",
+    ],
     // Protobuf treats a known field number with another wire type as an unknown field.
-    ["the address field with the wire type of a number", "0801"],
-    ["the version field with the wire type of a string", "1201 09"],
-    ["the deleted field with the wire type of a fixed 32-bit number", "1d 01000000"],
-    ["the name field with the wire type of a number", "2001"],
+    [
+      "a legacy record's address field with the varint wire type is preserved as an unknown field",
+      "0801",
+    ],
+    [
+      "a legacy record's version field with the string wire type is preserved as an unknown field",
+      "1201 09",
+    ],
+    [
+      "a legacy record's deleted field with the fixed 32-bit wire type is preserved as an unknown field",
+      "1d 01000000",
+    ],
+    [
+      "a legacy record's name field with the varint wire type is preserved as an unknown field",
+      "2001",
+    ],
   ])("%s", (_, unknown) => {
     const { record, rejections } = decode(hex(WHOLE + unknown));
     expect(rejections).toEqual([]);
@@ -110,7 +134,7 @@ describe("an unknown field is passed on unchanged", () => {
     if (record !== undefined) expect(encodeRecord(record)).toEqual(hex(WHOLE + unknown));
   });
 
-  test("unless it exceeds the size limit, in which case the field is dropped and the record is kept", () => {
+  test("an oversized unknown field in a legacy record is dropped as metadata-too-large, and the rest of the record is kept", () => {
     const field = [...hex("2a 8120"), ...new Uint8Array(4_097)];
     const { record, rejections } = decode(Uint8Array.from([...hex(WHOLE), ...field]));
     expect(rejections).toMatchObject([{ reason: "metadata-too-large" }]);
@@ -144,14 +168,17 @@ describe("an invalid record is dropped, with a rejection reason", () => {
     ["name-too-long", "a megabyte", message({ name: "a".repeat(2 ** 20) }), ADDRESS],
   ];
 
-  test.each(bad)("reports %s for the case: %s", (reason, _, bytes, example) => {
-    expect(decode(bytes)).toEqual({
-      record: undefined,
-      rejections: [{ reason, count: 1, example }],
-    });
-  });
+  test.each(bad)(
+    "an invalid legacy record is dropped with the rejection reason %s (case: %s)",
+    (reason, _, bytes, example) => {
+      expect(decode(bytes)).toEqual({
+        record: undefined,
+        rejections: [{ reason, count: 1, example }],
+      });
+    },
+  );
 
-  test("a name, version or address exactly at its limit is still accepted", () => {
+  test("a legacy record whose name, version or address has the largest valid size is accepted", () => {
     const name = "a".repeat(maxNameBytes);
     expect(decode(message({ name })).record?.name).toBe(name);
     expect(decode(message({ version: MAX_INT32 })).record?.version).toBe(MAX_INT32);
@@ -163,18 +190,36 @@ describe("an invalid record is dropped, with a rejection reason", () => {
 describe("invalid protobuf is dropped", () => {
   test.each([
     ["an unterminated tag", "ff"],
-    ["a tag with field number 0", "00"],
-    ["an invalid wire type", "0f"],
-    ["a length that exceeds the message", "0a ff 61"],
-    ["a length of 4 GiB", "0a ffffffff0f 61"],
+    ["a legacy record is rejected as undecodable if a tag has field number 0", "00"],
+    ["a legacy record is rejected as undecodable if a field has an invalid wire type", "0f"],
+    [
+      "a legacy record is rejected as undecodable if a field's length exceeds the message",
+      "0a ff 61",
+    ],
+    [
+      "a legacy record is rejected as undecodable if a field declares a length of 4 GiB",
+      "0a ffffffff0f 61",
+    ],
     ["an unterminated varint", "10 ffffffffffffffffffffff"],
-    ["a truncated fixed-width number", "2d 0102"],
+    ["a legacy record is rejected as undecodable if a fixed-width number is truncated", "2d 0102"],
     ["an unterminated group", "2b 0801"],
-    ["an end-group tag without a start-group tag", "2c"],
-    ["groups that are nested 10,000 deep", "2b".repeat(10_000)],
-    ["an address that is not valid UTF-8", "0a03 ff3a31"],
-    ["a name that is not valid UTF-8", "0a0d 31302e302e302e313a37393436 2202 c328"],
-    ["a name that contains a lone surrogate", "0a0d 31302e302e302e313a37393436 2203 eda080"],
+    [
+      "a legacy record is rejected as undecodable if it has an end-group tag without a start-group tag",
+      "2c",
+    ],
+    [
+      "a legacy record is rejected as undecodable if it has protobuf groups nested 10,000 deep",
+      "2b".repeat(10_000),
+    ],
+    ["a legacy record is rejected as undecodable if its address is not valid UTF-8", "0a03 ff3a31"],
+    [
+      "a legacy record is rejected as undecodable if its name is not valid UTF-8",
+      "0a0d 31302e302e302e313a37393436 2202 c328",
+    ],
+    [
+      "a legacy record is rejected as undecodable if its name contains a lone surrogate",
+      "0a0d 31302e302e302e313a37393436 2203 eda080",
+    ],
     ["an HTTP/1.1 request", "474554202f20485454502f312e310d0a0d0a"],
   ])("%s", (_, bytes) => {
     const { record, rejections } = decode(hex(bytes));
@@ -182,7 +227,7 @@ describe("invalid protobuf is dropped", () => {
     expect(rejections).toEqual([{ reason: "undecodable", count: 1, example: expect.any(String) }]);
   });
 
-  test("decoding arbitrary bytes never throws, and never yields a record with a value out of range", () => {
+  test("decoding arbitrary bytes as a legacy record never throws, and never yields a record with a field out of range", () => {
     const almost = fc.tuple(records, fc.nat(), fc.nat({ max: 255 })).map(([record, at, byte]) => {
       const bytes = encodeRecord(record);
       bytes[at % bytes.length] = byte;

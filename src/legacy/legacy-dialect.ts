@@ -13,7 +13,7 @@ import { utf8Length } from "../base/protobuf/utf8.js";
 
 /** The service of the legacy protocol. */
 export const SEED_SERVICE = "GossipService";
-/** The gRPC path of a liveness check. */
+/** The gRPC path of the legacy protocol's ping, which checks that a peer is alive. */
 export const PING_METHOD: string = `/${SEED_SERVICE}/Ping`;
 /** The gRPC path of an exchange, in which two peers swap their whole lists. */
 export const SHARE_DATA_METHOD: string = `/${SEED_SERVICE}/ShareData`;
@@ -75,7 +75,7 @@ interface PeerData {
   readonly unknownFields: readonly Uint8Array[];
 }
 
-/** Decodes without validating. Throws if the bytes are not protobuf. */
+/** Decodes a `PeerData` message without validating its field values. Throws if the bytes are not valid protobuf. */
 function readPeerData(message: Uint8Array): PeerData {
   const reader = new ByteReader(message);
   const record = { address: "", version: 0, deleted: false, name: "" };

@@ -28,7 +28,7 @@ const records = fc.record({
   name: fc.oneof(fc.constantFrom("a", "b"), fc.constant("a".repeat(300))),
 });
 
-test("any list of records survives repeated encoding and decoding through the cache", () => {
+test("a list of legacy records is unchanged by repeated encoding and decoding through the record cache", () => {
   const codec = new LegacyRecordCache(DEFAULT_LIMITS);
   fc.assert(
     fc.property(fc.array(records), (list) => {
@@ -41,7 +41,7 @@ test("any list of records survives repeated encoding and decoding through the ca
   );
 });
 
-test("arbitrary messages decode to the same records and rejections with and without the cache", () => {
+test("arbitrary messages decode to the same legacy records and rejections with and without the record cache", () => {
   const codec = new LegacyRecordCache(DEFAULT_LIMITS);
   const good = records.map(encodeRecord);
   fc.assert(
@@ -56,7 +56,7 @@ test("arbitrary messages decode to the same records and rejections with and with
 });
 
 describe("the cache", () => {
-  test("returns the same record object for the same bytes", () => {
+  test("the legacy record cache returns the same record object when the same bytes are decoded again", () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const bytes = encodeRecord(record(1));
     const [first] = decode(codec, [bytes]).records;
@@ -65,7 +65,7 @@ describe("the cache", () => {
     expect(second).toBe(first);
   });
 
-  test("never returns a wrong record, even when it has more records than slots", () => {
+  test("the legacy record cache returns the right records when it decodes more distinct records than it has slots", () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const many = Array.from({ length: 50_000 }, (_, index) => record(index));
     const messages = many.map(encodeRecord);
@@ -77,7 +77,7 @@ describe("the cache", () => {
     }
   });
 
-  test("keeps no reference to a message's buffer", () => {
+  test("the legacy record cache decodes correctly when the same receive buffer is reused for different messages", () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const buffer = Buffer.alloc(1_024);
     // All messages arrive in one buffer. If the cache kept a view of it, its keys would change.

@@ -7,7 +7,8 @@ import type { Node } from "../membership/core/node.js";
 import type { CallOutcome, CallRequest, Transport } from "../transport/transport.js";
 
 /**
- * An address's protocol is checked again after this many calls, because another peer may have taken over the address.
+ * After this many legacy calls to an address, we check again which protocol it speaks, because another peer may have
+ * taken over the address.
  */
 const CALLS_PER_CHECK = 30;
 
@@ -21,7 +22,9 @@ export class LegacyTransport {
   readonly #findDialect: (address: string) => void;
   readonly #native: Pick<Node, "hasYielded" | "isLeaving">;
   readonly #held = new Map<string, HeldCall[]>();
-  /** For each legacy address, the number of calls left before the next check. */
+  /**
+   * For each address known to speak the legacy protocol, the number of calls left before its protocol is checked again.
+   */
   readonly #callsLeft = new Map<string, number>();
 
   /**
@@ -56,8 +59,8 @@ export class LegacyTransport {
   }
 
   /**
-   * Handles the result of protocol detection. The held calls are sent if the address speaks the legacy protocol, and
-   * fail otherwise.
+   * Handles the result of detecting which protocol `address` speaks. The calls that were queued for the address are
+   * sent if it speaks the legacy protocol (`"seed"`), and fail otherwise.
    */
   onDialect(address: string, dialect: Dialect): void {
     if (dialect === "seed") this.#callsLeft.set(address, CALLS_PER_CHECK);

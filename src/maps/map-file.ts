@@ -16,7 +16,7 @@ import { FILE_NAME, JOURNAL_NAME, MapLoader } from "./map-loader.js";
 const CHECK_PERIOD_MS = 5_000;
 /** Changes are batched for this long before they are saved. */
 const SAVE_DELAY_MS = 1_000;
-/** A journal below this size is folded into the map file only when the peer stops. */
+/** A journal below this size is compacted into the map file only when the peer stops. */
 const MIN_FOLDED_BYTES = 1_024 * 1_024;
 const PROGRESS_CHECK_MS = 250;
 
@@ -30,8 +30,8 @@ export class MapFile {
   #loaded: readonly MapDelta[] = [];
   #store: MapStore | undefined;
   /**
-   * False if writing is forbidden, because the file has content that this peer could neither load nor move aside, or
-   * because the peer has stopped.
+   * False if the map files must not be written. This is the case after the peer has stopped, or if the file has content
+   * that this peer could neither load nor rename for safekeeping.
    */
   #mayReplace = true;
   /**
@@ -40,8 +40,8 @@ export class MapFile {
    */
   #base: JournalBase | undefined;
   /**
-   * Whether the map file is out of date, so that a fold is needed. Changes that are still waiting in `#changed` are not
-   * counted.
+   * Whether the map file is out of date, so that it must be rewritten (compacted) from the maps in memory. Changes that
+   * are still waiting in `#changed` are not counted.
    */
   #isBehind = false;
   #journalBytes = 0;
@@ -59,7 +59,7 @@ export class MapFile {
     this.#context = context;
   }
 
-  /** Whether {@link read} has found maps that are not loaded yet. */
+  /** Whether {@link read} has found saved maps that `keep` has not yet loaded into memory. */
   get hasMaps(): boolean {
     return this.#loaded.length > 0;
   }
@@ -79,8 +79,8 @@ export class MapFile {
   }
 
   /**
-   * Passes the saved maps to `load`, which returns whether all of them fit. From then on, the changes of `store` are
-   * saved.
+   * Passes the saved maps to `load`, which returns whether they all fit within the size limit for maps. From then on,
+   * the changes of `store` are saved to disk.
    */
   keep(store: MapStore, load: (maps: readonly MapDelta[]) => boolean): void {
     if (this.#isClosed) return;
@@ -99,8 +99,9 @@ export class MapFile {
 
   onChange(table: MapTable, key: string): void {
     if (this.#store === undefined || this.#isClosed || !this.#mayReplace) return;
-    // An unsure table may refetch an entry that the saved heads already cover, so a delta would omit it. In that case,
-    // forget the saved heads, so that the whole table is saved again.
+    // A table that is being fetched again in full (`unsureBeforeMs` is set) may regain an entry that the saved version
+    // vector already covers, so an incremental save would omit it. In that case, forget the saved version vector, so
+    // that the whole table is saved again.
     const entry = table.unsureBeforeMs === undefined ? undefined : table.entries.get(key);
     const covers = ({ writer, seq }: MapHead): boolean =>
       writer === entry?.writer && seq >= entry.seq;
@@ -161,8 +162,8 @@ export class MapFile {
   }
 
   /**
-   * Appends the changes to the journal, and then folds it if needed. The journal is written first, because a fold may
-   * run out of disk space, or the process may be killed before the fold completes.
+   * Appends the changes to the journal, and then compacts the journal into the map file if needed. The journal is
+   * written first, because the compaction may run out of disk space, or the process may be killed before it completes.
    */
   async #save(maxJournalBytes: number): Promise<void> {
     await this.#attempt(() => this.#saveChanges());
@@ -181,7 +182,7 @@ export class MapFile {
 
   /**
    * Appends the pending changes to the journal. If that fails or is impossible, `#base` is left undefined, which forces
-   * a fold.
+   * a rewrite of the whole map file.
    */
   async #saveChanges(): Promise<void> {
     const base = this.#base;
@@ -199,14 +200,17 @@ export class MapFile {
     this.#base = base;
   }
 
-  /** Checks a file's size. Returns false if something else has removed or changed the file. */
+  /**
+   * Checks that a file still has the size `byteLength`. Returns false if another program has removed or changed the
+   * file. A changed file is renamed and kept.
+   */
   async #checkFile(name: string, byteLength: number): Promise<boolean> {
     const { disk, environment } = this.#context;
     const found = await disk.sizeOf(name).catch(rethrowUnlessMissing);
     if ((found ?? 0) === byteLength) return true;
     this.#isBehind = true;
     this.#throwIfWritesForbidden();
-    // The suffix `-changed` ensures that a later start never restores this file.
+    // Rename the changed file with the suffix `-changed`, so that the loader never restores it at a later start.
     const aside = `${name}.aside-${Math.floor(environment.wallClockMs())}-changed`;
     if (found !== undefined) await disk.rename(name, aside);
     const fate = found === undefined ? "removed" : `changed, and is kept as ${aside}`;
@@ -232,8 +236,8 @@ export class MapFile {
     const { disk, cluster } = this.#context;
     const tables = [...(this.#store?.tables.values() ?? [])];
     const maps = tables.flatMap((table) => this.#since(table, []));
-    // Mark the tables as saved only if there is no usable journal. Otherwise the journal must continue from its own
-    // saved heads in case this fold fails.
+    // Mark the tables as saved only if there is no usable journal. Otherwise keep the version vectors that were last
+    // written to the journal, so that appending can continue from them if this compaction fails.
     if (this.#base === undefined) for (const table of this.#changed) this.#markSaved(table);
     const base = { checksum: new Uint8Array(0) as Uint8Array, byteLength: 0 };
     const chunks = this.#counted(writeMaps(maps, cluster), (chunk) => {

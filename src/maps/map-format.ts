@@ -1,9 +1,9 @@
 // The formats of the map file and its journal. Every later release must be able to read them: see
 // test/released/maps-1.bin.
 //
-// The map file is a sealed file (see sealed-file.ts) with the magic string "GOSSIPMAPS", and its content is protobuf.
-// Field 1 is the cluster's name. Field 5 is repeated, and holds one page of a map, as `SharedMap` in
-// proto/gossip/v1/gossip.proto.
+// The map file has a header and a checksum (see sealed-file.ts). Its magic string is "GOSSIPMAPS", and its content is
+// protobuf. Field 1 is the cluster's name. Field 5 is repeated, and holds one batch of a map's entries, as `SharedMap`
+// in proto/gossip/v1/gossip.proto.
 //
 // The journal consists of the magic string "GOSSIPJRNL", the version as four bytes, the SHA-256 checksum of the map
 // file that it extends, and a sequence of records. Each record has the format of a map file, and holds the changes
@@ -26,8 +26,8 @@ const RECORD_END_BYTES = 4 + CHECKSUM_BYTES + 4;
 const CLUSTER_TAG = 0x0a;
 
 /**
- * The result of reading a map file: its maps, or the reason why it is unusable. The reason is worded to follow the
- * file's name in a message.
+ * The result of reading a map file: its maps, or the reason why it is unusable. The reason is a phrase to append to the
+ * file's name, such as "is not a map file".
  */
 export type MapReading =
   | {
@@ -126,7 +126,8 @@ export function readJournal(file: Buffer, cluster: string): JournalReading {
     const end = at + 4 + file.readUInt32LE(at);
     if (end > at + 4) chunks.push(file.subarray(at + 4, end));
     else {
-      // Stop at the first damaged record, because the heads of later records would claim its lost changes.
+      // Stop at the first damaged record. The version vectors in later records would wrongly state that the damaged
+      // record's changes are present.
       const record = readMaps(Buffer.concat(chunks.splice(0)), cluster);
       if (record.type === "unfit")
         return { maps, follows, fault: `ends with a record that ${record.fault}` };

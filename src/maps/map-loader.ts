@@ -38,10 +38,11 @@ export interface SavedMaps {
   base?: JournalBase;
   hasJournal?: boolean;
   /**
-   * Set if a damaged journal could not be copied aside. It must then be renamed to this name instead of being deleted.
+   * Set if making a backup copy of a damaged journal failed. The journal must then later be renamed to this name
+   * instead of being deleted.
    */
   journalAside?: string;
-  /** The error, if the files could neither be read completely nor be set aside. */
+  /** The error message, if the map files could neither be read completely nor be renamed for safekeeping. */
   failure?: string;
 }
 
@@ -50,7 +51,7 @@ export class MapLoader {
   readonly #context: MapFileContext;
   readonly #report: (fault: string) => void;
   readonly #saved: SavedMaps = { maps: [] };
-  /** The numeric suffixes of the files that have been set aside, newest first. */
+  /** The numbers in the names of the unusable files that were renamed to `*.aside-<number>`, newest first. */
   #asides: number[] = [];
 
   constructor(context: MapFileContext, report: (fault: string) => void) {
@@ -114,8 +115,8 @@ export class MapLoader {
   }
 
   /**
-   * Sets a damaged journal aside for inspection. It is copied and not renamed, because its intact records are needed
-   * until the next fold into the map file.
+   * Keeps a copy of a damaged journal for inspection. It is copied and not renamed, because its intact records are
+   * needed until the next compaction into the map file.
    */
   async #keepJournal(bytes: Uint8Array, fault: string): Promise<void> {
     const { disk } = this.#context;
@@ -127,16 +128,16 @@ export class MapLoader {
   }
 
   /**
-   * Restores the newest map file of this cluster that was set aside when a peer started here with a different cluster
-   * name.
+   * Restores the newest map file of this cluster that was renamed to `*.aside-<number>`. That happens when a peer with
+   * a different cluster name starts in this directory.
    */
   async #restoreAsideFile(): Promise<MapReading | undefined> {
     const { disk, logger } = this.#context;
     for (const suffix of this.#asides.map((number) => `.aside-${number}`)) {
       const reading = await this.#readFile(FILE_NAME + suffix).catch(() => undefined);
       if (reading?.type !== "maps") continue;
-      // If the restored file has a journal, first set aside the current journal, whose map file is missing, so that it
-      // is not overwritten.
+      // If the file to restore has its own journal, first rename the current journal (whose map file is missing), so
+      // that it is not overwritten.
       if ((await disk.list()).includes(JOURNAL_NAME + suffix))
         await disk
           .rename(JOURNAL_NAME, JOURNAL_NAME + this.#newSuffix())
@@ -150,8 +151,8 @@ export class MapLoader {
   }
 
   /**
-   * Returns a new suffix for a file that is set aside. Its number is higher than all earlier ones, even if the clock
-   * was set back.
+   * Returns a new suffix, `.aside-<number>`, for renaming an unusable file. The number is higher than all earlier ones,
+   * even if the clock was set back.
    */
   #newSuffix(): string {
     const [latest = 0] = this.#asides;

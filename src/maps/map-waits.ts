@@ -16,19 +16,20 @@ import type { MapTable } from "./core/map-table.js";
 import type { Maps } from "./core/maps.js";
 
 /**
- * The concurrency limits of the `MAP_REQUEST` handler. That request either returns a map's newest heads, or waits until
- * the member has reached the given heads.
+ * The concurrency limits of the `MAP_REQUEST` handler. That request either returns the newest elements of a map's
+ * version vector, or waits until the member's copy has reached the given version vector.
  */
 const HANDLER_BOUNDS = { concurrency: 4_096, maxWaiting: 4_096 };
 /**
- * The maximum number of heads in an answer. The newest heads are enough: transfers are complete, so a member that has
- * reached another's newest heads also has the older ones.
+ * The maximum number of version-vector elements in the answer to a `MAP_REQUEST`. The newest elements are enough. A
+ * transfer always includes all missing writes, so a member that has another member's newest writes also has its older
+ * ones.
  */
 const MAX_ANSWERED_HEADS = 128;
 const HEAD_JSON_BYTES = 40;
 /**
- * How long to wait for the entries behind the reported heads before asking the members again, because the member that
- * had them may have died. The timeout doubles with each attempt.
+ * How long `ready()` waits for the writes that other members reported having, before it asks the members again. The
+ * member that had those writes may have died. The timeout doubles with each attempt.
  */
 const FIRST_ARRIVAL_MS = 1_000;
 
@@ -51,20 +52,32 @@ class Task extends AbortController {
   waiters = 0;
   /** The members that have answered the latest question. */
   readonly answered = new Set<string>();
-  /** For a task that confirms writes: the sequence number of the last own write that all members have. */
+  /**
+   * For a task that waits for `seenBy`: the sequence number of this peer's latest write that all members have
+   * confirmed.
+   */
   seenSeq = 0;
 }
 
-/** Runs this peer's waits for maps, and answers the requests that other members send for their waits. */
+/**
+ * Implements `ready()` and `seenBy` for this peer's maps, and answers the requests that other members send to implement
+ * theirs.
+ */
 export class MapWaits {
   readonly #context: MapWaitsContext;
-  /** The waits of application calls. Their conditions are checked when a task completes. */
+  /**
+   * The pending `ready()` and `seenBy` calls of the application. Their conditions are re-evaluated when a background
+   * task completes.
+   */
   readonly #callers: Waits;
-  /** The internal waits for data. Their conditions are checked when map frames arrive or the join makes progress. */
+  /**
+   * Internal waits for map entries to arrive. Their conditions are re-evaluated when map frames arrive or the join
+   * makes progress.
+   */
   readonly #arrivals: Waits;
   /**
-   * The confirmation task of each map. Concurrent writes to a map share it, so only one question is in flight at a
-   * time.
+   * For each map, the background task that asks all members to confirm this peer's writes. Concurrent writes to a map
+   * share the task, so only one question per map is in flight at a time.
    */
   readonly #writes = new WeakMap<MapTable, Task>();
   /** All calls of `ready()` share the wait for the neighbours' maps. */
@@ -181,8 +194,8 @@ export class MapWaits {
   }
 
   /**
-   * Asks all members, and returns the heads from all answers. Members whose application thread is blocked may be
-   * skipped, except when a write is being confirmed.
+   * Sends a `MAP_REQUEST` to all members, and returns the version-vector elements from all answers. Members whose
+   * application thread is blocked may be skipped, except when a write is being confirmed (`wanted` is not empty).
    */
   async #askAll(task: Task, { name, lifetimeMs }: MapId, wanted: Heads): Promise<Heads> {
     const { askMembers, maps, environment } = this.#context;

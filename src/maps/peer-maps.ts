@@ -20,8 +20,8 @@ import type { MapParts } from "./shared-map.js";
 import { type MapOptions, SharedMap } from "./shared-map.js";
 
 /**
- * The maximum number of map names whose lifetime is remembered, in order to detect a name that is used with two
- * different lifetimes.
+ * The maximum number of map names for which `expireAfterMs` is remembered, in order to detect a name that is used with
+ * two different values of it.
  */
 const MAX_REMEMBERED_NAMES = 16_384;
 
@@ -45,14 +45,17 @@ export interface MapsContext extends FeatureContext {
   readonly file: MapFile | undefined;
 }
 
-/** The maps of one peer. */
+/**
+ * The maps feature of one peer: it opens maps, saves them to disk, and transfers them to the neighbours when the peer
+ * leaves.
+ */
 export class PeerMaps implements Feature {
   readonly #context: MapsContext;
   readonly #parts: MapParts;
   readonly #watchers = new Set<{ close(): void }>();
   /**
-   * By map name: the lifetime with which the application opened the map. `#seenLifetimes` has the lifetime that was
-   * last seen, locally or from another member.
+   * For each map name, the `expireAfterMs` with which the application opened the map. `#seenLifetimes` has the value
+   * that was last seen for that name, locally or from another member.
    */
   readonly #openedLifetimes = new Map<string, number>();
   readonly #seenLifetimes = new Map<string, number>();
@@ -116,8 +119,8 @@ export class PeerMaps implements Feature {
   }
 
   /**
-   * Opens a map without recording its lifetime. It is for operator commands, whose choice of lifetime must not restrict
-   * how the application opens the map.
+   * Opens a map without recording its `expireAfterMs`. It is for operator commands, whose value of that option must not
+   * restrict how the application opens the map.
    */
   openAny<Schema extends StandardSchema | undefined, Value>(
     name: string,

@@ -1,4 +1,4 @@
-// The public class `SharedMap`: one map of the core, typed by a schema.
+// The public class `SharedMap`, through which an application reads, writes and watches one replicated map.
 
 import type { AsyncItems } from "../base/async-items.js";
 import { kept } from "../base/callbacks.js";
@@ -68,7 +68,7 @@ export interface MapParts extends FeatureContext {
   readonly waits: MapWaits;
   /** Whether the peer is leaving or has stopped, and so refuses writes. */
   isClosed(): boolean;
-  /** The open watchers; undefined once the peer has stopped. */
+  /** Returns the open `watch` iterators, or undefined after the peer has stopped. */
   watchers(): Set<{ close(): void }> | undefined;
   /** The observers of changed keys, indexed by the map's id as a string and by key prefix. */
   readonly observers: PrefixObservers<(key: string, exists: boolean) => void>;
@@ -85,7 +85,11 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
   readonly #id: MapId;
   readonly #values: StateValues<ReceivedValue<Schema, Value>>;
 
-  /** @internal */
+  /**
+   * Applications get a map from `Peer.map`, and do not call this constructor.
+   *
+   * @internal
+   */
   constructor(parts: MapParts, name: string, options: MapOptions<Schema, Value>) {
     const names = ["schema", "codec", "expireAfterMs"];
     const { expireAfterMs } = knownOptions("map", options, names, parts.logger);
@@ -103,15 +107,15 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
     this.#values = new StateValues(parts.values, `the map "${name}"`, options);
   }
 
-  /** The number of keys, including keys whose value is invalid. */
+  /** The number of keys, including keys whose value cannot be decoded or does not match the schema. */
   get size(): number {
     const table = this.#table;
     return table === undefined ? 0 : table.entries.size - table.tombstones;
   }
 
   /**
-   * Returns a copy of the key's value, or undefined if the key is absent. An invalid value is logged, and also returns
-   * undefined.
+   * Returns a copy of the key's value, or undefined if the key is absent. If the value cannot be decoded or does not
+   * match the schema, it logs a warning and returns undefined.
    */
   get(key: string): ReceivedValue<Schema, Value> | undefined;
   get(key: string, extra?: unknown): ReceivedValue<Schema, Value> | undefined {
@@ -121,7 +125,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
     return decoded?.type === "set" ? decoded.value : undefined;
   }
 
-  /** Whether the key has a value, even an invalid one. */
+  /** Whether the key has a value, even one that cannot be decoded or does not match the schema. */
   has(key: string): boolean {
     this.#values.warnOfKeyType(key);
     return this.#table?.entries.get(key)?.value !== undefined;
@@ -184,7 +188,8 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
         return this.#parts.observers.add(mapIdKey(this.#id), prefix, onChange);
       },
       eventOf: (key): MapEvent<ReceivedValue<Schema, Value>> => {
-        // Bypass `#table`, which expires entries and would thereby change the watcher's queue while it is being read.
+        // Read the store directly and not through the getter `#table`. The getter expires entries, which would change
+        // this iterator's queue while it is being read.
         const stored = this.#parts.maps.store.get(this.#id)?.entries.get(key)?.value;
         return { ...(this.#decode(key, stored) ?? { type: "delete" }), key };
       },

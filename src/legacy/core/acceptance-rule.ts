@@ -6,7 +6,10 @@ import type { PeerRecord } from "../../base/core/members/record.js";
 import type { MemberEntry } from "./legacy-entry.js";
 import { comparePrecedence } from "./precedence.js";
 
-/** `accept`: store the newer record. `check`: dial the member and ask. `ignore`: nothing is new. */
+/**
+ * What to do with a relayed member record. `accept`: store it, because it is newer. `check`: dial the member to fetch
+ * its record first-hand. `ignore`: the record contains nothing new.
+ */
 export type Acceptance = "accept" | "check" | "ignore";
 
 /**

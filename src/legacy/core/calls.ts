@@ -1,5 +1,5 @@
-// Tracks this peer's outgoing calls: which are pending, which records each call sends, and the state that the peer held
-// when each call began.
+// Tracks this peer's outgoing calls in the legacy protocol: which are pending, which records each call sends, and what
+// this peer knew about the callee when each call began.
 
 import type { PeerRecord } from "../../base/core/members/record.js";
 import type { CallPurpose } from "./legacy-io.js";
@@ -12,7 +12,7 @@ export interface PendingCall {
   readonly purpose: CallPurpose;
   readonly isPing: boolean;
   readonly begunAtMs: number;
-  /** The version that we held for the address when the call began; -1 for none. */
+  /** The version of our stored record for the called address when the call began, or -1 if we had no record. */
   readonly heldVersion: number;
   /** The version of our own record that the call sent. */
   readonly sentVersion: number;
@@ -31,7 +31,10 @@ export class Calls {
     this.#state = state;
   }
 
-  /** The number of pending calls that occupy a rotation slot: periodic exchanges, corrections and their pings. */
+  /**
+   * The number of pending calls that count towards `limits.maxExchanges`: periodic exchanges, exchanges that correct
+   * stale records, and the pings that follow when either fails.
+   */
   get rotationCount(): number {
     return this.#inRotation.size;
   }
@@ -105,8 +108,8 @@ export class Calls {
 }
 
 /**
- * Whether a call counts towards `maxExchanges`. A correction does, because it takes over the slot of the exchange that
- * revealed the stale records.
+ * Whether a call counts towards `maxExchanges`. Periodic exchanges (purpose `rotation`) do. So does a follow-up call
+ * that corrects the other peer's stale records, because it takes over the slot of the exchange that revealed them.
  */
 function takesRotationSlot({ purpose }: PendingCall): boolean {
   return purpose.type === "rotation" || purpose.type === "correction";

@@ -28,8 +28,8 @@ export class DeadCorrections {
   }
 
   /**
-   * Records a failed dial to an address that is listed as live at `version`. Returns true if this newly shows that
-   * version to be outdated.
+   * Records a failed dial to a dead peer that another peer still lists as live at `version`. Returns true if `version`
+   * was not yet known to be outdated.
    */
   onAbsent(address: string, version: number): boolean {
     const held = this.#deadVersion(address);
@@ -67,8 +67,8 @@ export class DeadCorrections {
   }
 
   /**
-   * For a dead peer of this library, returns its highest version that is known to be outdated, or -1 if a dial must
-   * first confirm its death. Returns undefined for any other address.
+   * Returns the version up to which records of a dead peer of this library are known to be outdated. Returns -1 if a
+   * failed dial must first confirm that the peer is dead, and undefined if the address is not that of such a dead peer.
    */
   #deadVersion(address: string): number | undefined {
     const { members, natives } = this.#context;

@@ -7,13 +7,16 @@ import type { Calls, PendingCall } from "./calls.js";
 import type { ExchangeAnswer } from "./legacy-io.js";
 import type { LegacyState } from "./legacy-state.js";
 
-/** The expected number of peers that report a death to each legacy peer. */
+/**
+ * When a peer of this library dies, each member contacts a random sample of the legacy peers to report the death. The
+ * sample is sized so that about this many members contact each legacy peer.
+ */
 const REPORTERS = 4;
 
 export class ExchangeRounds {
   readonly #state: LegacyState;
   readonly #calls: Calls;
-  /** Members to exchange with immediately, without waiting for their place in the rotation. */
+  /** Members to exchange with immediately, without waiting for the periodic round-robin schedule to reach them. */
   readonly #urgent = new Set<string>();
   nextAtMs: number;
 
@@ -24,7 +27,7 @@ export class ExchangeRounds {
     this.nextAtMs = now + state.random() * state.timing.pingPeriodMs;
   }
 
-  /** Each period, exchanges with the least recently contacted member. */
+  /** Once per ping period, starts an exchange with the member that was contacted least recently. */
   onTimeout(now: number): void {
     if (now < this.nextAtMs) return;
     const { members, limits, timing } = this.#state;
@@ -36,7 +39,9 @@ export class ExchangeRounds {
     if (address !== undefined) this.#calls.exchange(address, { type: "rotation" }, now);
   }
 
-  /** Starts the urgent exchanges, up to `maxExchanges`. */
+  /**
+   * Starts exchanges with the members queued in `#urgent`, as long as fewer than `maxExchanges` exchanges are pending.
+   */
   exchangeUrgent(now: number): void {
     const { members, limits } = this.#state;
     for (const address of this.#urgent) {
@@ -73,7 +78,7 @@ export class ExchangeRounds {
     this.#correct(call, records, now);
   }
 
-  /** Sends a legacy peer the deletions of the dead peers that it lists. */
+  /** Sends a legacy peer a tombstone for each dead peer that its answer still lists as live. */
   #correct({ address, purpose }: PendingCall, listed: readonly PeerRecord[], now: number): void {
     const { corrections, limits } = this.#state;
     if (purpose.type === "correction" || this.#calls.isInRotation(address)) return;

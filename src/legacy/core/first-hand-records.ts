@@ -41,9 +41,9 @@ export class FirstHandRecords {
   }
 
   /**
-   * Handles an answer that has no record for the dialled address. That address may be an alias, such as a seed's DNS
-   * name. An existing member stays listed, because it may be a legacy peer that was told of its own deletion and so
-   * omits its record.
+   * Handles an exchange answer that has no record for the dialled address. That address may be an alias, such as a
+   * seed's DNS name. If it is already a member, it stays listed: it may be a legacy peer that has received a tombstone
+   * for itself, and so omits its own record.
    */
   onUnnamed({ address, purpose }: PendingCall, now: number): void {
     const { members, rejections } = this.#state;
@@ -53,7 +53,10 @@ export class FirstHandRecords {
     }
   }
 
-  /** A pong carries no record, so a dialled address joins with the record that we held or that was relayed. */
+  /**
+   * Handles the answer to a ping. The answer carries no record, so a dialled address that is not yet live is added with
+   * the record that we had stored for it, or else with the record that another peer relayed.
+   */
   onPong(call: PendingCall, now: number): void {
     const { members } = this.#state;
     const { address } = call;
@@ -67,8 +70,8 @@ export class FirstHandRecords {
   }
 
   /**
-   * An answer refutes a relayed report that the member left, but only if the call began after the report arrived. The
-   * answer to an earlier call may predate the leave.
+   * Clears a third party's report that the member left, because the member has just answered our call. This applies
+   * only if the call began after the report arrived: the answer to an earlier call may predate the leave.
    */
   #clearLeaveRumor(entry: MemberEntry, call: PendingCall): void {
     if (call.saidToLeave) this.#state.members.setSaidToLeave(entry, false);
@@ -77,7 +80,7 @@ export class FirstHandRecords {
   #join(address: string, claim: Claim, now: number): void {
     const { members, dials, rejections } = this.#state;
     if (this.#leave.isBegun) return;
-    // The address answered, so its backoff no longer applies.
+    // The address answered, so reset its dial backoff.
     dials.forget(address);
     if (this.#isAlias(address, claim.record, now)) return rejections.add("alias", address);
     if (!members.join(address, claim)) rejections.add("members-full", address);
@@ -85,8 +88,8 @@ export class FirstHandRecords {
 
   /**
    * Returns true if `address` is only an alias of an existing member. A legacy peer also lists itself under the names
-   * by which others dialled it, such as localhost for 127.0.0.1. Of two such addresses, the real member is the one
-   * whose record is not a placeholder. If the existing member turns out to be the alias, it is removed.
+   * by which others dialled it, such as localhost for 127.0.0.1. Its record under such an alias is a placeholder with
+   * version 0 and no name, which identifies the alias. If the existing member turns out to be the alias, it is removed.
    */
   #isAlias(address: string, record: PeerRecord, now: number): boolean {
     const { members } = this.#state;

@@ -3,17 +3,21 @@
 
 export interface LeaveContext {
   readonly maxUnderWay: number;
-  /** Calls a member. The result must be reported to {@link LeaveCalls.onCallEnded}. */
+  /**
+   * Sends the leave announcement to one member. The call's result must be reported to {@link LeaveCalls.onCallEnded}.
+   */
   call(address: string, now: number): void;
   /** Receives the numbers of members that did and did not acknowledge the leave. */
   onEnded(told: number, untold: number): void;
 }
 
-/** The calls that announce this peer's leave. An instance is used at most once. */
+/**
+ * Makes the calls that announce to each member that this peer is leaving. An instance is used for at most one leave.
+ */
 export class LeaveCalls {
   readonly #context: LeaveContext;
   #waiting: string[] = [];
-  /** Undefined until the leave begins. */
+  /** The time at which the leave stops waiting for acknowledgements. Undefined until the leave begins. */
   deadlineMs: number | undefined;
   #pending = 0;
   #answered = 0;

@@ -64,7 +64,7 @@ export class LegacyCore extends LegacyView {
     this.#dialFormerMembers(now);
   }
 
-  /** True once every leave call has ended, or the leave has timed out. */
+  /** True when all calls that announce this peer's leave have completed, or the leave has timed out. */
   get hasLeft(): boolean {
     return this.#leave.hasEnded;
   }
@@ -74,7 +74,7 @@ export class LegacyCore extends LegacyView {
     return !this.state.dials.isIdle;
   }
 
-  /** The sizes of the bounded collections. */
+  /** The current numbers of live members, dead members, addresses waiting to be dialled, seeds and pending calls. */
   get sizes() {
     return {
       live: this.liveCount,
@@ -110,7 +110,10 @@ export class LegacyCore extends LegacyView {
     return this.state.natives !== undefined && liveCount === 0 && deadCount === 0;
   }
 
-  /** Returns the effects since the last call, in order. */
+  /**
+   * Returns the effects (calls to make and events to emit) that have been queued since this method was last called, in
+   * order, and empties the queue.
+   */
   takeEffects(): readonly Effect[] {
     const effects = this.state.effects;
     if (effects.length > 0) this.state.effects = [];
@@ -166,17 +169,23 @@ export class LegacyCore extends LegacyView {
     this.state.members.forget(address);
   }
 
-  /** Called after this machine was suspended for `forMs`. */
+  /**
+   * Called after this machine was suspended for `forMs`. After a long suspension, members are not advertised to other
+   * peers until they answer again.
+   */
   onAway(forMs: number): void {
     this.state.members.onAway(forMs, Number.POSITIVE_INFINITY);
   }
 
-  /** Raises our version to that of our native record. */
+  /** Raises the version of this peer's legacy record to `version`, the version of its record in the native protocol. */
   raiseVersion(version: number): void {
     this.state.own.raiseTo(version);
   }
 
-  /** Called when a peer of this library has died, because legacy peers that still list it need a correction. */
+  /**
+   * Called when a peer of this library has died. Starts exchanges with legacy peers, so that those that still list it
+   * are sent its tombstone.
+   */
   onDead(now: number): void {
     if (!this.#leave.isBegun) this.#rounds.onDead(now);
   }
@@ -248,7 +257,7 @@ export class LegacyCore extends LegacyView {
     }
   }
 
-  /** Starts as many queued dials as the limits allow. */
+  /** Starts as many queued dials as the concurrency and rate limits allow. */
   #startDials(now: number): void {
     const { dials, counters } = this.state;
     for (;;) {
@@ -260,8 +269,8 @@ export class LegacyCore extends LegacyView {
   }
 
   /**
-   * Answers an inbound exchange. The legacy protocol does not identify the caller, so all its records are treated as
-   * relayed.
+   * Answers an inbound exchange. The legacy protocol does not identify the caller, so all received records are treated
+   * as third-party reports, even the caller's own.
    */
   #onExchangeRequest(requestId: number, records: readonly PeerRecord[], now: number): void {
     const { members, natives, counters, effects } = this.state;
@@ -360,7 +369,7 @@ export class LegacyCore extends LegacyView {
   #onUnreachable(call: PendingCall, failure: DialFailure, now: number): void {
     const { address, purpose, begunAtMs, heldVersion } = call;
     const { members, former, dials, corrections } = this.state;
-    // A member that has answered another call since this one began is alive.
+    // Do not remove a member that has answered another call since this failed call began, because it is alive.
     const lastContactMs = members.rotation.lastContactMs(address);
     const isOvertaken = lastContactMs !== undefined && lastContactMs > begunAtMs;
     if (!this.#leave.isBegun && !isOvertaken) members.remove(address, failure.reason, now);

@@ -1,6 +1,6 @@
-// The counters of the legacy core. Its driver counts rejected input.
+// The event counters of the legacy protocol. Rejected input is counted separately, by `LegacyDriver`.
 
-/** Counts since the peer started. */
+/** Counts of legacy protocol events since the peer started. */
 export class LegacyCounters {
   /** Exchanges that this peer began. */
   exchangesStarted = 0;

@@ -1,4 +1,4 @@
-// The entry of one legacy member.
+// The entry that the legacy protocol's member table stores for one member.
 
 import { AVAILABLE } from "../../membership/core/table/availability.js";
 import type { Member, MemberStatus } from "../../membership/core/table/member.js";
@@ -10,12 +10,12 @@ export interface MemberEntry {
   claim: Claim;
   status: MemberStatus;
   /**
-   * The highest version that we held before the member itself reported a lower one, or -1 if it never did. A relayed
-   * record at or below this version may come from the member's previous process, so it is not accepted, and only
-   * triggers a check.
+   * Set when the member reports a lower version than we had stored, as after a restart: the highest version that we had
+   * stored until then, or -1 if this never happened. A relayed record at or below this version may come from the
+   * member's previous process. Such a record is not accepted, and only makes us dial the member to fetch its record.
    */
   ceiling: number;
-  /** A relayed record says that the member left, and the member has not refuted that. */
+  /** True if another peer has reported that the member left, and the member has not refuted that report. */
   saidToLeave: boolean;
   /** When the member failed or left. */
   deadAtMs: number;

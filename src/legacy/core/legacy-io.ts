@@ -7,22 +7,22 @@ import type { SeedEffect, SeedResolved } from "../../membership/core/discovery/s
 import type { MemberEvent } from "../../membership/core/table/member.js";
 
 export type CallPurpose =
-  /** The periodic exchange with the next member in the rotation. */
+  /** The periodic exchange with the member that was contacted least recently. */
   | { readonly type: "rotation" }
-  /** A call to an address from the dial queue. */
+  /** A call to an address that was queued for dialling, for example because another peer reported it. */
   | { readonly type: "dial" }
   /** A call to one of a seed's addresses. */
   | { readonly type: "seed"; readonly seed: string }
-  /** Sends a legacy peer the deletions of dead peers that it lists. */
+  /** A call that sends a legacy peer tombstones for the dead peers that it still lists as live. */
   | { readonly type: "correction"; readonly records: readonly PeerRecord[] }
-  /** Announces our leave. */
+  /** A call that announces that this peer is leaving. */
   | { readonly type: "leave" };
 
 export interface ExchangeAnswer {
   readonly type: "exchange-answer";
   readonly callId: number;
   readonly records: readonly PeerRecord[];
-  /** False if some of the answer's records were dropped. */
+  /** False if some of the answer's records were dropped because they were invalid or exceeded a limit. */
   readonly complete: boolean;
 }
 
@@ -47,7 +47,10 @@ export type Input =
   | SeedResolved;
 
 export type Effect =
-  /** Send the records to the address, and report its answer. */
+  /**
+   * Instructs the driver to send `records` to `address` in an exchange, and to report the answer or failure to the
+   * core.
+   */
   | {
       readonly type: "call-exchange";
       readonly callId: number;
@@ -70,7 +73,10 @@ export type Effect =
     }
   | { readonly type: "event"; readonly event: MemberEvent }
   | { readonly type: "rejected"; readonly rejection: Rejection }
-  /** Every leave call has ended, or the leave has timed out. */
+  /**
+   * All calls that announce this peer's leave have completed, or the leave has timed out. `told` members acknowledged
+   * it, and `untold` did not.
+   */
   | { readonly type: "leave-ended"; readonly told: number; readonly untold: number }
   /** The result of `tryDial`; `failure` is undefined if a peer answered. */
   | { readonly type: "tried"; readonly address: string; readonly failure: string | undefined }

@@ -33,7 +33,10 @@ export interface LegacyOptions {
    * joined.
    */
   readonly base?: SharedPeers | undefined;
-  /** The native members. This core advertises them, but does not dial them. */
+  /**
+   * The members that speak the native protocol. The legacy core includes them in the lists that it sends to legacy
+   * peers, but does not dial them.
+   */
   readonly natives?: Natives | undefined;
   /** The members that this peer knew before its restart, which are dialled again. */
   readonly formerMembers?: readonly KeptMember[] | undefined;
@@ -55,7 +58,7 @@ export class LegacyState {
   readonly seeds: SeedSchedule;
   readonly rejections = new RejectionCounter();
   readonly counters = new LegacyCounters();
-  /** The pending effects, in order. */
+  /** The effects (calls to make and events to emit) that the driver has not collected yet, in order. */
   effects: Effect[] = [];
   now: number;
 

@@ -42,17 +42,20 @@ export class LegacyTable {
   readonly #onRecordChange: ((change: RecordChange) => void) | undefined;
   readonly #base: SharedPeers | undefined;
   /**
-   * The addresses whose entry in the shared base list must be ignored: members that this table has changed or removed,
-   * and this peer itself.
+   * The addresses for which the initial list shared between tables (`#base`) must be ignored: members that this table
+   * has changed or removed, and this peer itself.
    */
   readonly #overridden = new Set<string>();
-  /** The live members that are not in the shared base list, or that differ from their entry there. */
+  /**
+   * The live members that are not in the initial list shared between tables (`#base`), or that differ from their entry
+   * there.
+   */
   readonly #live = new Map<string, MemberEntry>();
   /** The failed and left members, in the order in which they died. */
   readonly #dead = new Map<string, MemberEntry>();
   /**
-   * Live members that have not answered since this machine slept or stalled. They are not advertised, because other
-   * peers may have already forgotten them.
+   * Live members that have not answered since this machine slept or stalled. Their records are not sent to other peers,
+   * because they may have died during that time and been forgotten by the rest of the cluster.
    */
   readonly #unconfirmedAfterSleep = new Set<string>();
   readonly #sum = new RecordSum();
@@ -77,7 +80,7 @@ export class LegacyTable {
     return inBase + this.#live.size;
   }
 
-  /** This peer counts against `maxMembers` too. */
+  /** Whether the number of live members, including this peer, has reached `maxMembers`. */
   get isFull(): boolean {
     return this.liveCount + 1 >= this.#limits.maxMembers;
   }
@@ -111,7 +114,7 @@ export class LegacyTable {
     if (include === "all") for (const entry of this.#dead.values()) yield legacyMemberOf(entry);
   }
 
-  /** Appends the live members' records, except the withheld ones. */
+  /** Appends the live members' records to `records`, except those for which `isWithheld` returns true. */
   appendRecords(records: PeerRecord[], isWithheld: (record: PeerRecord) => boolean): void {
     for (const record of this.#base?.records ?? []) {
       if (!this.#overridden.has(record.address) && !isWithheld(record)) records.push(record);
@@ -121,7 +124,7 @@ export class LegacyTable {
     }
   }
 
-  /** Notes that the member answered us. */
+  /** Records that the member has answered our call, which moves it to the end of the round-robin order of exchanges. */
   touch(address: string, now: number): void {
     if (this.live(address) === undefined) return;
     this.#unconfirmedAfterSleep.delete(address);
@@ -129,9 +132,9 @@ export class LegacyTable {
   }
 
   /**
-   * Called after this machine slept or stalled for `forMs`. After a long pause, members that have not answered since
-   * `sinceMs` are not advertised until they answer again. They may have died, and a legacy peer that is sent a dead
-   * member lists it for ever.
+   * Called after this machine slept or stalled for `forMs`. After a long pause, the records of members that have not
+   * answered since `sinceMs` are not sent to other peers until those members answer again. They may have died, and a
+   * legacy peer that receives a dead member's record lists it for ever.
    */
   onAway(forMs: number, sinceMs: number): void {
     if (forMs < AWAY_MS) return;
@@ -174,10 +177,11 @@ export class LegacyTable {
 
   /**
    * Stores the record that a live member sent about itself, even if its version is lower than the stored one. The
-   * stored version then becomes the entry's `ceiling`.
+   * stored version is then kept as the entry's `ceiling`, at or below which relayed records are distrusted.
    *
-   * The exception is an answer that is merely delayed. `askedVersion` is the version that we held when the call began.
-   * If the answer has at least that version, but a newer record arrived during the call, the newer record is kept.
+   * The exception is an answer that is merely delayed. `askedVersion` is the version that we had stored when the call
+   * began. If the answer has at least that version, but a newer record arrived during the call, the newer record is
+   * kept.
    */
   adoptFirstHand(held: MemberEntry, record: PeerRecord, askedVersion: number): void {
     const claim: Claim = { record, source: "first-hand" };
@@ -246,7 +250,10 @@ export class LegacyTable {
     yield* this.#live.values();
   }
 
-  /** Copy on write: an entry of the shared base is replaced by a copy. */
+  /**
+   * Returns an entry that may be modified. An entry from the initial list that several tables share is first replaced
+   * by a private copy (copy on write).
+   */
   #writable(entry: MemberEntry): MemberEntry {
     if (this.#base?.entries.get(entry.address) !== entry) return entry;
     const copy = { ...entry };
@@ -274,9 +281,9 @@ export class LegacyTable {
 }
 
 /**
- * Returns an entry's `ceiling` after a first-hand record. If the record is older than the stored one or conflicts with
- * it, the ceiling rises to the stored version. If the record's version is above the ceiling, the ceiling is reset to
- * -1.
+ * Computes an entry's `ceiling`, the version at or below which relayed records are distrusted, after the member has
+ * sent its own record. If that record is older than the stored one or conflicts with it, the ceiling rises to the
+ * stored version. If the record's version is above the ceiling, the ceiling is reset to -1.
  */
 function raisedCeiling(entry: MemberEntry, record: PeerRecord): number {
   const held = entry.claim.record;

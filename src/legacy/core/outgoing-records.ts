@@ -8,10 +8,10 @@ import type { Natives } from "./natives.js";
 
 /**
  * Returns the records to send to an address that we dial. The target's own record is omitted, because a legacy peer
- * would adopt our copy of it.
+ * would overwrite its own record with our copy.
  *
- * An address that is not a live member gets only our own record. It may be an alias of any legacy peer, including one
- * that has just replaced a crashed peer of this library, so we cannot know which record to omit.
+ * An address that is not a live member is sent only our own record. It may be an alias of any legacy peer, including
+ * one that has just replaced a crashed peer of this library, so we cannot know which record to omit.
  */
 export function recordsFor(
   address: string,
@@ -24,12 +24,13 @@ export function recordsFor(
 }
 
 /**
- * Returns the records with which to answer an anonymous caller that sent `records`.
+ * Returns the records with which to answer an inbound exchange. `records` are those that the caller sent; the legacy
+ * protocol does not identify the caller.
  *
- * If the caller lists a legacy peer at an older version than we hold, that peer may be the caller itself, restarted at
- * version 0. We withhold such records, because the caller would adopt our copy. If a peer of this library held such an
- * address until recently, the caller gets only our own record, because the other legacy peers would send it the old
- * record too.
+ * If the caller lists a legacy peer at an older version than we have stored, that peer may be the caller itself,
+ * restarted at version 0. We omit our record of that peer, because the caller would overwrite its own record with it.
+ * If that address belonged to a peer of this library until recently, we answer with only our own record. Otherwise the
+ * caller would contact the other legacy peers, which would send it the old record.
  */
 export function answerTo(
   records: readonly PeerRecord[],

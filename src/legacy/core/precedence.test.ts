@@ -1,5 +1,5 @@
-// Tests the precedence of two claims about one peer: every pair of cases against a table, and the algebraic properties
-// that make the arrival order of records irrelevant.
+// Tests which of two records about one peer takes precedence. It checks every pair of cases against a table, and the
+// algebraic properties that make the arrival order of records irrelevant.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -15,7 +15,7 @@ type Row = readonly [
 
 const MAX_INT32 = 2 ** 31 - 1;
 
-/** In ascending order of precedence. */
+/** Legacy member records, each with its source, in ascending order of precedence. */
 const ASCENDING: readonly Row[] = [
   [0, "relayed", "live", ""],
   [0, "relayed", "live", "a"],
@@ -47,7 +47,7 @@ function claimOf([version, source, status, name]: Row): Claim {
   return { source, record: { address: "10.0.0.1:7946", version, deleted, name } };
 }
 
-/** Generates claims from a few values per field, so that ties are common. */
+/** Generates member records with their source. Each field has only a few values, so that ties are common. */
 const claims: fc.Arbitrary<Claim> = fc.record({
   source: fc.constantFrom<ClaimSource>("relayed", "first-hand"),
   record: fc.record({
@@ -58,9 +58,9 @@ const claims: fc.Arbitrary<Claim> = fc.record({
   }),
 });
 
-describe("a table of claims in ascending order of precedence", () => {
+describe("a table of legacy member records in ascending order of precedence", () => {
   for (const [index, row] of ASCENDING.entries()) {
-    test(`claim ${index} (${row.join(" ")}) beats all earlier claims and loses to all later ones`, () => {
+    test(`the legacy member record (${row.join(" ")}) in row ${index} of the precedence table beats all earlier rows and loses to all later rows`, () => {
       const signs = ASCENDING.map((other) =>
         Math.sign(comparePrecedence(claimOf(row), claimOf(other))),
       );
@@ -69,7 +69,7 @@ describe("a table of claims in ascending order of precedence", () => {
     });
   }
 
-  test("merging two claims returns the claim with the higher precedence", () => {
+  test("merging two legacy records about one peer returns the record with the higher precedence", () => {
     for (const [index, row] of ASCENDING.entries()) {
       for (const [otherIndex, other] of ASCENDING.entries()) {
         const winner = index >= otherIndex ? row : other;
@@ -80,7 +80,7 @@ describe("a table of claims in ascending order of precedence", () => {
 });
 
 describe("the precedence order", () => {
-  test("is total: only equal claims compare as zero", () => {
+  test("two legacy records about one peer have equal precedence only if the records and their sources are equal", () => {
     fc.assert(
       fc.property(claims, claims, (a, b) => {
         const order = comparePrecedence(a, b);
@@ -92,8 +92,8 @@ describe("the precedence order", () => {
   });
 });
 
-describe("merging claims", () => {
-  test("is idempotent", () => {
+describe("merging legacy member records", () => {
+  test("merging legacy member records is idempotent", () => {
     fc.assert(
       fc.property(claims, claims, (a, b) => {
         expect(mergeClaims(a, a)).toEqual(a);
@@ -103,7 +103,7 @@ describe("merging claims", () => {
     );
   });
 
-  test("gives the same result in any order of arrival", () => {
+  test("merging legacy member records gives the same result in any order of arrival", () => {
     const shuffled = fc
       .array(claims, { minLength: 1, maxLength: 8 })
       .chain((list) =>

@@ -1,5 +1,6 @@
-// Decides which of two claims about one peer wins. No other code decides this. The order is total, so merging is
-// commutative, associative and idempotent (see the property tests).
+// Decides which of two legacy records about one peer wins. A record together with its source is called a `Claim` here.
+// No other code makes this decision. The order is total, so merging is commutative, associative and idempotent (see the
+// property tests).
 
 import type { PeerRecord } from "../../base/core/members/record.js";
 
@@ -15,12 +16,12 @@ export interface Claim {
 }
 
 /**
- * Compares two claims about one address. Returns a positive number if `a` wins, a negative number if `b` wins, and zero
- * if they are equal.
+ * Compares two records for one address, each with its source. Returns a positive number if `a` wins, a negative number
+ * if `b` wins, and zero if they are equal.
  *
- * The higher version wins. The original Go program breaks ties by arrival order. Here ties are broken
- * deterministically: first-hand beats relayed, then deleted beats live, and then the name that sorts last by code units
- * wins.
+ * The higher version wins. The legacy Go program breaks ties by arrival order. Here ties are broken deterministically:
+ * a record that the peer sent itself beats a relayed one, then deleted beats live, and then the name that sorts last by
+ * code units wins.
  */
 export function comparePrecedence(a: Claim, b: Claim): number {
   if (a.record.version !== b.record.version) return a.record.version - b.record.version;

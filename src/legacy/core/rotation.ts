@@ -11,8 +11,8 @@ export class Rotation {
   readonly #base: BaseRotation | undefined;
 
   /**
-   * The members of the shared `base` list count as contacted long ago. They are visited in order, starting with the
-   * member after `own`.
+   * `base` is an initial member list that simulated peers share. Its members count as contacted long ago, and are
+   * chosen in list order, starting with the member after this peer's address, `own`.
    */
   constructor(base?: SharedPeers, own?: string) {
     this.#base = base === undefined ? undefined : new BaseRotation(base, own ?? "");
@@ -23,7 +23,7 @@ export class Rotation {
     if (!this.#contacts.has(address)) this.#neverContacted.add(address);
   }
 
-  /** Notes that the member answered our call. */
+  /** Records that the member answered our call, which moves it to the end of the round-robin order. */
   touch(address: string, now: number): void {
     this.#base?.skip(address);
     this.#neverContacted.delete(address);
@@ -41,7 +41,10 @@ export class Rotation {
     return this.#contacts.get(address);
   }
 
-  /** Returns the next member in the rotation for which `isBusy` is false. */
+  /**
+   * Returns the least recently contacted member for which `isBusy` is false. Members that were never contacted come
+   * first.
+   */
   next(isBusy: (address: string) => boolean): string | undefined {
     for (const address of this.#neverContacted) if (!isBusy(address)) return address;
     const fromBase = this.#base?.next(isBusy);
@@ -51,7 +54,10 @@ export class Rotation {
   }
 }
 
-/** Iterates over the members of the shared base list that have not been contacted or removed yet. */
+/**
+ * Iterates over the initial member list that simulated peers share, skipping the members that have been contacted or
+ * removed since.
+ */
 class BaseRotation {
   readonly #base: SharedPeers;
   readonly #start: number;

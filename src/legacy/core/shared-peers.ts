@@ -5,7 +5,10 @@ import { RecordSum } from "../../base/core/members/fingerprint.js";
 import type { PeerRecord } from "../../base/core/members/record.js";
 import { type MemberEntry, newEntry } from "./legacy-entry.js";
 
-/** An immutable list of live members, whose records all count as first-hand. */
+/**
+ * An immutable initial list of live members that simulated peers share. Its records are trusted as if each member had
+ * sent its own.
+ */
 export class SharedPeers {
   readonly records: readonly PeerRecord[];
   /** The entries are shared between tables, so a table must copy an entry before changing it. */

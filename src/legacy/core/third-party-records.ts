@@ -27,14 +27,15 @@ export class ThirdPartyRecords {
   learn(record: PeerRecord, now: number): void {
     const { own, members, natives, rejections } = this.#state;
     if (record.address === own.record.address) return this.#onOwnRecord(record);
-    // The native protocol has better information about its members.
+    // Ignore legacy records about live native members, because the native protocol has more reliable information about
+    // them.
     if (natives?.lists(record.address)) return;
     const entry = members.get(record.address);
     if (entry?.status === "live") this.#onLive(entry, record, now);
     else if (record.deleted) return;
     else if (entry === undefined && members.isFull) rejections.add("members-full", record.address);
-    // Dial the address even if we hold the member as dead. If the dial fails, the record is stale, and we correct the
-    // legacy peers that still list it.
+    // Dial the address even if our table has the member as dead. If the dial fails, the received record is stale, and
+    // we send a tombstone to the legacy peers that still list the member.
     else this.#addCandidate(record, now);
   }
 
@@ -57,8 +58,8 @@ export class ThirdPartyRecords {
     const { dials } = this.#state;
     const isOutOfRange = this.#rejectIfOutOfRange(record);
     this.suggestDial(record.address, now);
-    // Do not store a record whose version is out of range: an address that answers only a ping joins with the stored
-    // record.
+    // Do not store a record whose version is out of range. If the address later answers only a ping, it becomes a
+    // member with this stored record.
     if (isOutOfRange || !dials.has(record.address)) return;
     const held = this.#candidates.get(record.address);
     this.#candidates.set(record.address, held === undefined ? record : newer(held, record));

@@ -11,8 +11,8 @@ const CORRECTED_WITHIN_MS = 300_000;
 export class StartupClockCorrection {
   readonly untilMs: number;
   /**
-   * Set while the wall clock is behind the timestamp of a loaded entry. Entries that were written before this time
-   * appear younger than they are.
+   * Set while the wall clock is earlier than the timestamp of an entry loaded from disk, which shows that the clock is
+   * behind. The computed ages of entries written before this monotonic time are then too low.
    */
   tooYoungBeforeMs: number | undefined;
   readonly #saved: readonly MapDelta[];

@@ -2,14 +2,20 @@
 
 import { pageAt } from "../../mesh/core/transfer-window.js";
 
-/** Identifies a map. Two maps with the same name but different lifetimes are separate maps. */
+/**
+ * Identifies a map by its name and the lifetime of its keys. Two maps with the same name but different lifetimes are
+ * separate maps.
+ */
 export interface MapId {
   readonly name: string;
-  /** 0 if keys never expire. */
+  /** How long a key lives after its last write, or 0 if keys never expire. */
   readonly lifetimeMs: number;
 }
 
-/** One write to a key. Its stamp (`ms`, `counter`, `writer`) decides which write wins. */
+/**
+ * One write to a key of a map. Its hybrid timestamp (`ms`, `counter`, `writer`), called its stamp, decides which of two
+ * writes wins.
+ */
 export interface MapEntry {
   readonly key: string;
   /**
@@ -17,31 +23,34 @@ export interface MapEntry {
    * tombstone.
    */
   readonly value: string | undefined;
-  /** The wall-clock part of the stamp, in milliseconds since 2024. */
+  /** The wall-clock part of the write's timestamp, in milliseconds since 2024. */
   readonly ms: number;
   readonly counter: number;
   readonly writer: number;
   /** The sequence number of this write among the writes of its writer, starting at 1. */
   readonly seq: number;
   /**
-   * Only in a map whose keys expire: the time of the write on the local monotonic clock. If it is unknown, the age is
-   * derived from the stamp.
+   * The time of the write on the local monotonic clock. It is set only in a map whose keys expire. If it is absent
+   * there, the entry's age is derived from its wall-clock timestamp, `ms`.
    */
   writtenAtMs?: number;
 }
 
 /**
- * One element of a map's version vector. It states that each of the writer's writes up to `seq` is stored, has been
- * replaced by a stored write, or has expired.
+ * One element of a map's version vector, called a head. It states that each write by `writer` up to the sequence number
+ * `seq` is stored, has been replaced by a stored write, or has expired.
  */
 export interface MapHead {
   readonly writer: number;
   readonly seq: number;
-  /** How much longer the head is kept even if its writer has no entries left. */
+  /** How much longer this version-vector element is kept, even if the map has no entries by its writer left. */
   readonly keptMs: number;
 }
 
-/** A set of entries, with the heads that the receiver has reached once it has applied them. */
+/**
+ * A batch of a map's entries. `heads` are the version-vector elements that the receiver has reached once it has applied
+ * all of the entries.
+ */
 export interface MapDelta {
   readonly id: MapId;
   readonly heads: readonly MapHead[];
@@ -51,7 +60,7 @@ export interface MapDelta {
 /** A message about one map. proto/gossip/v1/gossip.proto explains the types. */
 export interface MapFrame extends MapDelta {
   readonly type: "map-heads" | "map-push" | "map-fetch" | "map-page" | "map-next";
-  /** Only in a push: the writer's sequence number before these entries. */
+  /** Only in a `map-push` frame: the sequence number of the writer's last write before these entries. */
   readonly from?: number;
   readonly hasMore?: boolean;
   /**
@@ -66,9 +75,12 @@ export interface MapFrame extends MapDelta {
   readonly unsureBeforeMs?: number | undefined;
 }
 
-/** The target size of a page. A page ends with the entry that takes it to this size, as measured by {@link sizeOf}. */
+/**
+ * The target size of one frame (a page) of a map transfer. The entry that brings a page to this size, as measured by
+ * {@link sizeOf}, is the page's last.
+ */
 export const PAGE_BYTES = 256 * 1_024;
-/** The maximum number of heads in one frame. */
+/** The maximum number of version-vector elements (heads) in one frame. */
 export const MAX_HEADS = 16_384;
 
 const ENTRY_OVERHEAD_BYTES = 128;
@@ -83,7 +95,7 @@ export function mapIdKey({ name, lifetimeMs }: MapId): string {
   return `${lifetimeMs}:${name}`;
 }
 
-/** Splits a delta into pages. Even an empty delta yields one page. */
+/** Splits a batch of map entries into frames of about `PAGE_BYTES` each. Even an empty batch yields one frame. */
 export function* pagesOf({ id, heads, entries }: MapDelta): Generator<MapFrame, undefined> {
   for (let page = 0, end = 0, hasMore = true; hasMore; page += 1) {
     const some = pageAt(entries, end, PAGE_BYTES, sizeOf);

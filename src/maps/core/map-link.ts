@@ -1,6 +1,6 @@
-// Replicates maps over one link. It tracks the heads that the remote peer has announced, the heads that we have yet to
-// announce, and the transfers in both directions. Fetches are answered in order, and after any announcements that were
-// pending when they arrived.
+// Replicates maps over one link. It tracks the version vectors (heads) that the remote peer has announced, those that
+// we have yet to announce, and the transfers of entries in both directions. Fetch requests are answered in order, and
+// only after the announcements that were pending when they arrived.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { ReplicaLink } from "../../mesh/core/replica-links.js";
@@ -18,19 +18,19 @@ import {
 import type { MapStore } from "./map-store.js";
 import { HEAD_BYTES, type MapTable, TABLE_BYTES } from "./map-table.js";
 
-/** How long to stop fetching after a transfer was refused because it exceeded the size limit. */
+/** How long a link stops fetching maps after a transfer was refused because it exceeded the size limit for all maps. */
 const REFUSED_MS = 60_000;
-/** The memory limit for the heads that the remote peer has announced on one link. */
+/** The memory limit for the version vectors that the remote peer has announced on one link. */
 const MAX_OFFERED_BYTES = 64 * 1_024 * 1_024;
 /**
- * The limits on unanswered fetches on one link, measured by {@link bytesOf}. `MAX_ASKED_BYTES` limits the fetches that
- * we send, and `MAX_UNANSWERED_BYTES` those that we accept.
+ * The limits on the total size of unanswered fetch requests on one link, measured by {@link bytesOf}. `MAX_ASKED_BYTES`
+ * limits the requests that we send, and `MAX_UNANSWERED_BYTES` the requests that we accept.
  */
 const MAX_ASKED_BYTES = 1_024 * 1_024;
 const MAX_UNANSWERED_BYTES = 4 * MAX_ASKED_BYTES;
 /**
- * A dummy map that is fetched as a barrier. Answers follow pending announcements, so when the answer arrives, the
- * remote peer has announced all its maps.
+ * The id of a dummy map that is fetched as a barrier. The remote peer answers a fetch only after sending its pending
+ * announcements. So when this answer arrives, it has announced the version vectors of all its maps.
  */
 const MARKER: MapId = { name: "gossip/marker", lifetimeMs: 0 };
 
@@ -44,7 +44,7 @@ export interface MapLinkContext {
 
 interface Offer {
   readonly id: MapId;
-  /** The announced sequence number of each writer. */
+  /** The version vector that the remote peer announced for this map: the latest sequence number of each writer. */
   readonly seqs: Map<number, number>;
   /**
    * Set if the remote peer abandoned a transfer of this map. Release 0.2.0 abandons a multi-page transfer when the next
@@ -55,7 +55,10 @@ interface Offer {
 
 /** A pending fetch, with the part of its answer that has arrived so far. */
 export interface Fetch extends MapDelta {
-  /** Whether the fetch requests the complete map, because the local table may have wrong ages or missing entries. */
+  /**
+   * Whether the fetch requests the complete map and not only newer writes. This is needed when the local copy may have
+   * missing entries, or entries with wrong ages.
+   */
   readonly isWhole: boolean;
   readonly askedAtMs: number;
   readonly offer: Offer;
@@ -72,23 +75,27 @@ export class MapLink extends ReplicaLink<Fetch> {
   readonly process: number;
   hasClock = false;
   readonly #context: MapLinkContext;
-  /** The heads that the remote peer has announced (its offers), keyed by map. */
+  /** The version vector that the remote peer has announced for each map (an offer), keyed by `mapIdKey`. */
   readonly #offers = new Map<string, Offer>();
   #offeredBytes = 0;
-  /** The offers that may contain writes that we lack, and still have to be checked or fetched. */
+  /**
+   * The remote peer's announced version vectors that may include writes that we lack. Each still has to be compared
+   * with the local map, and fetched if it is ahead.
+   */
   readonly #unchecked = new Set<Offer>();
   readonly #marker: Offer = { id: MARKER, seqs: new Map() };
   /**
-   * The offers that {@link hasSupplied} waits for. At first this is the marker. Once the marker is answered, it is the
-   * offers that were still outstanding at that time.
+   * The announced maps that must still be fetched before {@link hasSupplied} returns true. At first this is only the
+   * dummy map `MARKER`, which acts as a barrier. When its fetch is answered, the set becomes the maps that are still
+   * unchecked or being fetched at that time.
    */
   #awaitedOffers: Set<Offer> | undefined;
   #lastFetch: Fetch | undefined;
   #askedBytes = 0;
   #unansweredBytes = 0;
   /**
-   * For each table, the writers whose heads have yet to be announced to the remote peer. `#unqueued` lists the tables
-   * whose announcement is not queued for sending yet.
+   * For each map, the writers whose latest sequence numbers have yet to be announced to the remote peer. `#unqueued`
+   * lists the maps whose announcement has not been queued for sending yet.
    */
   readonly #unannounced = new Map<MapTable, Set<number>>();
   #unqueued: MapTable[] = [];
@@ -112,8 +119,8 @@ export class MapLink extends ReplicaLink<Fetch> {
   }
 
   /**
-   * Whether the remote peer has announced that it has reached these heads. Writers that have no entries left are
-   * ignored.
+   * Whether the version vector that the remote peer has announced for this map covers all of `heads`. Writers that have
+   * no entries left in the map are ignored.
    */
   hasReached(table: MapTable, heads: readonly MapHead[]): boolean {
     const seqs = this.#offers.get(table.text)?.seqs;
@@ -136,8 +143,8 @@ export class MapLink extends ReplicaLink<Fetch> {
   }
 
   /**
-   * Schedules a new check of the remote peer's offer, because the local table may now have wrong ages or missing
-   * entries.
+   * Makes the next `fetchMore` examine this map again, if the remote peer has announced it. Call it when the local copy
+   * may have missing entries, or entries with wrong ages.
    */
   recheck({ text }: MapTable): void {
     const offer = this.#offers.get(text);
@@ -163,7 +170,8 @@ export class MapLink extends ReplicaLink<Fetch> {
         if (this.#awaitedOffers?.delete(offer)) this.#context.onProgress();
         continue;
       }
-      // Omitting some of our heads is safe: the remote peer then just resends those writers' entries.
+      // Send at most `MAX_HEADS` elements of our version vector. Omitting a writer is safe: the remote peer then
+      // resends all of that writer's entries.
       const heads = table?.heads(now).slice(0, isWhole ? 0 : MAX_HEADS) ?? [];
       const askedBytes = bytesOf({ heads, entries: [] });
       this.#askedBytes += askedBytes;
@@ -182,7 +190,10 @@ export class MapLink extends ReplicaLink<Fetch> {
     }
   }
 
-  /** Adds a page to its pending fetch. Returns the complete delta when the last page has arrived. */
+  /**
+   * Adds one frame of a multi-frame answer to its pending fetch. Returns the fetch with all its entries when the last
+   * frame has arrived, and otherwise undefined.
+   */
   onPage(page: MapFrame, now: number): Fetch | undefined {
     const { id, heads, entries } = page;
     const fetch = this.fetches.get(mapIdKey(id));
@@ -209,7 +220,10 @@ export class MapLink extends ReplicaLink<Fetch> {
     return fetch;
   }
 
-  /** Abandons a transfer that exceeds the size limit, and schedules a retry after a pause. */
+  /**
+   * Abandons the transfer of a map that would exceed the size limit for all maps, and pauses fetching on this link for
+   * `REFUSED_MS` before it retries.
+   */
   refuse(id: MapId, now: number): void {
     const offer = this.#offers.get(mapIdKey(id));
     if (offer !== undefined) this.#unchecked.add(offer);
@@ -217,7 +231,10 @@ export class MapLink extends ReplicaLink<Fetch> {
     this.#context.onRefused(id);
   }
 
-  /** Queues the answer to a fetch. The answer contains the map's state at the time that its first page is sent. */
+  /**
+   * Queues the answer to the remote peer's fetch request. The answer contains the map's state at the time that its
+   * first frame is sent.
+   */
   onFetch(fetch: MapFrame): void {
     const { id, heads } = fetch;
     const { store, onRefused } = this.#context;
@@ -243,7 +260,10 @@ export class MapLink extends ReplicaLink<Fetch> {
     this.#unqueued = [];
   }
 
-  /** Drops the remote peer's offers for writers and maps that the local store has pruned. */
+  /**
+   * Drops the parts of the remote peer's announced version vectors that belong to writers and maps that this peer has
+   * already pruned.
+   */
   prune(): void {
     for (const [text, offer] of this.#offers) {
       if (this.#unchecked.has(offer) || this.fetches.has(text)) continue;
@@ -280,7 +300,7 @@ export class MapLink extends ReplicaLink<Fetch> {
   }
 }
 
-/** Returns the size that a frame counts as for flow control and limits. */
+/** Returns a frame's approximate size in bytes, as counted for flow control and size limits. */
 function bytesOf({ heads, entries }: Omit<MapDelta, "id">): number {
   return entries.reduce(
     (sum, entry) => sum + sizeOf(entry),

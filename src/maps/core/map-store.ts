@@ -8,26 +8,28 @@ import { HEAD_BYTES, MapTable, TABLE_BYTES } from "./map-table.js";
 
 /** Local writes may fill all maps together up to this multiple of the limit for a single map. */
 const FULL_MAPS = 8;
-/** A stamp that is more than this far ahead of our clock is reported to the listener. */
+/**
+ * If a replicated write's timestamp is more than this far ahead of our clock, `onStampAhead` is called on the listener.
+ */
 const MAX_AHEAD_MS = 60_000;
 
-/** The store's callbacks. They run in the middle of a state change, so they must not call back into the store. */
+/** The callbacks of `MapStore`. They run in the middle of a state change, so they must not call back into it. */
 export interface StoreListener {
   onChanged(table: MapTable, key: string): void;
   onCreated(id: MapId): void;
   onStampAhead(id: MapId, key: string, aheadMs: number): void;
 }
 
-/** What the store needs from its peer. */
+/** The size limit, process id and clock that `MapStore` needs from its peer. */
 export interface MapStoreContext {
   readonly maxMapBytes: number;
-  /** A random number that no other process has. */
+  /** A random id that is unique to this process. The writer ids of its map writes are derived from it. */
   readonly process: number;
   /** Returns the wall-clock time, in milliseconds since 2024. */
   wallMs(now: number): number;
 }
 
-/** The map tables of one peer. */
+/** Holds one peer's copies of all maps, and enforces their size limits. */
 export class MapStore {
   /** The tables, keyed by the {@link mapIdKey} of their id. */
   readonly tables = new Map<string, MapTable>();
@@ -37,7 +39,7 @@ export class MapStore {
   readonly #listener: StoreListener;
   readonly #context: MapStoreContext;
   #tablesMade = 0;
-  /** The time of the next expiry in any table. */
+  /** The earliest time at which a key of any map expires. */
   #expiresAtMs = Number.POSITIVE_INFINITY;
 
   constructor(context: MapStoreContext, listener: StoreListener) {
@@ -58,7 +60,8 @@ export class MapStore {
     const existing = this.get(id);
     const held = existing?.entries.get(key);
     const growth = sizeOf({ key, value }) - (held === undefined ? 0 : sizeOf(held));
-    // Overwriting an existing key may exceed the limit by half, using part of the headroom for replicated entries.
+    // A local write that overwrites an existing key may take the map up to 1.5 times its size limit. This uses part of
+    // the headroom that is reserved for replicated entries.
     const share = held?.value === undefined ? 1 : 1.5;
     const { maxMapBytes } = this.#context;
     const isMapFull = (existing?.byteLength ?? 0) + growth > share * maxMapBytes;
@@ -76,8 +79,8 @@ export class MapStore {
   }
 
   /**
-   * Applies a replicated delta, and returns its table. If the delta would exceed `maxBytes`, changes nothing and
-   * returns undefined.
+   * Applies a batch of replicated entries, and returns the map's table. If all maps together would then exceed
+   * `maxBytes`, it changes nothing and returns undefined.
    */
   apply(delta: MapDelta, now: number): MapTable | undefined {
     const table = this.get(delta.id);
@@ -118,7 +121,10 @@ export class MapStore {
     this.#expiresAtMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Drops the heads that are no longer needed, and the tables that are left without any. */
+  /**
+   * Drops the version-vector elements that are no longer needed, and removes the maps whose version vector is then
+   * empty.
+   */
   prune(now: number): void {
     for (const [text, table] of this.tables) {
       if (table.prune(now) && this.tables.delete(text)) this.byteLength -= TABLE_BYTES;

@@ -1,10 +1,11 @@
-// One replicated map: a last-writer-wins register for each key, and a version vector (the heads) that summarises them.
+// One replicated map: a last-writer-wins register for each key, and a version vector. The vector has one element for
+// each writer, called its head, which holds that writer's latest sequence number.
 //
 // Invariant: every write up to a writer's head is stored, replaced by a stored entry, or expired, and no entry is
 // beyond its writer's head. A delta omits replaced writes, so it must be applied completely or not at all.
 //
-// A table is "unsure" while it cannot tell which entries have expired. It then fetches the whole map, as if it had no
-// heads.
+// A table is "unsure" while it cannot determine which entries have expired. It then fetches the whole map, as if its
+// version vector were empty.
 
 import { SortedKeys } from "../../base/core/collections/prefix-index.js";
 import { GossipError } from "../../base/core/errors.js";
@@ -18,17 +19,23 @@ import {
 } from "./map-frames.js";
 
 /**
- * A writer's head is kept for this long after its last write, even if none of its entries remain, so that the writer
- * can still check which members have received its writes.
+ * A writer stays in the version vector for this long after its last write, even if none of its entries remain. The
+ * writer can then still check which members have received its writes.
  */
 const HEAD_KEPT_MS = 300_000;
-/** How long the stamp of an expired entry is kept, because other members may hold the entry for this much longer. */
+/**
+ * How long the timestamp of an expired entry is remembered, because other members may hold the entry for this much
+ * longer.
+ */
 const STAMP_KEPT_MS = 60_000;
-/** The sizes that a table and a head count as for the limits. */
+/** The number of bytes that each map, and each element of its version vector, counts towards the size limits. */
 export const TABLE_BYTES = 1_024;
 export const HEAD_BYTES = 128;
 
-/** What a table knows of one writer. */
+/**
+ * A map's state for one writer: its latest sequence number, how many of its entries remain, and until when it is kept
+ * if none remain.
+ */
 interface WriterState {
   seq: number;
   entryCount: number;
@@ -65,12 +72,13 @@ export class MapTable {
   /** The time of the next expiry. */
   expiresAtMs = Number.POSITIVE_INFINITY;
   /**
-   * If set, the table is unsure: entries that were written before this time may have wrong ages or be missing. It is
-   * cleared when a neighbour has sent the whole map.
+   * If set, entries that were written before this time may have wrong ages or be missing, for example because the
+   * machine slept. The table is then called "unsure". It is cleared when a neighbour has sent the whole map.
    */
   unsureBeforeMs: number | undefined;
   /**
-   * Expired entries whose stamps were still ahead of our clock. The next write to such a key must get a higher stamp.
+   * Entries that expired while their timestamps were still ahead of our clock. They are remembered because the next
+   * write to such a key must get a higher timestamp.
    */
   readonly #expired = new Map<string, MapEntry>();
   readonly #writers = new Map<number, WriterState>();
@@ -88,8 +96,8 @@ export class MapTable {
   }
 
   /**
-   * Returns the heads of the given writers, by default of all. Heads that have no entries left and are past their
-   * retention are omitted.
+   * Returns the version-vector elements (heads) of the given writers, by default of all. A writer is omitted if it has
+   * no entries left and its retention period has passed.
    */
   heads(now: number, writers: Iterable<number> = this.#writers.keys()): MapHead[] {
     const heads: MapHead[] = [];
@@ -106,7 +114,7 @@ export class MapTable {
     return (this.#writers.get(writer)?.entryCount ?? 0) > 0;
   }
 
-  /** Returns the delta that a member with the heads `theirs` is missing. */
+  /** Returns the entries and version-vector elements that a member is missing if its version vector is `theirs`. */
   since(theirs: readonly MapHead[], now: number): MapDelta {
     const seqs = new Map(theirs.map(({ writer, seq }) => [writer, seq]));
     const heads = this.heads(now).filter(({ writer, seq }) => seq > (seqs.get(writer) ?? 0));
@@ -129,8 +137,8 @@ export class MapTable {
   }
 
   /**
-   * Writes a key locally. The stamp is higher than that of the entry that it replaces, so the write wins even if the
-   * members' clocks differ.
+   * Writes a key locally. The write's timestamp is made higher than that of the entry that it replaces, so the write
+   * wins even if the members' clocks differ.
    */
   write(key: string, value: string | undefined, wallMs: number, now: number): MapEntry {
     const held = this.entries.get(key);
@@ -195,16 +203,16 @@ export class MapTable {
   }
 
   /**
-   * Drops the heads that are no longer needed, so that their number does not grow with each restart of a writer.
-   * Returns true if the table is empty and can be removed.
+   * Drops the version-vector elements that are no longer needed, so that the vector does not grow with each restart of
+   * a writer. Returns true if the table is empty and can be removed.
    */
   prune(now: number): boolean {
     for (const [key, entry] of this.#expired) {
       if (this.#expiryOf(entry) + STAMP_KEPT_MS < now) this.#expired.delete(key);
     }
     for (const [writer, state] of this.#writers) {
-      // Keep our own head, because our sequence numbers must not restart while this table writes under the same writer
-      // id.
+      // Always keep this peer's own element of the version vector. Its sequence numbers must not restart while this
+      // table writes under the same writer id.
       if (isNeeded(state, now) || writer === this.ownWriter) continue;
       this.#writers.delete(writer);
       this.#listener.onGrown(-HEAD_BYTES);

@@ -8,7 +8,9 @@ const ID = { name: "m", lifetimeMs: 0 };
 const HOUR_MS = 3_600_000;
 const SETTLE_MS = 10_000;
 const VALUE = "v".repeat(100);
-/** Set `MAP_RUNS=2000` for more runs. */
+/**
+ * The number of random scenarios that the convergence test runs. Set the environment variable `MAP_RUNS=2000` for more.
+ */
 const RUNS = Number(process.env["MAP_RUNS"] ?? 200);
 
 function write(net, at, id, key, value) {
@@ -67,9 +69,9 @@ test("all members converge on the same map after splits, crashes and clock skew,
 }, 600_000);
 
 test.each([
-  ["keeps the first entry", (table, entry) => !table.entries.has(entry.key)],
+  ["never overwrites an existing key", (table, entry) => !table.entries.has(entry.key)],
   ["drops tombstones", (_, entry) => entry.value !== undefined],
-])("the convergence checker detects a faulty merge that %s", (_, admits) => {
+])("the convergence checker for maps detects a deliberately faulty merge that %s", (_, admits) => {
   const { apply } = MapTable.prototype;
   MapTable.prototype.apply = function (delta, ...rest) {
     const entries = delta.entries.filter((entry) => admits(this, entry));
@@ -83,7 +85,7 @@ test.each([
 });
 
 test.each([10, 200, 1_000])(
-  "repairing %i differing keys in a map of 10,000 sends little more than the size of those keys",
+  "reconciling %i differing keys in a map of 10,000 keys sends little more than the size of those keys and their values",
   (count) => {
     const net = new MessagesNet(2);
     for (let at = 0; at < 10_000; at += 1) write(net, at % 2, ID, `key-${at}`, VALUE);
@@ -113,7 +115,7 @@ test("idle maps send nothing and set no timer", () => {
   ]);
 });
 
-test("a write stamped 75 years in the future is accepted and reported, and a later write still replaces it", () => {
+test("a map write with a timestamp 75 years in the future is accepted and reported, and a later write still replaces it", () => {
   const net = new MessagesNet(2);
   const ahead = [];
   net.nodes[1].core.mapListener.onStampAhead = (_, key) => ahead.push(key);
@@ -126,7 +128,7 @@ test("a write stamped 75 years in the future is accepted and reported, and a lat
   expect(contents(net, 0, ID)).toEqual({ k: "later" });
 });
 
-test("in an expiring map, a tombstone outlives the value that it deleted, and the map is freed once everything has expired", () => {
+test("in a map whose keys expire, a tombstone outlives the value that it deleted, and the map's memory is freed when all entries have expired", () => {
   const id = { name: "m", lifetimeMs: 10_000 };
   const net = new MessagesNet(2);
   write(net, 0, id, "k", "old");
@@ -144,7 +146,7 @@ test("in an expiring map, a tombstone outlives the value that it deleted, and th
   expect(contents(net, 1, id)).toEqual({ k: "again" });
 });
 
-test("the number of heads in a map's version vector does not grow when a writer restarts repeatedly", () => {
+test("a map's version vector does not grow when a writer restarts repeatedly", () => {
   const net = new MessagesNet(2);
   for (let boot = 0; boot < 20; boot += 1) {
     net.restart(1);
@@ -155,7 +157,7 @@ test("the number of heads in a map's version vector does not grow when a writer 
   expect(net.nodes[0].core.maps.store.byteLength).toBeLessThan(1_500);
 });
 
-test("a congested neighbour receives only the newest value of each key, not all 10,000 intermediate writes", () => {
+test("after 10,000 writes to ten map keys, a neighbour whose link was congested catches up with less than 1,000 bytes of traffic", () => {
   const net = new MessagesNet(2);
   net.setFull(true);
   for (let count = 0; count < 10_000; count += 1) write(net, 0, ID, `k${count % 10}`, `${count}`);
@@ -165,7 +167,7 @@ test("a congested neighbour receives only the newest value of each key, not all 
   expect(net.bytes).toBeLessThan(1_000);
 });
 
-test("a receiver whose maps are full rejects a write as maps-full, and fetches it again after a pause", () => {
+test("a peer whose maps are full rejects a replicated write as maps-full, and fetches it again a minute later", () => {
   const net = new MessagesNet(2);
   const { store } = net.nodes[1].core.maps;
   store.byteLength += store.maxBytes;
@@ -177,7 +179,7 @@ test("a receiver whose maps are full rejects a write as maps-full, and fetches i
   expect(contents(net, 1, ID)).toEqual({ k: "v" });
 });
 
-test("a peer without maps has no pending timer after its last link closes during a fetch", () => {
+test("a peer that holds no maps has no pending timer after its last link closes while it is fetching a map", () => {
   const net = new MessagesNet(2);
   const reader = net.nodes[1].core.maps;
   net.deliver(0, 1, { type: "map-heads", id: ID, heads: [{ writer: 1, seq: 1 }], entries: [] });
@@ -187,7 +189,7 @@ test("a peer without maps has no pending timer after its last link closes during
   expect(reader.nextAtMs()).toBe(Infinity);
 });
 
-test("refetches a transfer that release 0.2.0 abandoned, and sends no further fetch until it completes", () => {
+test("a peer fetches a map again if a sender of release 0.2.0 abandoned its transfer, and fetches no other map until that transfer completes", () => {
   const net = new MessagesNet(2);
   const [large, small, later] = ["large", "small", "later"].map((name) => ({
     name,

@@ -29,8 +29,8 @@ import type { MapTable } from "./map-table.js";
 import { CLOCK_SLACK_MS, SleepWatch } from "./sleep-watch.js";
 
 /**
- * The delay before announcing the heads of a received push. The neighbours have probably received the same push
- * already, so the announcement is not urgent.
+ * After a neighbour has pushed writes to us, we wait this long before announcing our updated version vector. The other
+ * neighbours have probably received the same writes already, so the announcement is not urgent.
  */
 const LAZY_ANNOUNCE_MS = 100;
 const PRUNE_PERIOD_MS = 60_000;
@@ -38,11 +38,14 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 /** The callbacks of `Maps`. They must not call back into it. */
 export interface MapsListener extends StoreListener {
-  /** Heads have arrived, or the neighbours have changed. */
+  /**
+   * Called when a map frame has arrived or the neighbours have changed, so that pending waits can re-evaluate their
+   * conditions.
+   */
   onProgress(): void;
 }
 
-/** The maps of one peer. */
+/** Replicates one peer's maps with its neighbours. */
 export class Maps implements Service<MapFrame> {
   readonly capability = CAPABILITIES.maps;
   readonly store: MapStore;
@@ -53,8 +56,8 @@ export class Maps implements Service<MapFrame> {
   readonly #members: CapableMembers;
   readonly #links: ReplicaLinks<MapLink>;
   /**
-   * The local writes since the last `update`. If they exceed one page, they are announced instead of pushed, and each
-   * neighbour fetches them at its own pace.
+   * The local writes since the last `update`. If they exceed `PAGE_BYTES`, only the new version vector is announced
+   * instead of pushing them, and each neighbour fetches them at its own pace.
    */
   readonly #unsent = new Map<MapTable, { readonly from: number; readonly entries: MapEntry[] }>();
   #unsentBytes = 0;
@@ -68,8 +71,9 @@ export class Maps implements Service<MapFrame> {
   readonly frames: ServiceFrames<MapFrame> = {
     "map-heads": this.#handler((link, { id, heads }) => link.onOffer(id, heads)),
     "map-push": this.#handler((link, frame, now, lateMs) => {
-      // Treat a push that seems late as an announcement, and fetch its entries. Only a fetch's round trip shows whether
-      // the frame was delayed or the sender's clock was paused.
+      // If the pushed entries seem to have been delayed, do not apply them, but fetch them from the sender, so that
+      // their ages are right. Only the round trip of a fetch shows whether the frame was delayed or the sender's clock
+      // was paused.
       const isLate = this.#convertWriteTimes(frame, lateMs, now) > CLOCK_SLACK_MS;
       if (isLate) link.onOffer(frame.id, frame.heads);
       else this.#onPush(link, frame, now);
@@ -89,7 +93,7 @@ export class Maps implements Service<MapFrame> {
 
   readonly facts: ServiceFacts;
 
-  /** `wallMs` returns the wall-clock time for stamps, in milliseconds since 2024. */
+  /** `wallMs` returns the wall-clock time with which writes are timestamped, in milliseconds since 2024. */
   constructor(context: ServiceContext, listener: MapsListener, wallMs: (now: number) => number) {
     const { limits, process } = context;
     this.#wallMs = wallMs;
@@ -140,8 +144,8 @@ export class Maps implements Service<MapFrame> {
   }
 
   /**
-   * Whether this peer has received all maps of its neighbours, ignoring neighbours that are blocked. The caller must
-   * call {@link update} afterwards.
+   * Whether this peer has received all maps of its neighbours, ignoring neighbours whose application thread is blocked.
+   * This may queue fetches, so the caller must call {@link update} afterwards.
    */
   isSupplied(now: number): boolean {
     this.#isAwaited = true;
@@ -154,25 +158,28 @@ export class Maps implements Service<MapFrame> {
   }
 
   /**
-   * Starts tracking the hand-over of this peer's current map contents. The returned function lists the neighbours that
-   * still lack some of them. Its `progress` grows with each map and each page that a neighbour receives.
+   * Starts tracking whether the neighbours have received this peer's current map contents, before it leaves. The
+   * returned function lists the neighbours that still lack some of the contents. Its `progress` grows with each
+   * complete map and each transfer frame that a neighbour receives.
    */
   handOver(now: number): (now: number) => { lacking: string[]; progress: number } {
     const held = Array.from(
       this.store.tables.values(),
       (table) => [table, table.heads(now)] as const,
     );
-    /** For each member, how many of the maps in `held` it has confirmed, counted from the start of that list. */
+    /**
+     * For each member, how many of the maps in `held` it has confirmed receiving, counted from the start of that list.
+     */
     const reached = new Map<string, number>();
-    // Cap the pages that count as progress. Otherwise transfers of later writes by other members could delay this
-    // peer's leave for ever.
+    // Cap the number of transfer frames that count as progress. Otherwise transfers of later writes by other members
+    // could delay this peer's leave for ever.
     const maxPages =
       this.#pagesTaken + (this.#links.used.size + 1) * (this.store.byteLength / PAGE_BYTES);
     let count = 0;
     return (at) => {
       const members = this.members(at);
-      // If there are no neighbours yet, wait for all members: a membership worker thread reports the first neighbours
-      // later than it lists the members.
+      // If no neighbours are known yet, wait for all members. When membership runs in a worker thread, the member list
+      // arrives before the first list of neighbours.
       const { neighbours } = this.#members;
       const lacking = new Set(neighbours.size > 0 ? neighbours : members.keys());
       for (const link of this.#links.used.values()) {
@@ -205,8 +212,8 @@ export class Maps implements Service<MapFrame> {
   }
 
   /**
-   * Pushes writes, announces heads, expires entries and starts fetches. It returns early, without even reading the
-   * member list, if this peer neither has maps nor waits for any.
+   * Pushes local writes, announces version vectors, expires entries and starts fetches. It returns early, without even
+   * reading the member list, if this peer neither has maps nor waits for any.
    */
   update(now: number): void {
     this.#nextAtMs = NEVER;
@@ -238,8 +245,8 @@ export class Maps implements Service<MapFrame> {
   }
 
   /**
-   * Wraps a frame handler. Any received frame activates replication on its link, and its clock reading is used to
-   * detect sleep.
+   * Wraps the handler of a map frame. Before the handler runs, the wrapper activates map replication on the frame's
+   * link, and uses the sender's clock reading in the frame to detect whether this machine has slept.
    */
   #handler(handle: (link: MapLink, frame: MapFrame, now: number, lateMs: number) => void) {
     return ({ linkId }: ReadyLink, frame: MapFrame, now: number): void => {
@@ -256,9 +263,9 @@ export class Maps implements Service<MapFrame> {
   }
 
   /**
-   * Converts the write times of a frame's entries to our monotonic clock. If the frame seems delayed, each entry's age
-   * is increased by up to `lateMs`, but not beyond the age that its wall-clock stamp implies. Returns the largest
-   * increase.
+   * Converts the write times of a frame's entries to our monotonic clock. `lateMs` is how long the frame seems to have
+   * been delayed. Each entry's age is increased by up to that much, but not beyond the age that its wall-clock
+   * timestamp implies. Returns the largest increase.
    */
   #convertWriteTimes({ entries }: MapFrame, lateMs: number, now: number): number {
     const wallMs = this.#wallMs(now);
@@ -285,7 +292,8 @@ export class Maps implements Service<MapFrame> {
     const tables = this.store.expiring();
     if (tables.length === 0) return;
     const redated = this.#startupClock?.onStep(byMs, this.#wallMs(now), now) ?? [];
-    // A forward jump that corrects the clock after startup must not be mistaken for a sleep.
+    // Report the clock jump as a possible sleep of the machine, unless it is a forward jump that corrects a wrong clock
+    // after startup.
     if (redated.length === 0 || byMs < 0) this.#sleep.onJump(byMs, now);
     // Fetch the expiring maps again: under the old wall-clock time, entries that arrived without an age may have been
     // wrongly dropped as expired.
@@ -298,8 +306,8 @@ export class Maps implements Service<MapFrame> {
 
   #merge(saved: readonly MapDelta[], now: number): boolean {
     const refused = saved.filter((delta) => this.store.apply(delta, now) === undefined);
-    // Mark the expiring maps as unsure, because their loaded entries were aged and expired by the wall clock, which may
-    // be wrong.
+    // Fetch the maps with expiring keys again in full. The ages of the entries loaded from disk were computed from the
+    // wall clock, which may be wrong.
     for (const table of this.store.expiring()) table.unsureBeforeMs = now;
     for (const link of this.#links.used.values()) this.#announceAll(link, now);
     this.#nextAtMs = now;
@@ -350,7 +358,8 @@ export class Maps implements Service<MapFrame> {
     const seq = this.store.get(push.id)?.seqOf(head.writer) ?? 0;
     const follows = (push.from ?? 0) <= seq && head.seq > seq;
     const table = follows ? this.store.apply(push, now) : undefined;
-    // If we missed earlier writes, the push was not applied. Its heads are then ahead of ours, which triggers a fetch.
+    // Record the sender's version vector. If the push was not applied because we missed earlier writes, that vector is
+    // ahead of ours, which triggers a fetch.
     source.onOffer(push.id, push.heads);
     if (table === undefined) return;
     const { generations, neighbours } = this.#members;
@@ -363,8 +372,8 @@ export class Maps implements Service<MapFrame> {
     const table = this.store.apply(delta, now);
     if (table === undefined) return source.refuse(delta.id, now);
     if (delta.isWhole) table.unsureBeforeMs = undefined;
-    // An entry without an age was dropped as expired by our wall clock. Mark the table as unsure, because another
-    // neighbour may have the entry with its true age.
+    // A fetched entry that carried no age was dropped as expired according to our wall clock. Fetch the whole map
+    // again, because another neighbour may have the entry with its true age.
     else if (
       delta.entries.some(
         ({ key, writtenAtMs }) => writtenAtMs === undefined && !table.entries.has(key),
@@ -377,8 +386,8 @@ export class Maps implements Service<MapFrame> {
   }
 
   /**
-   * Sends a frame on the chosen links, unless their send buffer is full. On all other links, the frame's heads are
-   * announced within `delayMs`.
+   * Sends `frame` on each link for which `isChosen` is true, unless its send buffer is full. On all other links, only
+   * the frame's version vector is announced, within `delayMs`.
    */
   #spread(
     table: MapTable,

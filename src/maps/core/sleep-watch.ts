@@ -1,6 +1,6 @@
-// Detects that this machine has slept. Keys age by the monotonic clock, which stops during sleep. A jump of the wall
-// clock cannot distinguish a sleep from a clock adjustment. The monotonic clock of a remote process that we knew before
-// the jump can, because it kept running.
+// Detects that this machine has slept. Map keys age by the monotonic clock, which stops during sleep. A jump of the
+// wall clock may mean either a sleep or a clock adjustment. To distinguish the two, we use the monotonic clock of a
+// remote process that we knew before the jump, because that clock kept running.
 
 import { setLatest } from "../../base/core/collections/latest-entries.js";
 import { MAX_CLOCK_ERROR_MS } from "../../base/core/members/own-record.js";
@@ -12,13 +12,16 @@ import { MAX_CLOCK_ERROR_MS } from "../../base/core/members/own-record.js";
 export const CLOCK_SLACK_MS = 1_000;
 const DRIFT = 0.001;
 /**
- * A forward jump of the wall clock counts as a sleep if no previously known process sends its clock within this time.
+ * After a forward jump of the wall clock, how long to wait for a clock reading from a remote process that we knew
+ * before the jump. If none arrives, the jump is treated as a sleep of this machine.
  */
 const DOUBT_MS = 10_000;
 
 /** The callbacks of `SleepWatch`. Both apply to the entries that were written before `beforeMs`. */
 export interface SleepListener {
-  /** This peer may have slept, so the ages of those entries may be too low. */
+  /**
+   * Called when this machine may have slept, so the ages of the map entries written before `beforeMs` may be too low.
+   */
   onDoubt(beforeMs: number): void;
   onSlept(forMs: number, beforeMs: number): void;
 }
@@ -33,8 +36,8 @@ export class SleepWatch {
    */
   readonly #clocks = new Map<number, { leadMs: number; readonly heardAtMs: number }>();
   /**
-   * The latest wall-clock jump or detected sleep. `jumpMs` is the part of the jump that no remote clock has explained
-   * yet.
+   * The latest wall-clock jump or detected sleep. `jumpMs` is the size of the jump, and is reset to 0 when the clock
+   * reading of a known remote process has shown whether this machine slept.
    */
   #event: { readonly atMs: number; readonly untilMs: number; jumpMs: number } | undefined;
 
@@ -50,14 +53,15 @@ export class SleepWatch {
   onJump(byMs: number, now: number): void {
     const { atMs = now, jumpMs = 0 } = this.#event ?? {};
     this.#event = { atMs, untilMs: now + DOUBT_MS, jumpMs: jumpMs + byMs };
-    // Raise the doubt only if we know a remote process that can resolve it. Otherwise we would send entries without
-    // their ages, and a new member would drop keys that this peer keeps.
+    // Report a possible sleep only if we know a remote process whose clock can confirm or rule it out. Otherwise we
+    // would send entries without their ages, and a new member would drop keys that this peer keeps.
     if (byMs > 0 && this.#clocks.size > 0) this.#listener.onDoubt(atMs);
   }
 
   /**
-   * Records a remote process's clock reading, and returns by how much its frame seems delayed. On a new link the
-   * baseline is reset, because the remote machine may have slept.
+   * Records a remote process's monotonic clock reading, and returns by how many milliseconds the frame that carried it
+   * seems delayed. On a new link the stored offset between the two clocks is reset, because the remote machine may have
+   * slept.
    */
   onClock(process: number, clockMs: number, isNewLink: boolean, now: number): number {
     const known = this.#clocks.get(process);

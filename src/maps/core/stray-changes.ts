@@ -1,11 +1,13 @@
-// Recovers a journal whose map file is missing or has been replaced. Such a journal's heads claim earlier writes that
-// were only in that file. If the heads were kept, those writes would never be fetched from other members.
+// Recovers a journal whose map file is missing or has been replaced. The version vectors in such a journal also cover
+// earlier writes that were only in that file. If those vectors were kept, the lost writes would never be fetched from
+// other members.
 
 import { type MapDelta, mapIdKey } from "./map-frames.js";
 
 /**
- * Returns the journal's changes that `held` lacks, renumbered as the writes of a new writer, whose head covers only
- * them. They keep their timestamps, and therefore their order relative to other writes.
+ * Returns the journal's `changes` that the loaded maps (`held`) lack. They are renumbered as the writes of the new id
+ * `writer`, so that the version vector covers only them. They keep their timestamps, and therefore their order relative
+ * to other writes.
  */
 export function adoptedChanges(
   changes: readonly MapDelta[],
