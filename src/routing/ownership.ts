@@ -40,7 +40,10 @@ export interface KeyMove {
 
 /** The ownership counters of {@link Peer.stats}. */
 export interface OwnershipFigures {
-  /** The number of times that an owner look-up found a different {@link Peer.epoch} than the previous look-up. */
+  /**
+   * The number of times that the set of key owners ({@link Peer.epoch}) had changed between one owner look-up and the
+   * next.
+   */
   epochChanges: number;
   /** The number of keys that {@link Peer.moves} reported as having moved away from their owner. */
   keysMoved: number;
@@ -48,7 +51,10 @@ export interface OwnershipFigures {
   ownerRefusals: number;
 }
 
-/** The number of text filters whose owner sets are cached for one member list. */
+/**
+ * The maximum number of `where` filters for which the set of key owners is cached. The cache is cleared when the member
+ * list changes.
+ */
 const MAX_SETS = 64;
 
 const NOBODY = new OwnerSet([]);
@@ -120,7 +126,8 @@ export class Ownership {
   }
 
   /**
-   * Builds the ownership condition that the receiver of a request will check. Returns undefined if there is no key.
+   * Builds the data that lets the receiver of a request check that it owns the request's key. Returns undefined if the
+   * request has no key.
    *
    * @throws GossipError INVALID_OPTION; REQUEST_FAILED if the receiver cannot apply `where`.
    */
@@ -141,14 +148,15 @@ export class Ownership {
       const message = `${receiver} runs a release that cannot check where on a request: update it`;
       throw new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });
     }
-    // Send our epoch even if the caller gave none, because older releases ignore `isAnyEpoch` and always compare it.
+    // Send our `epoch` (the hash of the set of key owners) even if the caller gave none. Older releases ignore
+    // `isAnyEpoch`, and always compare the epoch with their own.
     const isAnyEpoch = epoch === undefined;
     return { epoch: epoch ?? this.epoch, keyHash: keyHashIn(key), where, isAnyEpoch };
   }
 
   /**
-   * Checks a request's ownership condition at this peer, whose address is `address`. Returns the reason for refusing
-   * the request, or undefined if the condition holds.
+   * Checks that this peer, whose address is `address`, owns the key of a request and, if the request demands it, has
+   * the same set of key owners as the sender. Returns the reason for refusing the request, or undefined if it may run.
    */
   refusalOf(address: string, claim: RequestOwnership): string | undefined {
     const isEpochRight = claim.isAnyEpoch === true || claim.epoch === this.epoch;
@@ -196,7 +204,10 @@ export class Ownership {
     return [...this.#members.values()].filter(({ address }) => this.#context.mayOwn(address));
   }
 
-  /** Whether the member runs a release that has requests but no shards, and so computes owners by the older rules. */
+  /**
+   * Whether the member runs a release that has requests but no shards. Such a release computes key owners without
+   * `ownerId` and `ownsKeys`.
+   */
   #isOlder(address: string): boolean {
     const { requests, shards } = CAPABILITIES;
     return (this.#context.capabilitiesOf(address) & (requests | shards)) === requests;
@@ -204,8 +215,8 @@ export class Ownership {
 }
 
 /**
- * Returns the filter to send with a request. Only a text filter with a key can be sent; any other is ignored with a
- * warning.
+ * Returns the `where` filter to send with a request. It can be sent only if it is text and the request has a `key`. Any
+ * other filter is ignored with a warning.
  *
  * @throws GossipError INVALID_OPTION for malformed text.
  */
@@ -234,7 +245,11 @@ export function ownersOf(keys: readonly string[], set: OwnerSet): ReadonlyMap<st
   return owners;
 }
 
-/** @throws GossipError INVALID_OPTION unless the key is a string. */
+/**
+ * Validates a key and returns its hash.
+ *
+ * @throws GossipError INVALID_OPTION unless the key is a string.
+ */
 export function keyHashIn(key: string): number {
   if (typeof key === "string") return keyHashOf(key);
   throw new GossipError("INVALID_OPTION", `a key must be a string, not ${typeText(key)}`);

@@ -4,7 +4,10 @@
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PortProbeOutcome } from "../transport/transport.js";
 
-/** Failures within this time count as one incident. */
+/**
+ * Member failures within this time count as one incident, when deciding whether this peer is on the larger side of a
+ * split.
+ */
 const INCIDENT_MS = 60_000;
 /**
  * How long to wait for a failed member that may only be paused. A member is declared failed about 1.5 s after its last

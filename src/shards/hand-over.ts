@@ -8,22 +8,26 @@ import { TransferWindow } from "../mesh/core/transfer-window.js";
 import type { Requests } from "../requests/requests.js";
 import type { Parcel } from "./core/shard-slot.js";
 
-/** The name of the request for a piece. */
+/** The name of the built-in request with which the next holder fetches one chunk (a piece) of a shard's state. */
 export const PIECE_REQUEST = "gossip/shard-state";
 export const MAX_STATE_BYTES = 64 * 1_024 * 1_024;
 /**
- * The size of a piece's header: the parcel's id and its total length, as two doubles. The length is -1 if there is no
- * state.
+ * The size of the header of each transferred chunk of a shard's state. It has two doubles: the id of the serialised
+ * state, and its total length. The length is -1 if there is no state.
  */
 const HEAD_BYTES = 16;
 const WINDOW_BYTES = 1_024 * 1_024;
 /**
- * The maximum size of a piece. A holder of release 0.2.0 may send less, because it is limited by its `maxPayloadBytes`.
+ * The maximum size of one transferred chunk of a shard's state. A holder of release 0.2.0 may send less, because it is
+ * limited by its `maxPayloadBytes`.
  */
 const PIECE_BYTES = 250_000;
 const MIN_FIRST_PIECE_BYTES = 4_096;
 const MAX_FIRST_PIECE_BYTES = 65_000;
-/** The timeout for one piece. It is long enough to transfer a full window over a slow connection. */
+/**
+ * The timeout for fetching one chunk of a shard's state. It is long enough to transfer `WINDOW_BYTES` over a slow
+ * connection.
+ */
 const PIECE_TIMEOUT_MS = 30_000;
 
 const WHOLE = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
@@ -43,7 +47,9 @@ export interface PieceRequest {
   readonly maxBytes: number;
 }
 
-/** Encodes the piece of a parcel that starts at `offset`, in at most `maxBytes` including the header. */
+/**
+ * Encodes the chunk of a shard's serialised state that starts at `offset`, in at most `maxBytes` including the header.
+ */
 export function pieceOf(
   { id, state }: Parcel,
   offset: number,
@@ -59,23 +65,26 @@ export function pieceOf(
   return { bytes, isLast: offset + data.length >= (state?.length ?? 0) };
 }
 
-/** The state shared by all fetches from one member. */
+/** The flow-control state that all fetches of shard state from one member share. */
 interface Source {
   readonly window: TransferWindow;
   /**
-   * The size to request for a shard's first piece. It follows the size of the last state fetched, so that many small
-   * shards move concurrently, while only a few large ones are paused at a time.
+   * The size to request for the first chunk of a shard's state. It follows the size of the last state fetched, so that
+   * many small shards move concurrently, while only a few large shards are paused at a time.
    */
   firstPieceBytes: number;
   fetchCount: number;
 }
 
-/** Keyed by the fetching peer's `Requests`, and then by the holder's address. */
+/**
+ * The flow-control state of the running fetches, keyed by the fetching peer's `Requests` object, and then by the
+ * address of the holder that sends the state.
+ */
 const SOURCES = new WeakMap<Requests, Map<string, Source>>();
 
 /**
- * Fetches all pieces of a shard's state. Resolves with undefined if the holder refuses, which it signals with an empty
- * answer.
+ * Fetches a shard's whole state from its holder, chunk by chunk. Resolves with undefined if the holder refuses, which
+ * it signals with an empty answer.
  */
 export async function fetchParcel(
   requests: Requests,
@@ -145,8 +154,8 @@ function fetchPieces(
     parcel.state?.set(data, offset);
     missingBytes -= data.length;
     if (missingBytes <= 0) return resolve(parcel);
-    // After the first piece, request the rest of the state. After a later piece, this requests more only if the holder
-    // sent fewer bytes than were requested.
+    // After the first chunk, this loop requests the rest of the state. After a later chunk, it requests more only if
+    // the holder sent fewer bytes than were requested.
     for (let at = offset + data.length; at < end; at += PIECE_BYTES) {
       window.proceed(() => start(at, Math.min(PIECE_BYTES, end - at)));
     }

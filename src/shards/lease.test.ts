@@ -4,7 +4,7 @@ import { memoryLease } from "../../test/support/memory-lease.js";
 import { Tenure } from "./lease.js";
 
 test.each([300, 5_000])(
-  "a contender takes over a lease after the holder's duration of %i ms, regardless of its own duration",
+  "a member takes over an unrenewed lease after the %i ms that its holder recorded, regardless of the member's own lease duration",
   async (durationMs) => {
     const clock = new ManualClock();
     const records = new Map([["job", { holder: "crashed", token: 1, durationMs, revision: "1" }]]);

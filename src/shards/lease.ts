@@ -51,14 +51,18 @@ export const DEFAULT_DURATION_MS = 15_000;
 const MIN_DURATION_MS = 100;
 const MAX_DURATION_MS = 3_600_000;
 /**
- * The holder treats its lease as lost after this fraction of the duration. The rest is a margin for clock drift, and
- * for the function to end.
+ * The holder treats its lease as lost after this fraction of the lease's duration without a renewal. The rest is a
+ * margin for clock drift, and for the singleton's function to end.
  */
 const VALID_SHARE = 0.8;
 const RENEWAL_SHARE = 0.25;
 const POLL_SHARE = 0.1;
 
-/** @throws GossipError INVALID_OPTION */
+/**
+ * Validates the `lease` option of a singleton, and returns it.
+ *
+ * @throws GossipError INVALID_OPTION
+ */
 export function checkedLease(lease: Lease): Lease {
   if (typeof lease?.read !== "function" || typeof lease.write !== "function") {
     const message = "lease must have the functions read and write";
@@ -78,13 +82,22 @@ export function checkedLease(lease: Lease): Lease {
 export interface TenureContext {
   readonly lease: Lease;
   readonly name: string;
-  /** The holder id to write. It is unique to this runner, which has only one tenure at a time. */
+  /**
+   * The id that this member writes into the lease record as its holder. It is unique to the singleton's `Runner`, which
+   * holds the lease at most once at a time.
+   */
   readonly holder: string;
-  /** The token of this runner's previous tenure, so that tokens keep increasing even if the record was deleted. */
+  /**
+   * The fencing token from the previous time that this member held the lease, so that tokens keep increasing even if
+   * the lease record was deleted.
+   */
   readonly lastToken: number;
   readonly environment: Pick<Environment, "now" | "setTimer">;
   onFault(what: string, cause?: unknown): void;
-  /** Called when the store has been failing for so long that another member should try instead. */
+  /**
+   * Called when the lease store has been failing for so long that another member should try to acquire the lease
+   * instead.
+   */
   onUnreachable(): void;
 }
 
@@ -117,12 +130,12 @@ export class Tenure {
         const now = environment.now();
         if (seen === undefined || seen.revision !== stored?.revision)
           seen = { revision: stored?.revision, atMs: now };
-        // A record with our own holder id does not block us. It remains from an earlier tenure, or from a write that
-        // succeeded but whose response was lost.
+        // A record with our own holder id does not block us. It remains from an earlier acquisition, or from a write
+        // that succeeded but whose response was lost.
         const isHeld = stored !== undefined && stored.holder !== "" && stored.holder !== holder;
         if (isHeld && now - seen.atMs < stored.durationMs) return;
-        // A non-zero token makes `release` act. Set it before the write, which may succeed even if its response is
-        // lost.
+        // Set the token before the write, which may succeed even if its response is lost. `release` clears the lease
+        // record only if the token is not 0.
         this.#token = Math.max(stored?.token ?? 0, lastToken) + 1;
         await this.#write(holder, stored?.revision, each);
       });

@@ -6,7 +6,7 @@ import { AdaptiveConcurrency } from "./core/pace.js";
 
 const FIRST_PACE = 64;
 
-/** Runs opens up to an adaptive concurrency limit, and queues the rest. */
+/** Runs the application's `open` calls up to an adaptive concurrency limit, and queues the rest. */
 export class OpenQueue {
   readonly #clock: Pick<Clock, "now">;
   readonly #pace: AdaptiveConcurrency;
@@ -38,8 +38,8 @@ export class OpenQueue {
   }
 
   /**
-   * Starts queued opens. Urgent ones may exceed the limit up to twofold, because the running opens may be waiting for
-   * them.
+   * Starts queued `open` calls. Shards that a request is waiting for may exceed the concurrency limit up to twofold,
+   * because a running `open` may itself be waiting for such a shard.
    */
   #startNext(): void {
     const pace = this.#pace;

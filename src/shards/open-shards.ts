@@ -1,4 +1,5 @@
-// The application's side of one group: calls `open` and `close`, and keeps the state of each open shard.
+// The application's side of one group of shards: calls its `open` and `close` callbacks, and keeps the state of each
+// open shard.
 
 import { isUint8Array } from "node:util/types";
 import { withTimeout } from "../base/time/timeouts.js";
@@ -88,7 +89,10 @@ export class OpenShards<State> {
     return `${problem}: make it end when its signal aborts, or restart this member`;
   }
 
-  /** Waits in the open queue, calls `onStart`, and opens the shard. Rejects with the error of `open`. */
+  /**
+   * Waits until the concurrency limit allows another `open` call, calls `onStart`, and opens the shard. Rejects with
+   * the error of the application's `open`.
+   */
   open(shard: number, handedOver: Uint8Array | undefined, onStart: () => void): Promise<void> {
     return this.#queue.run(shard, async () => {
       const life = new AbortController();
@@ -146,7 +150,8 @@ export class OpenShards<State> {
   }
 
   /**
-   * Waits for the winning copy's running handlers, and then calls `merge` with the losing copy's state. Never rejects.
+   * Called at the member that won a conflict over the shard. It waits for the shard's running handlers, and then calls
+   * `merge` with the losing copy's state. Never rejects.
    */
   async merge(shard: number, lost: Uint8Array | undefined): Promise<void> {
     const open = this.#shards.get(shard);

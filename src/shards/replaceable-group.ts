@@ -1,20 +1,27 @@
-// Lets a hot-reloaded module replace the functions of a group, while the group's host keeps its claims. The shards thus
-// stay at this member with their state, and a singleton does not move to a process that still runs the old code.
+// Lets a hot-reloaded module replace the callbacks of a shard set or singleton, while its `ShardHost` keeps its claims.
+// The shards thus stay at this member with their state, and a singleton does not move to a process that still runs the
+// old code.
 
 import type { HostedGroup } from "./shard-host.js";
 
 /**
- * Sits between a host and the successive registrations of its group. It routes `open` to the latest registration, and
- * `close` and `merge` to the one that opened the shard.
+ * Sits between a `ShardHost` and the application's callbacks, which each hot reload registers again. It routes `open`
+ * to the latest registration, and `close` and `merge` to the registration that opened the shard.
  */
 export class ReplaceableGroup<State = unknown> {
-  /** The proxy that the host is given instead of a registration. */
+  /** The forwarding callbacks that the `ShardHost` is given instead of the application's own callbacks. */
   readonly hosted: HostedGroup<State>;
-  /** Whether the host is ending. It then opens no more shards, so a new registration needs a new host. */
+  /**
+   * Whether the `ShardHost` is handing over its shards and shutting down. It then opens no more shards, so newly
+   * registered callbacks need a new `ShardHost`.
+   */
   isEnding = false;
   #latest: HostedGroup<State>;
   #closingCount = 0;
-  /** The registration that opened each shard. Only the code that created a state can close it. */
+  /**
+   * For each shard, the version of the application's callbacks that opened it. Only the code that created a shard's
+   * state can close it.
+   */
   readonly #openers = new Map<number, HostedGroup<State>>();
 
   constructor(first: HostedGroup<State>) {
@@ -49,8 +56,9 @@ export class ReplaceableGroup<State = unknown> {
   }
 
   /**
-   * Replaces the latest registration. Returns false if the new one is incompatible with the host, and so needs a new
-   * host. The earlier registration is notified in either case.
+   * Switches to newly registered callbacks. Returns false if the existing `ShardHost` cannot use them, because it is
+   * ending or their options differ, so that a new `ShardHost` is needed. The previous registration's `onReplaced` is
+   * called in either case.
    */
   replace(next: HostedGroup<State>): boolean {
     const latest = this.#latest;

@@ -13,7 +13,7 @@ import { groupText } from "./shard-faults.js";
 import { NEED_REQUEST, type Need, type ShardGroups } from "./shard-groups.js";
 import { NOT_HELD, notHeld } from "./shard-handlers.js";
 
-/** How long a request can wait. */
+/** How long a request can wait for its shard to open. */
 interface Deadline {
   readonly endsAtMs: number;
   /** Whether the request has a signal, which may abort it before the deadline. */
@@ -25,7 +25,10 @@ export class ShardCaller {
   readonly #group: GroupId;
   readonly #count: number;
   readonly #order: KeyOrder;
-  /** For each shard, the claim that was last notified of a waiting request, and the earliest deadline sent to it. */
+  /**
+   * For each shard that requests are waiting for: the claim whose member this caller last notified about them, and the
+   * earliest request deadline that it reported. This avoids duplicate notifications.
+   */
   readonly #needs = new Map<number, Deadline & { readonly claim: string }>();
 
   constructor(groups: ShardGroups, group: GroupId, count: number) {
@@ -122,8 +125,8 @@ export class ShardCaller {
   }
 
   /**
-   * Returns the member that is expected to open the shard: its sole claimant or, if there is no claim, a candidate
-   * whose join is in the listening stage.
+   * Returns the member that is expected to open the shard. That is the only member that claims it or, if there is no
+   * claim, a possible holder that has just started and is still waiting for older members to find it.
    */
   #openerOf(shard: number): { address: string; claim: string } | undefined {
     const { directory } = this.#groups;

@@ -1,5 +1,5 @@
-// Reports the errors of one group. An error usually affects many shards at once, so identical errors are combined into
-// one report.
+// Reports the errors of one shard set or singleton. An error usually affects many shards at once, so identical errors
+// are combined into one report.
 
 import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";

@@ -1,5 +1,5 @@
-// Manages all shards and singletons of one peer: the directory, the groups for which the peer is a candidate, and their
-// hand-over when it leaves.
+// Manages all shard sets and singletons (groups) of one peer. It tracks their holders across the cluster, runs the
+// groups whose shards this peer can hold, and hands those shards over when the peer leaves.
 
 import * as v from "valibot";
 import { GossipError, stopped } from "../base/core/errors.js";
@@ -84,8 +84,8 @@ export interface ShardFigures {
 /** The shards and singletons of one peer. */
 export class ShardGroups implements Feature, Service {
   /**
-   * A timeout of this service need not update the other services. Its changes all go through the registry, which
-   * updates them itself.
+   * When this service's timer fires, the other protocol services need no update. All of its changes go through the
+   * registry, which triggers their update itself.
    */
   readonly timesOutAlone = true;
   /**
@@ -94,11 +94,17 @@ export class ShardGroups implements Feature, Service {
   mayReplace = false;
   readonly context: GroupsContext;
   readonly directory: ShardDirectory;
-  /** Pending waits: of requests for a holder, and of a leave for pending requests. */
+  /**
+   * The pending waits for a condition: requests that wait for their shard to have a holder, and a leave that waits for
+   * those requests to complete.
+   */
   readonly waits: Waits;
   readonly #failed: FailedMembers;
   readonly #hosts = new Map<GroupId, ShardHost>();
-  /** New hosts that are waiting for the host they replace to end. Each then moves to `#hosts`. */
+  /**
+   * The `ShardHost` objects that a hot reload has created, and that wait for the group's previous `ShardHost` to end.
+   * Each then moves to `#hosts`.
+   */
   readonly #replacements = new Map<GroupId, ShardHost>();
   readonly #replaceables = new WeakMap<object, ReplaceableGroup>();
   readonly #stopped = new AbortController();
@@ -168,7 +174,11 @@ export class ShardGroups implements Feature, Service {
       });
   }
 
-  /** @throws GossipError INVALID_OPTION */
+  /**
+   * Validates the name of a shard set or singleton, and returns its group id.
+   *
+   * @throws GossipError INVALID_OPTION
+   */
   groupOf(kind: string, name: string): GroupId {
     const isName = typeof name === "string" && name !== "" && name.length <= MAX_NAME_LENGTH;
     if (isName && name.isWellFormed()) return `${kind}/${name}`;
@@ -179,7 +189,7 @@ export class ShardGroups implements Feature, Service {
   }
 
   /**
-   * Registers this peer as a candidate for holding the group's shards.
+   * Registers this peer as a possible holder of the group's shards.
    *
    * @throws GossipError INVALID_OPTION or STOPPED
    */
@@ -209,19 +219,23 @@ export class ShardGroups implements Feature, Service {
     return host as ShardHost<State>;
   }
 
-  /** Whether a new registration of the group is waiting for the earlier one to end. */
+  /**
+   * Whether a hot reload has registered the group again, and the new code is waiting for the old code to hand over its
+   * shards.
+   */
   isReplacing(group: GroupId): boolean {
     return this.#replacements.has(group);
   }
 
-  /** Hands over the shards of one group, and ends the candidacy. */
+  /** Hands over the shards of one group, and withdraws this peer as a possible holder of them. */
   async end(group: GroupId, host: Pick<ShardHost, "end" | "stop">): Promise<void> {
     if (this.#replacements.get(group) === host) this.#dropReplacement(group);
     const replaceable = this.#replaceables.get(host);
     if (replaceable !== undefined) replaceable.isEnding = true;
     await host.end();
-    // Confirm twice. After the first confirmation, every member has stopped sending shard requests here. After the
-    // second, every member has received our refusals of those that were in flight.
+    // Wait twice for all members to confirm our registry entries. After the first confirmation, every member has
+    // stopped sending shard requests here. After the second, every member has received our refusals of the requests
+    // that were still in flight.
     const { registry, environment, leaveTimeoutMs } = this.context;
     await withTimeout(environment, leaveTimeoutMs, this.#stopped.signal, async (signal) => {
       await registry.confirmed({ signal }, { spares: ONCE_SUPPLIED });
@@ -276,8 +290,8 @@ export class ShardGroups implements Feature, Service {
   }
 
   /**
-   * Hands over all of the application's shards and singletons. Internal groups keep running, because the application
-   * may need them until it has shut down.
+   * Hands over all of the application's shards and singletons. The shards of other features, such as stores, stay open,
+   * because the application may need them until it has shut down.
    */
   async endAll(): Promise<void> {
     for (const group of this.#replacements.keys()) this.#dropReplacement(group);
@@ -332,8 +346,8 @@ export class ShardGroups implements Feature, Service {
   }
 
   /**
-   * Reopens the shards with the new code. If that needs a new host, the new host starts after the earlier one has
-   * ended.
+   * After a hot reload, reopens the group's shards with the new callbacks. If the existing `ShardHost` cannot use them,
+   * a new `ShardHost` starts after the existing one has ended.
    */
   #replace(earlier: ShardHost, hosted: HostedGroup<unknown>): ShardHost {
     const { group } = hosted;
@@ -391,7 +405,11 @@ export class ShardGroups implements Feature, Service {
   }
 }
 
-/** @throws GossipError INVALID_OPTION */
+/**
+ * Checks that the option or argument called `name` is a function.
+ *
+ * @throws GossipError INVALID_OPTION
+ */
 export function checkFunction(name: string, value: unknown): void {
   if (typeof value !== "function")
     throw new GossipError("INVALID_OPTION", `${name} must be a function, not ${typeText(value)}`);

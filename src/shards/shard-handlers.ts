@@ -8,9 +8,11 @@ import { isThenable } from "../base/traces.js";
 import { RunningRequest } from "../requests/handlers.js";
 import type { Environment } from "../transport/host/environment.js";
 
-/** A handler that occupies a lane counts as hung after this time, if its request has been aborted. */
+/** With `oneAtATime`, a handler counts as hung after it has run this long, if its request has been aborted. */
 const ABANDONED_MS = 3_000;
-/** A handler that occupies a lane also counts as hung after this time, if other requests are queued behind it. */
+/**
+ * With `oneAtATime`, a handler also counts as hung after it has run this long, if other requests are queued behind it.
+ */
 const BLOCKING_MS = 10_000;
 
 /** The error code with which a holder refuses a request that was queued and never ran, because the shard is closing. */
@@ -29,15 +31,18 @@ interface Job {
 
 interface Run {
   readonly startedAtMs: number;
-  /** The jobs queued behind this one in its lane. Undefined if it runs without a lane. */
+  /** The requests that `oneAtATime` has queued behind this running handler. Undefined without `oneAtATime`. */
   readonly queue: LinkedQueue<Job> | undefined;
 }
 
-/** Runs one shard's handlers. Handlers in the same lane run one at a time. */
+/**
+ * Runs one shard's handlers. With `oneAtATime`, requests for the same key, or for the whole shard, share a queue (a
+ * lane) and run one at a time.
+ */
 export class ShardHandlers {
   readonly #clock: Pick<Environment, "now">;
   readonly #running = new Map<Job, Run>();
-  /** The queued jobs of each lane that has a running job. */
+  /** With `oneAtATime`: the waiting requests for each key, or for the whole shard, that has a running handler. */
   readonly #lanes = new Map<string, LinkedQueue<Job>>();
   readonly #onIdle: (() => void)[] = [];
 
@@ -45,7 +50,10 @@ export class ShardHandlers {
     this.#clock = clock;
   }
 
-  /** How long the oldest hung handler has occupied its lane, or 0 if none is hung. */
+  /**
+   * How long the oldest hung handler has been running, or 0 if no handler is hung. Only handlers under `oneAtATime` can
+   * count as hung.
+   */
   get hungMs(): number {
     for (const [{ request }, { startedAtMs, queue }] of this.#running) {
       const runMs = this.#clock.now() - startedAtMs;
@@ -60,8 +68,9 @@ export class ShardHandlers {
   }
 
   /**
-   * Runs a handler, or queues it if its lane is busy. A synchronous handler on a free lane returns its result directly,
-   * without a promise.
+   * Runs a handler, or queues it if another handler with the same `lane` is running. `lane` is the key by which
+   * `oneAtATime` serialises requests. A synchronous handler that need not wait returns its result directly, without a
+   * promise.
    */
   run(request: RunningRequest, lane: string | undefined, handler: () => unknown): unknown {
     const queue = lane === undefined ? undefined : this.#lanes.get(lane);

@@ -1,4 +1,4 @@
-// Drives the claim protocol of one group for which this peer is a candidate. It connects the protocol to timers, to the
+// Drives the claim protocol for one group of shards that this peer can hold. It connects the protocol to timers, to the
 // application's callbacks and to the transfer of state.
 
 import type { GossipError } from "../base/core/errors.js";
@@ -29,12 +29,12 @@ const FETCH_RETRY_MS = 100;
 /** The part of a waiting request's timeout that is reserved for opening the shard and running the request. */
 const OPENING_MS = 2_000;
 /**
- * A member whose shards were taken over while it was blocked takes no shards for this long, and for longer after each
- * relapse.
+ * A member whose shards were taken over while its event loop was blocked takes no shards for this long, and for longer
+ * each time that this recurs.
  */
 const QUIET_MS = 10_000;
 
-/** The dependencies that all of a peer's hosts share. */
+/** The dependencies that all `ShardHost` objects of one peer share. */
 export interface HostContext extends FeatureContext {
   readonly registry: PeerRegistry;
   readonly directory: ShardDirectory;
@@ -45,13 +45,13 @@ export interface HostContext extends FeatureContext {
   standing(): Standing;
 }
 
-/** One group, as the application defines it. */
+/** The definition of one shard set or singleton: its id, its shard count and its callbacks. */
 export interface HostedGroup<State> extends ShardLifecycle<State> {
   readonly group: GroupId;
   readonly count: number;
   /**
-   * Whether another feature, such as a store, owns the group. That feature retires the host during a leave, and reports
-   * the open shards itself.
+   * Whether the group of shards belongs to another feature, such as a store, instead of the application. That feature
+   * hands the shards over during a leave, and reports the open shards in its own statistics.
    */
   readonly isInternal?: boolean;
   readonly placement?: Placement;
@@ -66,7 +66,7 @@ export interface HostedGroup<State> extends ShardLifecycle<State> {
   report(error: GossipError): void;
 }
 
-/** This peer as a candidate for one group. */
+/** Holds this peer's part of one group of shards: claims shards, opens and closes them, and hands them over. */
 export class ShardHost<State = unknown> {
   /** When {@link update} must next be called, if no input arrives before then. */
   nextAtMs = Number.POSITIVE_INFINITY;
@@ -217,7 +217,10 @@ export class ShardHost<State = unknown> {
     this.#input((now) => this.#claims.onNeeded(shard, now + leftMs));
   }
 
-  /** Records that a run of a singleton's function has failed. If the run was long, earlier failures are forgotten. */
+  /**
+   * Records that a singleton's function has failed. If it had been running for a long time (`wasLong`), its earlier
+   * failures do not count towards moving the singleton to another member.
+   */
   onRunFailed(cause: unknown, startedAtMs: number, wasLong: boolean): void {
     this.#runFailures.add(thrownText(cause), startedAtMs, this.#context.environment.now());
     if (wasLong) this.#aside.onSuccess(0);
@@ -229,7 +232,7 @@ export class ShardHost<State = unknown> {
     this.#input((now) => this.#claims.setRunFault(fault, now));
   }
 
-  /** Lets another candidate take over, if there is a healthy one. */
+  /** Temporarily lets another member take over this member's shards, if a healthy member can hold them. */
   stepAside(): void {
     this.#input((now) => this.#aside.begin(now));
   }
@@ -254,7 +257,9 @@ export class ShardHost<State = unknown> {
     if (this.#isStepDue || this.#stalls.needsStep || now >= this.nextAtMs) this.#step(now);
   }
 
-  /** Answers the next holder's request for a piece of state. Resolves with undefined to refuse the request. */
+  /**
+   * Answers the next holder's request for one chunk of a shard's state. Resolves with undefined to refuse the request.
+   */
   async give(
     from: string,
     request: PieceRequest,
@@ -286,7 +291,7 @@ export class ShardHost<State = unknown> {
     await this.#whileProgressing(() => !this.#claims.isHandingOver);
   }
 
-  /** Hands over all shards, and withdraws the candidacy. Never rejects. */
+  /** Hands over all shards, and withdraws this member as a possible holder of the group's shards. Never rejects. */
   end(): Promise<void> {
     this.#ending ??= this.#end();
     return this.#ending;
@@ -341,8 +346,8 @@ export class ShardHost<State = unknown> {
   }
 
   /**
-   * Writes a claim or candidacy to the registry. If the registry is full, the candidacy ends, because a claim that
-   * other members cannot see would break the single-holder invariant.
+   * Runs a write of this member's shard entries to the registry. If the registry is full, this member stops holding the
+   * group's shards, because a claim that other members cannot see would break the single-holder invariant.
    */
   #announce(write: () => void): void {
     if (this.#stopped.signal.aborted) return;
@@ -386,8 +391,9 @@ export class ShardHost<State = unknown> {
   }
 
   /**
-   * Returns the origin of a copy that opens empty. If the shard has another claim, it belongs to an excluded member and
-   * must lose, so `isMajority` is set in that case too.
+   * Returns the creation record of a copy that opens with empty state, which decides later conflicts. If the shard has
+   * another claim, that claim belongs to a member that was excluded as unresponsive. Its copy must lose, so
+   * `isMajority` is set in that case too.
    */
   #originOf(shard: number, now: number): Origin {
     const { mesh, failed, directory } = this.#context;
@@ -437,8 +443,8 @@ export class ShardHost<State = unknown> {
   }
 
   /**
-   * Fetches a shard's state, and retries until it succeeds or is refused. After any other failure, the holder may
-   * already have handed the shard to this claim.
+   * Fetches a shard's state, and retries until the fetch succeeds or the holder refuses it. It must not give up after
+   * any other failure, because the holder may already have handed the shard to this claim.
    */
   async #fetch(
     from: string,

@@ -54,7 +54,7 @@ export interface ShardStats {
   readonly recentMoves: readonly ShardMove[];
 }
 
-/** Returns the number of shards that are not open and free of errors at any member. */
+/** Returns the number of shards that are not working, meaning that no member has them open without an error. */
 export function stoppedShards({ count, holders }: ShardStats): number {
   const working = holders.filter(({ state, fault }) => state === "open" && fault === undefined);
   return count - new Set(working.map(({ shard }) => shard)).size;

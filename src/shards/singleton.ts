@@ -1,5 +1,5 @@
-// Singletons: a function that runs at one member. A singleton is implemented as a group with one shard and no requests,
-// optionally guarded by a lease.
+// Singletons: a function that runs at one member. A singleton is implemented as a shard set with one shard and no
+// requests, optionally guarded by a lease.
 
 import { onAbort } from "../base/abort-listeners.js";
 import { GossipError } from "../base/core/errors.js";
@@ -19,29 +19,35 @@ import {
 import type { ShardHost } from "./shard-host.js";
 
 const RESTART_BACKOFF = { baseMs: 100, maxMs: 30_000 };
-/** After a restart, the previous run's error is cleared when the new run has lasted this long. */
+/**
+ * After a singleton's function has failed and been restarted, the published error is cleared when the function has run
+ * this long again.
+ */
 const STEADY_MS = 5_000;
 
 /** The argument of a singleton's function. */
 export interface SingletonContext {
   /** Aborted when the function must end, because the singleton is moving or stopping, or has lost its lease. */
   readonly signal: AbortSignal;
-  /** The fencing token: higher than that of every earlier run under the lease. 0 without a lease. */
+  /**
+   * The fencing token. It is higher than the token of every earlier run of the function under the same lease, and 0
+   * without a lease.
+   */
   readonly token: number;
 }
 
 /**
  * The function that a singleton runs. If it throws, it is restarted with backoff, and if it keeps throwing, the
- * singleton moves to another candidate. If it returns, this member keeps the singleton, and the function is not run
- * again until after its signal has been aborted.
+ * singleton moves to another member. If it returns, this member keeps the singleton, and the function is not run again
+ * until after its signal has been aborted.
  */
 export type SingletonFunction = (context: SingletonContext) => unknown;
 
 /** Options of {@link Peer.singleton}. */
 export interface SingletonOptions extends HoldingOptions {
   /**
-   * A lease store that prevents a second member from running the function during a network split. All candidates must
-   * use the same store.
+   * A lease store that prevents a second member from running the function during a network split. All members that
+   * start this singleton must use the same store.
    */
   readonly lease?: Lease | undefined;
 }
@@ -50,11 +56,15 @@ export interface SingletonOptions extends HoldingOptions {
 export interface Singleton extends AsyncDisposable {
   /** Whether the function has started at this member, and its signal has not been aborted. */
   readonly isRunning: boolean;
-  /** Ends the function if it runs here, and lets another candidate take over. Never rejects. */
+  /** Ends the function if it runs here, and lets another member take the singleton over. Never rejects. */
   stop(): Promise<void>;
 }
 
-/** @throws GossipError INVALID_OPTION or STOPPED */
+/**
+ * Implements `Peer.singleton`: validates the arguments, and registers this peer as a member that can run the singleton.
+ *
+ * @throws GossipError INVALID_OPTION or STOPPED
+ */
 export function startSingleton(
   groups: ShardGroups,
   name: string,
@@ -115,8 +125,8 @@ class Runner {
   readonly #parts: RunnerParts;
   readonly #ending = new AbortController();
   /**
-   * The lease's holder id. It is the same for all tenures of this runner, so that a new tenure need not wait for the
-   * previous one's record to expire.
+   * The id that this runner writes into the lease record. It stays the same when the runner acquires the lease again,
+   * so that the runner need not wait for its own earlier record to expire.
    */
   readonly #holder: string;
   readonly #ended: Promise<void>;
@@ -175,7 +185,7 @@ class Runner {
       run.abort(new GossipError("LEASE_FAILED", `the lease is lost, because ${cause}`));
     });
     // If the function has not ended `timeoutMs` after its signal was aborted, stop renewing the lease and let another
-    // candidate take over.
+    // member take over.
     const ended = new AbortController();
     listeners.push(onAbort(stopped, () => ended.abort()));
     void aborted.then(async () => {

@@ -11,7 +11,7 @@ function rig(others = ["other"]) {
   return { clock, live, watch };
 }
 
-test("a lone member sets no timer and detects no stall", () => {
+test("StallWatch sets no timer and detects no stall while its member is alone in the cluster", () => {
   const { watch } = rig([]);
   expect([watch.needsStep, watch.nextAtMs, watch.hasStalled(1e6)]).toEqual([
     false,
@@ -20,7 +20,7 @@ test("a lone member sets no timer and detects no stall", () => {
   ]);
 });
 
-test("a lone member starts watching for stalls when another member joins", () => {
+test("a member that was alone in its cluster starts watching for its own stalls when another member joins", () => {
   const { live, watch } = rig([]);
   live.add("other");
   expect(watch.needsStep).toBe(true);
@@ -28,7 +28,7 @@ test("a lone member starts watching for stalls when another member joins", () =>
   expect([watch.needsStep, watch.nextAtMs, watch.hasStalled(2_000)]).toEqual([false, 1_200, true]);
 });
 
-test("a gap of 1.5 times stallMs between two steps counts as a stall", () => {
+test("StallWatch reports a stall when 1.5 times stallMs has passed since its last update, and not earlier", () => {
   const { watch } = rig();
   expect([watch.hasStalled(599), watch.hasStalled(600)]).toEqual([false, true]);
 });
@@ -39,7 +39,7 @@ test("a suspension of the machine counts as a stall, although the monotonic cloc
   expect(watch.hasStalled(0)).toBe(true);
 });
 
-test("a stall is detected even if the other members were removed from the list during it", () => {
+test("a member detects its own stall even if all other members were removed from its list during the stall", () => {
   const { live, watch } = rig();
   live.clear();
   expect(watch.hasStalled(600)).toBe(true);

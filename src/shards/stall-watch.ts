@@ -5,12 +5,15 @@ import { nextTickMs } from "../base/core/timing/ticks.js";
 import type { Clock } from "../base/time/clock.js";
 import type { Membership } from "../mesh/core/member-lookup.js";
 
-/** Measures the gaps between the update steps of one group of shards. */
+/** Detects stalls by measuring the time between consecutive updates of one group of shards. */
 export class StallWatch {
   readonly #clock: Clock;
   readonly #membership: Membership;
   readonly #stallMs: number;
-  /** The time of the last step. Undefined if this member was alone then. */
+  /**
+   * The time of the last update (`onStep`), by the monotonic clock and the wall clock. Undefined if this member was
+   * alone then.
+   */
   #steppedAt: { now: number; wallMs: number } | undefined;
 
   constructor(clock: Clock, membership: Membership, stallMs: number) {
@@ -19,7 +22,10 @@ export class StallWatch {
     this.#stallMs = stallMs;
   }
 
-  /** Whether the watch is idle because this member was alone, and another member has since joined. */
+  /**
+   * Whether `onStep` must be called to resume stall detection. Detection is off while this member is alone, and another
+   * member has since joined.
+   */
   get needsStep(): boolean {
     return this.#steppedAt === undefined && !this.#isAlone;
   }
@@ -34,8 +40,8 @@ export class StallWatch {
   }
 
   /**
-   * Whether the gap since the last step is a stall. The wall clock is checked too, because the monotonic clock may not
-   * advance while the machine is suspended.
+   * Whether so much time has passed since the last `onStep` call that the process must have stalled. The wall clock is
+   * checked too, because the monotonic clock may not advance while the machine is suspended.
    */
   hasStalled(now: number): boolean {
     const last = this.#steppedAt;

@@ -1,14 +1,14 @@
-// An adaptive concurrency limit for slow steps, such as opening shards. The limit grows while steps complete in time.
-// It shrinks when they queue behind each other, as they do on a small database pool.
+// An adaptive concurrency limit for slow operations, such as opening shards. The limit grows while operations complete
+// well within their timeout. It shrinks when they queue behind each other, as they do on a small database pool.
 
 const MIN_CONCURRENCY = 4;
 /**
- * Steps faster than this do not raise the limit. They gain nothing from more concurrency, and every shard that is
- * moving is paused.
+ * Operations faster than this do not raise the concurrency limit. They gain nothing from more concurrency, and a higher
+ * limit has a cost: every shard that is moving is paused.
  */
 const QUICK_MS = 25;
 
-/** The concurrency limit for one kind of step. */
+/** The adaptive concurrency limit for one kind of operation, such as opening or fetching shards. */
 export class AdaptiveConcurrency {
   running = 0;
   size: number;
@@ -24,7 +24,7 @@ export class AdaptiveConcurrency {
     return this.running < this.size;
   }
 
-  /** Adjusts the limit after a step that took `durationMs`. `most` caps its growth. */
+  /** Adjusts the concurrency limit after an operation that took `durationMs`. The limit does not grow beyond `most`. */
   learn(durationMs: number, most = Number.POSITIVE_INFINITY): void {
     this.#fastestMs = Math.min(this.#fastestMs, durationMs);
     const usualMs = Math.max(this.#timeoutMs / 8, 1.5 * this.#fastestMs);

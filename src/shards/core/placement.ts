@@ -1,8 +1,12 @@
-// Hooks with which a group that does its own fencing, such as a store, controls the placement of its shards.
+// Hooks with which a feature that is built on shards and does its own fencing, such as a store, controls which member
+// holds each of its shards.
 
 import type { ShardDirectory } from "./shard-directory.js";
 
-/** How a group that moves its data itself places its shards. */
+/**
+ * Hooks that decide which member holds each shard. They are supplied by a feature that transfers the shards' data
+ * itself, such as a store.
+ */
 export interface Placement {
   /** Members whose application does not respond. Their shards are taken over as if those members had failed. */
   readonly excluded: ReadonlySet<string>;
@@ -10,7 +14,7 @@ export interface Placement {
   readonly arriving: ReadonlySet<number>;
   /** Returns the member that should hold the shard, or undefined to let rendezvous hashing decide. */
   targetOf(shard: number): string | undefined;
-  /** The member to which the holder wants to hand the shard. */
+  /** Returns the member to which `holder` wants to hand the shard over, if it has named one. */
   successorOf(holder: string, shard: number): string | undefined;
   /**
    * Whether rendezvous hashing should skip the member for this shard. It then gets the shard only if all other members
@@ -19,21 +23,27 @@ export interface Placement {
   declines(address: string, shard: number): boolean;
   /** Whether the member could serve the shard without a transfer. */
   hasData(address: string, shard: number): boolean;
-  /** Whether the member is the shard's target only temporarily, until another member has received the data. */
+  /**
+   * Whether the member is assigned the shard only temporarily, and will hand it over when another member has received
+   * the data.
+   */
   willHandOver(address: string, shard: number): boolean;
 }
 
-/** The part of the directory that the claim protocol reads. */
+/** The methods of `ShardDirectory` that the claim protocol uses to read the members' shard entries. */
 export type ShardView = Pick<
   ShardDirectory,
   "candidatesOf" | "claimsOf" | "holderOf" | "lastCopyOf" | "hasOpened"
 >;
 
-/** Returns a view of the directory that hides the candidacies and claims of excluded members. */
+/**
+ * Returns a view of the shard directory that hides the entries of the members in `placement.excluded`, whose
+ * application does not respond.
+ */
 export function viewOf(directory: ShardView, placement: Placement, ownAddress: string): ShardView {
   const shown = <Entry>(entries: ReadonlyMap<string, Entry>): ReadonlyMap<string, Entry> => {
     const { excluded } = placement;
-    // If this member is excluded itself, hide nothing, so that it takes no shard from another member.
+    // If this member is itself excluded as unresponsive, hide nothing, so that it takes no shard from another member.
     if (excluded.size === 0 || excluded.has(ownAddress)) return entries;
     return new Map([...entries].filter(([address]) => !excluded.has(address)));
   };

@@ -1,9 +1,9 @@
-// Detects a singleton that fails repeatedly, although it appears healthy during each run.
+// Detects a singleton whose function fails repeatedly, although it appears healthy between the failures.
 
 const WINDOW_MS = 120_000;
 /**
- * Failures of shorter runs are not counted, because the singleton's claim then shows the error nearly all the time
- * anyway.
+ * A failure of the singleton's function is counted only if the function ran at least this long. If it fails sooner, the
+ * singleton's published status shows the error nearly all the time anyway.
  */
 const MIN_RUN_MS = 1_000;
 const MAX_CAUSE_LENGTH = 200;

@@ -1,5 +1,6 @@
-// One member's candidacy for one group of shards. It handles the member's admission to the group, runs confirmation
-// rounds, and computes which member should hold each shard.
+// Manages this member's candidacy for one group of shards, that is, its announcement that it can hold them. It checks
+// that all candidates use the same shard count, has the other members confirm this member's registry entries, and
+// computes which member should hold each shard.
 
 import type { Registry } from "../../registry/core/registry.js";
 import { OwnerSet } from "../../routing/core/owner-set.js";
@@ -32,35 +33,44 @@ export interface CandidateContext {
   onCountMismatch(address: string, count: number): void;
 }
 
-/** The state of this member that affects its candidacy. */
+/** The state of this member that decides whether it may hold shards, and how many. */
 export interface Standing {
   /** Whether the member has joined, so that its member list is complete. */
   readonly isJoined: boolean;
   /**
-   * Whether the member's join is incomplete only because it is waiting for members of an earlier cluster that may still
-   * find it.
+   * True if the member's join is complete except for a final wait, in which members of a previously running cluster may
+   * still find it.
    */
   readonly isListening?: boolean;
-  /** Whether the member may open shards that no other member hands over. */
+  /** Whether the member may open a shard with empty state, when no other member hands that shard over. */
   readonly mayTakeOver: boolean;
   readonly id?: string | undefined;
-  /** The member's share of the shards; 0 while it takes no work. */
+  /** The member's relative weight in the distribution of shards; 0 while it takes no work. */
   readonly weight: number;
-  /** Whether the member's application keeps failing in this group, so that other members should take its work. */
+  /**
+   * Whether the application's callbacks for this group of shards keep failing at this member, so that other members
+   * should take its shards.
+   */
   readonly isBroken?: boolean;
 }
 
-/** The part of the claim protocol that concerns all shards of a group. */
+/**
+ * The part of the claim protocol that concerns a whole group of shards instead of a single shard: whether this member
+ * may claim shards, and which member should hold each.
+ */
 export class ShardCandidate {
   readonly #context: CandidateContext;
-  /** Confirmations run one at a time in numbered rounds, so that a single round serves all shards that wait for one. */
+  /**
+   * Counters of registry confirmations, in which all members acknowledge this member's claims. Confirmations run one at
+   * a time and are numbered, so that a single confirmation (a round) serves all shards that are waiting.
+   */
   readonly #rounds = { needed: 0, started: 0, confirmed: 0 };
   #cancelRound = (): void => {};
   #admissionRound: number | undefined;
   #stallRound: number | undefined;
   #isAdmitted = false;
   #isOutvoted = false;
-  /** The candidacies from which `#owners` was built. */
+  /** The members' announcements from which `#owners` was built. They are kept to detect a change. */
   #candidacies: readonly Candidacy[] = [];
   #owners = new OwnerSet([]);
   readonly #targets = new Map<number, string | undefined>();
@@ -74,7 +84,10 @@ export class ShardCandidate {
     return this.#isAdmitted && !this.#isOutvoted;
   }
 
-  /** Whether a candidate with a different shard count takes precedence over this member. */
+  /**
+   * Whether another member uses a different shard count for this group, and its count takes precedence. This member
+   * then holds no shards.
+   */
   get isOutvoted(): boolean {
     return this.#isOutvoted;
   }
@@ -87,21 +100,27 @@ export class ShardCandidate {
     return this.#rounds.confirmed;
   }
 
-  /** Requests a confirmation round that starts after all writes of the current update, and returns its number. */
+  /**
+   * Requests a registry confirmation that starts after all writes of the current update, so that the other members
+   * acknowledge those writes. Returns the confirmation's number, to be compared with `confirmedRound`.
+   */
   nextRound(): number {
     this.#rounds.needed = this.#rounds.started + 1;
     return this.#rounds.needed;
   }
 
   /**
-   * Starts a confirmation round to revalidate our claims after a stall. A second stall does not restart it, or a busy
-   * process would never serve again.
+   * Requests a registry confirmation to revalidate this member's claims after a stall. A second stall does not restart
+   * that confirmation, because a busy process would otherwise never serve its shards again.
    */
   onStall(): void {
     this.#stallRound ??= this.nextRound();
   }
 
-  /** Returns true, and clears the stalled state, if the confirmation round after a stall has completed. */
+  /**
+   * If the registry confirmation that was requested after a stall has completed, clears the stalled state and returns
+   * true.
+   */
   endStall(): boolean {
     if (this.#stallRound === undefined || this.#stallRound > this.#rounds.confirmed) return false;
     this.#stallRound = undefined;
@@ -109,15 +128,16 @@ export class ShardCandidate {
   }
 
   /**
-   * Reads the other members' candidacies and publishes ours. Ours stays published while we have claims, because other
-   * members need it to evaluate them.
+   * Reads which members can hold this group's shards, and publishes this member's own candidacy in the registry. The
+   * candidacy stays published while this member has claims, because other members need it to evaluate those claims.
    */
   update(standing: Standing, hasClaims: boolean, now: number): void {
     const { count, isMerging, directory, group } = this.#context;
     const { isJoined, isListening = false, id, isBroken = false } = standing;
-    // A member in the listening stage is announced with a reserve weight only, so that callers and a leaving holder
-    // know about it. It stops waiting as soon as another member has opened a shard of the group, because waiting then
-    // prevents nothing.
+    // A member that has just started may still be waiting for older members to find it (`isListening`). It then
+    // announces only a fallback weight (`reserveWeight`), so that callers and a leaving holder know that it exists. It
+    // stops waiting as soon as another member has opened a shard of the group, because waiting can then prevent no
+    // conflict.
     const isWaiting = isListening && !directory.hasOpened(group);
     const isUncontested = this.#checkCounts();
     if (!hasClaims && (!(isJoined || isListening) || this.#isOutvoted)) {
@@ -151,7 +171,7 @@ export class ShardCandidate {
     this.#cancelRound();
   }
 
-  /** Returns the member that should hold the shard, or undefined if no candidate takes work. */
+  /** Returns the member that should hold the shard, or undefined if none of the members that can hold it takes work. */
   targetOf(shard: number): string | undefined {
     const { directory, group, placement } = this.#context;
     const placed = placement?.targetOf(shard);
@@ -180,8 +200,9 @@ export class ShardCandidate {
   }
 
   /**
-   * Whether this member must close the shard in favour of a rival that also holds it. If the copies' ranks tie, the
-   * rule of release 0.2.0 applies: a stalled holder loses, and otherwise the hash decides.
+   * Whether this member must close the shard because `rival`, which also holds it, wins the conflict. If
+   * `compareCopies` reports a tie, the rule of release 0.2.0 applies: a stalled holder loses, and otherwise rendezvous
+   * hashing decides.
    */
   yieldsTo(rival: string, shard: number, wasStalled: boolean): boolean {
     const { directory, group, address } = this.#context;
@@ -204,7 +225,10 @@ export class ShardCandidate {
     return this.#context.directory.candidatesOf(this.#context.group);
   }
 
-  /** Comparing by identity is enough, because the directory creates a new object for each change. */
+  /**
+   * Whether any member's candidacy has changed since `#owners` was built. Comparing by identity is enough, because the
+   * directory creates a new object for each change.
+   */
   #haveCandidaciesChanged(): boolean {
     let index = 0;
     for (const candidacy of this.#candidates.values()) {
@@ -238,8 +262,9 @@ export class ShardCandidate {
   }
 
   /**
-   * Updates `isOutvoted`, and returns true if all candidates use our shard count. When counts differ, an admitted
-   * candidate takes precedence, and then the lower count.
+   * Compares this member's shard count with those of the other members that can hold the group's shards. It updates
+   * `isOutvoted`, and returns true if all counts are equal. When counts differ, a member that is already allowed to
+   * claim shards (`isAdmitted`) takes precedence, and otherwise the lower count does.
    */
   #checkCounts(): boolean {
     const { count } = this.#context;

@@ -1,4 +1,5 @@
-// The invariant of the claim protocol, for one member and one shard. The test plays the other members.
+// Tests that the claim protocol keeps a shard open at no more than one member. Each test runs one real member with one
+// shard, and simulates the other members' registry entries.
 
 import { expect, test, vi } from "vitest";
 import { ShardClaims } from "./shard-claims.js";
@@ -84,7 +85,7 @@ function giver() {
   return member;
 }
 
-test("a shard opens only after its claim is confirmed", () => {
+test("a member opens a shard only after the other members have confirmed its claim", () => {
   const { own, open, confirm } = claimant();
   expect([own().state, open.mock.calls]).toEqual(["wanted", []]);
   confirm();
@@ -92,7 +93,7 @@ test("a shard opens only after its claim is confirmed", () => {
 });
 
 test.each(["wanted", "opening", "open", "failed", "moving"])(
-  "a shard does not open empty while another member has a claim in the state %s",
+  "a member does not open a shard with empty state while another member has a claim to it in the state %s",
   (state) => {
     const { other, open, confirm } = claimant();
     other("rival", 0, { state });
@@ -101,7 +102,7 @@ test.each(["wanted", "opening", "open", "failed", "moving"])(
   },
 );
 
-test("a confirmation that started before a stall does not open the shard, but the next one does", () => {
+test("after a stall, a member does not open a shard on a confirmation of its claim that started before the stall, but does on the next confirmation", () => {
   const { claims, open, confirm } = claimant();
   claims.onStall();
   confirm();
@@ -110,7 +111,7 @@ test("a confirmation that started before a stall does not open the shard, but th
   expect(open).toHaveBeenCalled();
 });
 
-test("a shard that opens empty gets a later origin time than its previous copy, even if the clock is behind", () => {
+test("a shard that opens with empty state gets a later creation timestamp than its previous copy, even if the local clock is behind", () => {
   const { other, own, confirm } = claimant();
   other("last", 0, { state: "open", origin: { atMs: 500, isMajority: false } });
   other("last", 0);
@@ -118,7 +119,7 @@ test("a shard that opens empty gets a later origin time than its previous copy, 
   expect(own().origin.atMs).toBeGreaterThan(500);
 });
 
-test("a holder refuses a hand-over unless the request is for the current claim of the shard's target", () => {
+test("a holder refuses to hand over a shard to a member that should not hold it, or under a claim id that is out of date", () => {
   const { claims, other } = holder();
   other("next", 0, { state: "wanted" });
   expect(claims.offer(0, NEXT, 0)).toBe("refused");
@@ -135,7 +136,7 @@ test("after a stall, a holder neither serves nor hands over its shard until its 
   expect([claims.isPaused(0), claims.offer(0, NEXT, 0)]).toEqual([false, "pending"]);
 });
 
-test("a holder pauses when it sees a higher-ranked rival copy, and closes only after a confirmation", () => {
+test("a holder pauses a shard when another member has a conflicting copy that wins, and closes it only after a registry confirmation", () => {
   const { claims, other, close, confirm } = holder();
   other("next", 1e6, { state: "wanted" });
   other("rival", 1, { state: "open", origin: { atMs: 1, isMajority: false } });
@@ -148,14 +149,14 @@ test("a holder pauses when it sees a higher-ranked rival copy, and closes only a
   expect(close.mock.calls).toEqual([[0, "conflict"]]);
 });
 
-test("a holder keeps its claim until its successor holds the shard", () => {
+test("a member that has handed over a shard's state keeps its claim until the next holder starts to open the shard", () => {
   const { other, own, onStateLost } = giver();
   expect(own().state).toBe("moving");
   other("next", 1e6, { state: "opening" });
   expect([own(), onStateLost.mock.calls]).toEqual([undefined, []]);
 });
 
-test("state that was handed to one claim is refused to any other, and is reported as lost if that claim disappears", () => {
+test("a shard's state that was handed to one member is refused to another member, and is reported as lost if the recipient's claim disappears", () => {
   const { claims, other, onStateLost } = giver();
   other("third", 1e12, { state: "wanted" });
   expect(claims.offer(0, { address: "third", id: 1 }, 0)).toBe("refused");
@@ -169,7 +170,7 @@ const naming = (successor) => ({
   hasData: () => true,
 });
 
-test("a successor named by the holder fetches the shard without a confirmation, unless it sees a third claim", () => {
+test("a member that a shard's holder has named as its successor fetches the shard without waiting for a confirmation, unless a third member also claims it", () => {
   const member = claimant(naming("own"));
   member.other("third", 1, { state: "wanted" });
   member.other("holder", 1, { state: "open" });
@@ -178,7 +179,7 @@ test("a successor named by the holder fetches the shard without a confirmation, 
   expect(member.fetch).toHaveBeenCalledOnce();
 });
 
-test("if a named successor's fetch arrives before its claim, the fetch stays pending and the shard stays open", () => {
+test("if the designated next holder requests a shard's state before its claim has arrived, the request stays pending and the shard stays open", () => {
   const { claims, confirm } = claimant(naming("next"));
   confirm();
   claims.onOpened(0, 0);
@@ -186,7 +187,7 @@ test("if a named successor's fetch arrives before its claim, the fetch stays pen
   expect([claims.offer(0, NEXT, 0), claims.isOpen(0)]).toEqual(["pending", true]);
 });
 
-test("the previous holder's stale open claim is not a conflict, but the same claim from its restarted process is", () => {
+test("the previous holder's stale claim to a shard that it has handed over is not a conflict, but an identical claim after its restart is a conflict", () => {
   const { claims, other, confirm, close } = claimant();
   const claim = { state: "open", origin: { atMs: 50, isMajority: false } };
   other("giver", 0, claim);

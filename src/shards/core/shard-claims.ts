@@ -1,12 +1,13 @@
-// The claim protocol of one member for one group of shards.
+// The claim protocol of one member for one group of shards. The group's candidates are the members that can hold its
+// shards.
 //
-// Invariant: a member opens a shard only after every candidate has confirmed its claim, and then only if
-// (a) it sees no other claim, or (b) the holder has closed the shard and handed it to this claim. Of two confirmed
-// claims at least one sees the other, and a holder keeps its claim until its successor holds the shard.
+// Invariant: a member opens a shard only after every candidate has confirmed its claim, and then only if (a) it sees no
+// other claim, or (b) the holder has closed the shard and handed it to this claim. Of two confirmed claims at least one
+// sees the other, and a holder keeps its claim until its successor holds the shard.
 //
 // The next holder claims first and then fetches the state, so a shard stays open while the claim is confirmed. A
 // successor that the holder has named, and that sees no third claim, needs no confirmation: a third member would see
-// its claim while confirming its own.
+// the successor's claim while confirming its own.
 
 import { AdaptiveConcurrency } from "./pace.js";
 import type { ShardCandidate, Standing } from "./shard-candidate.js";
@@ -19,14 +20,16 @@ import { ShardSlots } from "./shard-slots.js";
 /** Limits the shard state in transit to this member, to bound memory when many shards move at once. */
 const MAX_MOVING_BYTES = 64 * 1_024 * 1_024;
 /**
- * The maximum number of shards in transit to this member, for a group that moves its data itself. Only calls to these
- * shards wait, while the other shards are still served by their current holders.
+ * The maximum number of shards in transit to this member, for a feature that transfers the shards' data itself, such as
+ * a store. Only calls to the shards in transit wait, while the other shards are still served by their current holders.
  */
 const MAX_ARRIVING = 3;
 const MAX_FETCH_RETRY_MS = 1_000;
 const MAX_OPEN_RETRY_MS = 30_000;
 
-/** The claims of one member in one group. */
+/**
+ * Runs the claim protocol for this member in one group of shards: claims, opens, hands over and releases each shard.
+ */
 export class ShardClaims {
   readonly #context: ClaimsContext;
   readonly #candidate: ShardCandidate;
@@ -39,8 +42,8 @@ export class ShardClaims {
   #isAllDirty = true;
   #seenRound = 0;
   /**
-   * The confirmation round requested when this member began to withdraw. After that round, it knows every possible
-   * successor.
+   * The number of the registry confirmation that this member requested when it began to give up its shards. After that
+   * confirmation has completed, it knows every member that could take them over.
    */
   #endRound: number | undefined;
   #isAbandoning = false;
@@ -86,9 +89,11 @@ export class ShardClaims {
     return this.#candidate.isOutvoted;
   }
 
-  // Inputs. Each must be followed by `update`.
+  // The following methods report events to the protocol. Each call must be followed by `update`.
 
-  /** Called when the directory has changed for one shard or, with undefined, for all shards. */
+  /**
+   * Called when a member's claim to one shard has changed. `shard` is undefined if the change may affect all shards.
+   */
   onChanged(shard: number | undefined): void {
     if (shard === undefined) this.#isAllDirty = true;
     else if (shard < this.#context.count) this.#slots.dirty.add(shard);
@@ -110,12 +115,15 @@ export class ShardClaims {
     this.#isAllDirty = true;
   }
 
-  /** Hands over all shards, and then withdraws the candidacy. */
+  /**
+   * Starts handing over all shards. When none is left, this member stops announcing that it can hold shards of the
+   * group.
+   */
   end(): void {
     this.#endRound ??= this.#candidate.nextRound();
   }
 
-  /** After `end`, stops waiting for successors and releases the remaining shards. */
+  /** After `end`, stops waiting for other members to take over the remaining shards, and releases those shards. */
   abandon(): void {
     this.#isAbandoning = true;
     this.#isAllDirty = true;
@@ -133,8 +141,8 @@ export class ShardClaims {
   }
 
   /**
-   * Deletes this member's claims and candidacy, so that other members can take over. Call it after `stop` if the peer
-   * keeps running.
+   * Deletes this member's claims, and its announcement that it can hold the group's shards, so that other members can
+   * take over. Call it after `stop` if the peer keeps running.
    */
   withdraw(now: number): void {
     for (const slot of this.#slots.all.values()) this.#slots.release(slot, now);
@@ -143,8 +151,8 @@ export class ShardClaims {
   }
 
   /**
-   * Called when a request is waiting for the shard. If the last holder may only be paused, the takeover then waits for
-   * it no later than `atMs`.
+   * Called when a request is waiting for the shard. This member normally delays a takeover in case the failed holder is
+   * only paused; that delay then ends at `atMs` at the latest.
    */
   onNeeded(shard: number, atMs: number): void {
     const slot = this.#slots.all.get(shard);
@@ -216,7 +224,7 @@ export class ShardClaims {
   }
 
   /**
-   * Records the recipient of a shard's state. Call it just before sending the last chunk of the parcel that `offer`
+   * Records which claim receives a shard's state. Call it just before sending the last chunk of the state that `offer`
    * returned.
    */
   onGiven(shard: number, to: ClaimRef): void {
@@ -275,7 +283,10 @@ export class ShardClaims {
     }
   }
 
-  /** Our own writes mark their shards as dirty again, and this loop also visits those newly added entries. */
+  /**
+   * Reconciles each shard that is marked as dirty. Reconciling may write a claim and so mark a shard as dirty again;
+   * the loop also visits the shards that are added in this way.
+   */
   #reconcileDirty(now: number): void {
     for (const shard of this.#slots.dirty) {
       this.#slots.dirty.delete(shard);
@@ -348,8 +359,8 @@ export class ShardClaims {
       return;
     }
     if (slot.isInGrace === true) {
-      // Confirm once more after the grace period. The old holder may be listed again, and its claims may not have
-      // arrived yet.
+      // Have the claim confirmed once more after waiting for the failed holder. That holder may be back in the member
+      // list, while its claims have not arrived here yet.
       slot.isInGrace = false;
       slot.round = this.#candidate.nextRound();
       this.#slots.retryAtMs.delete(shard);
@@ -363,8 +374,9 @@ export class ShardClaims {
   }
 
   /**
-   * Cancels a fetch if the source's claim is gone or we are abandoning. The fetch continues even if we have stopped
-   * being the target, because the holder may already have closed the shard for us.
+   * Cancels the fetch of a shard's state if the holder's claim is gone, or if this member is abandoning its shards. The
+   * fetch continues even if the shard is now assigned to another member, because the holder may already have closed the
+   * shard for this member.
    */
   #reconcileFetching(slot: Slot): void {
     const isSourceThere =
@@ -427,8 +439,8 @@ export class ShardClaims {
   }
 
   /**
-   * Whether a fetch comes from the named successor, whose claim has not arrived yet. Its request can overtake its
-   * claim.
+   * Whether a request for a shard's state comes from the member that this holder has named as its successor, but whose
+   * claim has not arrived yet. The request can overtake the claim.
    */
   #isExpected({ shard, stage }: Slot, to: ClaimRef): boolean {
     const { address, placement } = this.#context;

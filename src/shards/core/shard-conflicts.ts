@@ -9,7 +9,7 @@ import type { ClaimsContext, ShardSlots } from "./shard-slots.js";
 
 const KEPT_BY_RIVAL = "another member held it at the same time, and keeps its own state";
 
-/** Resolves one member's conflicts in one group. */
+/** Resolves the conflicts in which this member and another member hold the same shard of one group. */
 export class ShardConflicts {
   readonly #context: ClaimsContext;
   readonly #slots: ShardSlots;
@@ -72,7 +72,10 @@ export class ShardConflicts {
     return true;
   }
 
-  /** Whether the winner that fetched this losing copy still has to acknowledge that it has merged it. */
+  /**
+   * Whether the winner of a conflict, which has fetched the state of our losing copy, has yet to acknowledge that it
+   * has merged that state.
+   */
   isUnacknowledged({ shard, id }: Slot, taker: ClaimRef): boolean {
     const claim = this.#slots.claimOf(shard, taker);
     return (
@@ -105,8 +108,8 @@ export class ShardConflicts {
   }
 
   /**
-   * Starts merging the next losing rival. If a rival disappears without handing over its state, `merge` is still
-   * called, without bytes, because the rival may have written to a database.
+   * Starts merging the state of the next member that lost a conflict over this shard. If that member disappears without
+   * handing over its state, `merge` is still called, without bytes, because the member may have written to a database.
    */
   #mergeNext(slot: Slot): void {
     const { shard, merging } = slot;
@@ -141,8 +144,8 @@ export class ShardConflicts {
   }
 
   /**
-   * Whether the conflict is real. Until a confirmation has completed, a rival's claim may be just a stale view of an
-   * earlier holder.
+   * Whether another member really holds the same shard. Until a registry confirmation has completed, its claim may be
+   * just a stale entry of an earlier holder.
    */
   #isCertain(slot: Slot, rivals: readonly ClaimRef[], wasStalled: boolean): boolean {
     if (rivals.length === 0) slot.rivalRound = undefined;

@@ -28,13 +28,16 @@ interface SeenMove {
   readonly atMs: number;
 }
 
-/** The holder and the origin of a copy. */
+/** The most recently opened copy of a shard: its holder's address, and when and how its state was first created. */
 export interface LastCopy {
   readonly address: string;
   readonly origin: Origin | undefined;
 }
 
-/** The state of one group. It exists as long as any member has a registry entry for the group. */
+/**
+ * What this peer knows about one set of shards or one singleton (a group). It exists as long as any member has a
+ * registry entry for the group.
+ */
 export interface GroupView {
   readonly candidates: Map<string, Candidacy>;
   /** The claims by shard and then by address, with the most recently changed claim last. */
@@ -44,10 +47,16 @@ export interface GroupView {
   moves: number;
 }
 
-/** Called after a change of a claim, or of a candidacy if `shard` is undefined. */
+/**
+ * Called after a member's claim to `shard` has changed. `shard` is undefined if a member's announcement that it can
+ * hold the group's shards has changed.
+ */
 type OnChange = (group: GroupId, shard: number | undefined) => void;
 
-/** Observes the registry's shard tables. It must be created before they have any entries. */
+/**
+ * Decodes and indexes all members' shard entries from the registry. It must be created before the registry has any such
+ * entries.
+ */
 export class ShardDirectory {
   readonly #groups = new Map<GroupId, GroupView>();
   #moves = 0;
@@ -101,7 +110,10 @@ export class ShardDirectory {
     return best;
   }
 
-  /** Compares the copies of two members, as {@link compareCopies} does. */
+  /**
+   * Compares the copies of a shard at the members `a` and `b` with {@link compareCopies}. The result is positive if the
+   * copy at `a` would win a conflict, negative if it would lose, and 0 for a tie.
+   */
   compare(group: GroupId, shard: number, a: string, b: string): number {
     const [first, second] = [a, b].map((address) => {
       const claim = this.claimsOf(group, shard).get(address);
@@ -120,7 +132,10 @@ export class ShardDirectory {
     return (this.#groups.get(group)?.lastCopies.size ?? 0) > 0;
   }
 
-  /** Returns the shard count of the admitted candidates. If they disagree after a split, the lowest count wins. */
+  /**
+   * Returns the group's shard count, as used by the members that are allowed to claim its shards. If they disagree
+   * after a split, the lowest count wins.
+   */
   countOf(group: GroupId): number | undefined {
     let lowest: number | undefined;
     for (const { count, isAdmitted } of this.candidatesOf(group).values()) {

@@ -3,7 +3,10 @@
 import { decodeFields, encodeFields } from "../../base/core/json-fields.js";
 import { keyHashOf } from "../../routing/core/owner-set.js";
 
-/** One entry for each group that a member is a candidate for. The key is the group. */
+/**
+ * The registry table in which a member announces that it can hold the shards of a group (a set of shards or a
+ * singleton), which makes it a candidate. The key is the group's id.
+ */
 export const CANDIDATES_TABLE = "shard-candidates";
 /** One entry for each shard that a member wants or holds. The key is the shard's number, a space and the group. */
 export const CLAIMS_TABLE = "shard-claims";
@@ -17,25 +20,31 @@ const MAX_FAULT_LENGTH = 200;
  */
 const PUBLIC_KINDS = ["shards", "singleton"] as const;
 type PublicKind = (typeof PUBLIC_KINDS)[number];
-/** Identifies a group as "kind/name". A feature that is built on shards, such as stores, uses its own kind. */
+/**
+ * Identifies a group of shards, such as a shard set or a singleton, as "kind/name". A feature that is built on shards,
+ * such as stores, uses its own kind.
+ */
 export type GroupId = `${string}/${string}`;
 
-/** What a candidate announces about itself. */
+/** What a member announces in the registry to become a candidate, that is, a possible holder of a group's shards. */
 export interface Candidacy {
   readonly count: number;
   readonly id?: string | undefined;
-  /** The candidate's share of the shards; 0 while it takes none. */
+  /** The member's relative weight in the distribution of shards; 0 while it takes no shards. */
   readonly weight: number;
-  /** Whether the candidate has confirmed that no other candidate uses a different count, and so may claim shards. */
+  /**
+   * Whether the member may claim shards. It may after it has confirmed that all other possible holders use the same
+   * shard count.
+   */
   readonly isAdmitted: boolean;
-  /** Whether the candidate has resumed after a stall and has not yet revalidated its claims. */
+  /** Whether the member has resumed after a stall and has not yet revalidated its claims. */
   readonly isStalled: boolean;
   /**
-   * The weight that applies only if no candidate has a regular `weight`. It is set while the candidate's application
-   * keeps failing, or while its join is in the listening stage.
+   * A fallback weight, which is used only if no member has a `weight` above 0. It is set instead of `weight` while the
+   * member's application keeps failing, or while the member has just started and waits for older members to find it.
    */
   readonly reserveWeight: number;
-  /** Whether the candidate merges the loser's state after it wins a conflict. */
+  /** Whether the member merges the losing copy's state after it wins a conflict over a shard. */
   readonly isMerging: boolean;
 }
 
@@ -52,9 +61,15 @@ export type ClaimState = (typeof CLAIM_STATES)[number];
 
 /** When and under which conditions a copy of a shard was first opened, with empty state. */
 export interface Origin {
-  /** The wall-clock time, raised if necessary to be later than that of the previous copy. */
+  /**
+   * The wall-clock time at which the shard was opened with empty state. It is raised if necessary, so that it is later
+   * than that of the shard's previous copy.
+   */
   readonly atMs: number;
-  /** Whether the copy opened just after members had failed, with more than half of the members remaining. */
+  /**
+   * Whether the copy was created on the larger side of a possible split: members had just failed, and more than half of
+   * the members remained.
+   */
   readonly isMajority: boolean;
 }
 
@@ -68,11 +83,17 @@ export interface Claim {
   readonly id: number;
   /** Why `open` failed, or why a singleton's function is not running. */
   readonly fault?: string | undefined;
-  /** Absent while the shard is wanted, and in the claims of release 0.2.0. */
+  /**
+   * When and how this copy's state was first created, which decides conflicts. Absent while the claim's state is
+   * `wanted`, and in the claims of release 0.2.0.
+   */
   readonly origin?: Origin | undefined;
   /** Whether the copy has lost a conflict and is waiting for the winner to fetch its state. */
   readonly isLost?: boolean | undefined;
-  /** The losing claims whose state this holder has merged, each as its {@link refText}. */
+  /**
+   * The claims that lost a conflict to this holder, and whose state it has merged. Each is identified by its
+   * {@link refText}.
+   */
   readonly merged?: readonly string[] | undefined;
 }
 
@@ -109,14 +130,14 @@ export function publicKindOf(group: GroupId): PublicKind | undefined {
   return PUBLIC_KINDS.find((kind) => group.startsWith(`${kind}/`));
 }
 
-/** Returns the hash by which the candidates for a shard are ranked. */
+/** Returns the hash of a shard, from which rendezvous hashing computes the member that should hold it. */
 export function shardHashOf(group: GroupId, shard: number): number {
   return keyHashOf(`${group}/${shard}`);
 }
 
 /**
- * For compatibility, append new fields at the end, and never add a claim state: release 0.2.0 discards a claim with an
- * unknown state.
+ * Encodes a claim for the registry. For compatibility, append new fields at the end, and never add a claim state:
+ * release 0.2.0 discards a claim with an unknown state.
  */
 export function encodeClaim({ state, id, fault, origin, isLost, merged = [] }: Claim): Uint8Array {
   const rank = origin && [
@@ -128,7 +149,7 @@ export function encodeClaim({ state, id, fault, origin, isLost, merged = [] }: C
   return encodeFields([state, id, fault?.slice(0, MAX_FAULT_LENGTH) ?? 0, ...(rank ?? [])]);
 }
 
-/** Returns undefined for a malformed entry. */
+/** Decodes a shard claim from the registry. Returns undefined if the entry is malformed. */
 export function decodeClaim(bytes: Uint8Array): Claim | undefined {
   const [word, id, fault, atMs, isMajority, isLost, ...merged] = decodeFields(bytes);
   const state = CLAIM_STATES.find((each) => each === word);
@@ -148,7 +169,7 @@ export function encodeCandidacy(candidacy: Candidacy): Uint8Array {
   return encodeFields([count, weight, isAdmitted, isStalled, id, reserveWeight, isMerging]);
 }
 
-/** Returns undefined for a malformed entry. */
+/** Decodes a member's announcement that it can hold a group's shards. Returns undefined if the entry is malformed. */
 export function decodeCandidacy(bytes: Uint8Array): Candidacy | undefined {
   const [count, weight, isAdmitted, isStalled, id, reserveWeight = 0, isMerging] =
     decodeFields(bytes);

@@ -6,15 +6,27 @@ function copy(atMs: number, { isMajority = false, isStalled = false, state = "op
 }
 
 test.each([
-  ["an older copy over one that began alone", copy(1), copy(2)],
-  ["a newer copy over a stalled holder", copy(2), copy(1, { isStalled: true })],
-  ["a newer copy of the larger side", copy(2, { isMajority: true }), copy(1, { isMajority: true })],
-  ["the larger side at equal age", copy(1, { isMajority: true }), copy(1)],
-  ["an open copy over one that failed to open", copy(2), copy(1, { state: "failed" })],
-])("in a conflict, both holders prefer %s", (_, winner, loser) => {
+  ["an older copy wins over a newer copy that was not created by a majority", copy(1), copy(2)],
+  [
+    "a newer copy wins over an older copy whose holder has stalled",
+    copy(2),
+    copy(1, { isStalled: true }),
+  ],
+  [
+    "a newer copy that was created on the larger side of a split wins over an older copy",
+    copy(2, { isMajority: true }),
+    copy(1, { isMajority: true }),
+  ],
+  [
+    "the copy from the larger side of a split wins if both are equally old",
+    copy(1, { isMajority: true }),
+    copy(1),
+  ],
+  ["an open copy wins over a copy that failed to open", copy(2), copy(1, { state: "failed" })],
+])("in a conflict between two copies of a shard, %s", (_, winner, loser) => {
   expect([compareCopies(winner, loser), compareCopies(loser, winner)]).toEqual([1, -1]);
 });
 
-test("two copies of equal rank compare as a tie", () => {
+test("two copies of a shard that were created at the same time and under the same conditions tie in a conflict", () => {
   expect(compareCopies(copy(1), copy(1))).toBe(0);
 });

@@ -1,9 +1,9 @@
-// Decides which of two copies of a shard survives a conflict. A copy's rank is fixed when it opens empty, and is
-// carried along in every move, so both holders reach the same result.
+// Decides which of two copies of a shard survives a conflict. The decision uses the time and conditions under which
+// each copy was first opened with empty state. That record moves with the shard, so both holders reach the same result.
 
 import type { Candidacy, Claim } from "./shard-entries.js";
 
-/** One of the two copies in a conflict. */
+/** One of two conflicting copies of a shard: its holder's claim, and whether that holder has stalled. */
 export interface Copy {
   readonly claim: Claim;
   readonly holder: Pick<Candidacy, "isStalled"> | undefined;

@@ -27,11 +27,11 @@ export interface Slot {
   readonly shard: number;
   readonly id: number;
   stage: "wanted" | "fetching" | "opening" | "open" | "failed" | "closing" | "closed";
-  /** The confirmation round that must complete before this claim is valid. */
+  /** The number of the registry confirmation that must complete before this claim is valid. */
   round?: number;
   /**
-   * The confirmation round that must complete before a rival's claim is treated as real. Until then it may be a stale
-   * view of an earlier holder.
+   * The number of the registry confirmation that must complete before another member's claim to hold this shard counts
+   * as a real conflict. Until then that claim may be a stale entry of an earlier holder.
    */
   rivalRound?: number | undefined;
   parcel?: Parcel | undefined;
@@ -39,13 +39,13 @@ export interface Slot {
   /** The holder from which we are fetching the state. It stays set if that holder disappears during the fetch. */
   source?: (ClaimRef & { cancel(): void }) | undefined;
   /**
-   * The claim that handed the shard to us, for as long as the registry lists it. It is not a rival even if it still
-   * shows as open, because it never opens again.
+   * The claim of the previous holder, which handed the shard to us. It is kept for as long as the registry lists that
+   * claim. Even if the claim still shows as open, it is no conflict, because the shard never reopens under it.
    */
   giver?: ClaimRef | undefined;
   /**
-   * The claim to which we sent the last piece of the state. Its member may have opened the shard, so no other claim may
-   * get the state.
+   * The claim to which we sent the last chunk of the shard's state. Its member may have opened the shard, so no other
+   * claim may get the state.
    */
   taker?: ClaimRef;
   retries: number;
@@ -53,20 +53,28 @@ export interface Slot {
   fault?: string | undefined;
   /** Why a singleton's function is not running although its shard is open. */
   runFault?: string | undefined;
-  /** Whether this copy has lost a conflict. */
+  /** Whether this copy of the shard has lost a conflict with another member's copy. */
   isLost?: boolean;
   /** Whether requests must wait, because a conflict is not resolved yet. */
   isPaused?: boolean;
   /** Whether the shard was opened by code that a hot reload has since replaced. */
   isOutdated?: boolean;
-  /** The rival claims whose state this copy still has to merge, keyed by their {@link refText}. */
+  /**
+   * The claims of other members that held this shard at the same time, and whose state this copy still has to merge.
+   * They are keyed by their {@link refText}.
+   */
   unmerged?: Map<string, ClaimRef>;
-  /** The rival's claim whose bytes are being fetched or merged. */
+  /**
+   * The claim of the member that lost a conflict over this shard, and whose state is currently being fetched or merged.
+   */
   merging?: (ClaimRef & { cancel(): void }) | undefined;
   merged?: readonly string[];
-  /** Whether this claim is waiting out a grace period, because the last holder may only be paused. */
+  /** Whether this member is delaying its takeover of the shard, because the failed holder may only be paused. */
   isInGrace?: boolean;
-  /** The time at which the grace period must end, so that a waiting request does not time out. */
+  /**
+   * The latest time until which the takeover of the shard may be delayed for a possibly paused holder. Any later, and a
+   * request that waits for the shard would time out.
+   */
   neededAtMs?: number;
   fetchedAtMs?: number;
 }

@@ -1,4 +1,5 @@
-// Holds one member's claims in one group, moves them through their stages, and publishes them in the registry.
+// Stores this member's claims in one group of shards, changes their states (wanted, opening, open and so on), and
+// publishes them in the registry.
 
 import { backoffMs } from "../../base/core/random.js";
 import type { CandidateContext } from "./shard-candidate.js";
@@ -27,20 +28,25 @@ export interface ClaimsContext extends CandidateContext {
    * cancels the fetch.
    */
   fetch(shard: number, from: string, claimId: number): () => void;
-  /** Returns the `Origin` for a copy that is about to open with empty state. */
+  /**
+   * Returns the creation record (`Origin`) for a copy of a shard that is about to open with empty state. The record
+   * decides later conflicts.
+   */
   origin(now: number, shard: number): Origin;
   /** Returns the time until which a failed member may still come back with its state. */
   graceEndMs(address: string, now: number): number;
   onStateLost(shard: number, cause: string): void;
 }
 
-/** One member's claims (slots) in one group. */
+/** This member's claims in one group of shards. The local state of each claim is a `Slot`. */
 export class ShardSlots {
   readonly all = new Map<number, Slot>();
   /** The shards that must be reconciled in the next update. */
   readonly dirty = new Set<number>();
   readonly retryAtMs = new Map<number, number>();
-  /** The shards to mark as dirty when the next confirmation round completes. */
+  /**
+   * The shards that wait for a registry confirmation, and are reconciled again when the next confirmation completes.
+   */
   readonly awaitingRound = new Set<number>();
   readonly candidate: ShardCandidate;
   readonly #context: ClaimsContext;
@@ -74,7 +80,8 @@ export class ShardSlots {
   }
 
   /**
-   * Closes a shard. One that failed to open skips the application's `close`, and passes on the state that it received.
+   * Closes a shard. If the shard had failed to open, the application's `close` is skipped, and the next holder gets the
+   * state that this member received.
    */
   close(slot: Slot, reason: CloseReason, now: number): void {
     slot.reason = reason;
@@ -117,8 +124,8 @@ export class ShardSlots {
   }
 
   /**
-   * Whether the confirmation round has completed and no stall is pending. If the round is still pending, the shard is
-   * reconciled again after the next confirmation.
+   * Whether the registry confirmation with the number `round` has completed, and this member is not recovering from a
+   * stall. If that confirmation is still pending, the shard is reconciled again after the next confirmation completes.
    */
   isConfirmed({ shard }: Slot, round: number): boolean {
     if (round <= this.candidate.confirmedRound) return !this.candidate.isStalled;

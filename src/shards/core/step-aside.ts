@@ -1,16 +1,21 @@
-// Decides when a member whose application keeps failing "steps aside", which lets other candidates take its work for a
-// while.
+// Decides when a member whose application keeps failing "steps aside": it temporarily lets other members take its
+// shards and singletons.
 
 import { Relapses } from "../../base/core/throttling/relapses.js";
 
-/** How long failures must persist before the member steps aside, so that a brief error moves no shards. */
+/**
+ * How long failures must persist before this member yields its shards to other members, so that a brief error moves no
+ * shards.
+ */
 const FAILING_MS = 3_000;
 const FIRST_ASIDE_MS = 30_000;
 const MAX_ASIDE_MS = 600_000;
 
-/** Tracks this member's failures in one group. */
+/**
+ * Tracks this member's failures in one group of shards, and decides for how long it yields the shards to other members.
+ */
 export class StepAside {
-  /** The time until which the member steps aside. */
+  /** The time until which this member lets other members take its shards. */
   untilMs = Number.NEGATIVE_INFINITY;
   readonly #relapses = new Relapses({ baseMs: FIRST_ASIDE_MS, maxMs: MAX_ASIDE_MS });
   /** For each shard, when the first of its consecutive failed attempts began. */
@@ -28,8 +33,8 @@ export class StepAside {
   }
 
   /**
-   * Starts stepping aside. The period doubles with each relapse, because each return of the member may interrupt the
-   * work again.
+   * Starts a period in which this member yields its shards to other members. The period doubles each time that the
+   * failures recur, because each return of the member may interrupt the work again.
    */
   begin(now: number, firstMs = FIRST_ASIDE_MS): void {
     if (now < this.untilMs) return;
