@@ -25,7 +25,7 @@ interface Metric {
 }
 
 describe("a metrics scrape", () => {
-  test("reports members by status, and the frames and probes between them", async () => {
+  test("a peer's Prometheus metrics report members by status, and the frames and probes between them", async () => {
     const [first, second] = await startCluster(2);
     const registry = peerMetrics(first);
     expect(await sampleOf(registry, "gossip_members", { status: "live" })).toBe(2);
@@ -44,7 +44,7 @@ describe("a metrics scrape", () => {
     });
   });
 
-  test("reports round-trip times as a histogram with cumulative buckets", async () => {
+  test("a peer's Prometheus metrics report round-trip times in seconds, as a histogram with cumulative buckets", async () => {
     const [first] = await startCluster(2);
     await eventually(() => expect(first.stats().roundTrips.count).toBeGreaterThan(0));
     const text = await peerMetrics(first).metrics();
@@ -54,11 +54,11 @@ describe("a metrics scrape", () => {
     const [, count = ""] = /gossip_round_trip_seconds_count (\d+)/.exec(text) ?? [];
     expect(counts.at(-1)).toBe(Number(count));
     const [, sum = ""] = /gossip_round_trip_seconds_sum ([\d.e-]+)/.exec(text) ?? [];
-    // The unit must be seconds: a round trip on one machine takes less than one.
+    // Check that the unit is seconds, not milliseconds: a round trip on one machine takes less than one second.
     expect(Number(sum) / Number(count)).toBeLessThan(1);
   });
 
-  test("reports a topic's published, delivered, missed and retained messages", async () => {
+  test("a peer's Prometheus metrics report a topic's published, delivered, missed and retained messages", async () => {
     const peer = await startPeer({ limits: { maxQueuedMessages: 2 } });
     const topic = peer.topic("prices", { retain: { messages: 4 } });
     const events = topic.subscribe();
@@ -77,7 +77,7 @@ describe("a metrics scrape", () => {
     ]);
   });
 
-  test("reports the first 100 topics by name, and sums all later topics under _other", async () => {
+  test("a peer's Prometheus metrics label the first 100 topics by name, and sum all later topics under _other", async () => {
     const peer = await startPeer();
     const registry = peerMetrics(peer);
     const published = (topic: string) =>
@@ -88,7 +88,7 @@ describe("a metrics scrape", () => {
     expect(await Promise.all(["t99", "a", "_other"].map(published))).toEqual([1, undefined, 2]);
   });
 
-  test("reports requests by outcome", async () => {
+  test("a peer's Prometheus metrics count sent and handled requests by outcome", async () => {
     const peer = await startPeer();
     peer.handle("good", {}, () => 1);
     peer.handle("bad", {}, () => Promise.reject(new Error("no")));
@@ -107,7 +107,7 @@ describe("a metrics scrape", () => {
     ]);
   });
 
-  test("that is repeated does not double any counter", async () => {
+  test("scraping a peer's metrics twice does not double the gossip_links_opened_total counter", async () => {
     const peer = await startPeer({ seeds: ["127.0.0.1:1"] });
     const registry = peerMetrics(peer);
     await eventually(() => expect(peer.stats().linksOpened).toBeGreaterThan(0));
@@ -117,7 +117,7 @@ describe("a metrics scrape", () => {
     expect(opened).toBe(peer.stats().linksOpened);
   });
 
-  test("of the admin service includes the process metrics", async () => {
+  test("the admin service's /metrics includes the process metrics as well as the peer's", async () => {
     const { admin } = await startAgent();
     const response = await fetch(`${admin.url}/metrics`);
     expect(response.headers.get("content-type")).toMatch(/^text\/plain; version=0\.0\.4/);
@@ -127,19 +127,19 @@ describe("a metrics scrape", () => {
     expect(text).toMatch(/^process_cpu_seconds_total [\d.e-]+$/m);
   });
 
-  test("can be merged with prom-client's default metrics", async () => {
+  test("the registry from peerMetrics() can be merged with prom-client's default metrics", async () => {
     const defaults = new Registry();
     collectDefaultMetrics({ register: defaults });
     const text = await Registry.merge([peerMetrics(await startPeer()), defaults]).metrics();
     expect(text).toMatch(/^gossip_start_time_seconds .*^process_start_time_seconds /ms);
   });
 
-  test("reports the event-loop delay that the application measures, if it passes eventLoopDelayMs", async () => {
+  test("peerMetrics() reports the event-loop delay that the application supplies through eventLoopDelayMs", async () => {
     const registry = peerMetrics(await startPeer(), { eventLoopDelayMs: () => 250 });
     expect(await sampleOf(registry, "gossip_event_loop_delay_seconds")).toBe(0.25);
   });
 
-  test("reports the time for which the application's thread was blocked when the peer runs in a worker", async () => {
+  test("peerMetrics() reports how long the application's thread was blocked if the peer's failure detector runs in a worker", async () => {
     const registry = peerMetrics(await startPeer({ detector: "worker" }), {
       eventLoopDelayMs: () => 0,
     });
@@ -150,7 +150,7 @@ describe("a metrics scrape", () => {
     });
   });
 
-  test("has metric names that follow the Prometheus conventions", async () => {
+  test("the names of a peer's metrics follow the Prometheus conventions", async () => {
     for (const { name, type, help, values } of await allMetrics()) {
       expect(name).toMatch(/^gossip_[a-z]+(_[a-z]+)*$/);
       expect(name.endsWith("_total"), name).toBe(type === "counter");
@@ -165,7 +165,7 @@ describe("a metrics scrape", () => {
 });
 
 describe("the files in deploy/", () => {
-  test("the Grafana dashboard refers only to metrics that exist", async () => {
+  test("the Grafana dashboard in deploy/ refers only to metrics that exist", async () => {
     const dashboard = JSON.parse(read("deploy/grafana-dashboard.json")) as {
       panels: { title: string; targets: { expr: string }[] }[];
       templating: { list: { query: unknown }[] };
@@ -178,7 +178,7 @@ describe("the files in deploy/", () => {
     }
   });
 
-  test("the alert rules refer only to metrics that exist, and each has a summary and an action", async () => {
+  test("the alert rules in deploy/ refer only to metrics that exist, and each has a summary and an action", async () => {
     const { groups } = parse(read("deploy/alerts.yaml")) as {
       groups: {
         rules: { alert: string; expr: string; annotations: Record<string, string> }[];

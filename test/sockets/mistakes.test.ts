@@ -35,7 +35,7 @@ async function setUp() {
   };
 }
 
-/** Mistaken calls, keyed by a part of the warning that each causes. */
+/** Incorrect API calls. Each key is a substring of the warning that the call must cause. */
 type Mistakes = Record<string, (parts: Awaited<ReturnType<typeof setUp>>) => unknown>;
 
 const REFUSED: Mistakes = {
@@ -87,7 +87,7 @@ const ACCEPTED: Mistakes = {
 };
 
 test.each(Object.entries(REFUSED))(
-  "a rejected call logs one warning that contains no value: %s",
+  "an incorrect API call that is rejected logs one warning, which does not reveal the caller's data and contains: %s",
   async (text, call) => {
     const parts = await setUp();
     // This call is not awaited. Vitest would fail the test if that caused an unhandled rejection.
@@ -99,7 +99,7 @@ test.each(Object.entries(REFUSED))(
 );
 
 test.each(Object.entries(ACCEPTED))(
-  "a suspicious call succeeds, and logs one warning: %s",
+  "an API call with a likely mistake succeeds, and logs one warning even if it is repeated; the warning contains: %s",
   async (text, call) => {
     const parts = await setUp();
     await Promise.all([call(parts), call(parts)]);
@@ -108,7 +108,7 @@ test.each(Object.entries(ACCEPTED))(
   },
 );
 
-test("a very long lifetime, and a topic whose name contains an arrow, cause no warning", async () => {
+test('a ttlMs of many years, and a topic name that contains "->", cause no warning about a likely mistake', async () => {
   const { peer, store, warnings } = await setUp();
   for (const ttlMs of [10 * 365 * 86_400_000, 100 * 365 * 86_400_000, Number.MAX_SAFE_INTEGER])
     await store.set("key", 1, { ttlMs });
@@ -124,14 +124,14 @@ test.each([undefined, { address: "127.0.0.1:0" }])(
 );
 
 test.each([runCoordinator, invalidator, registerGossipResolver, createAdapter, gossipDispatcher])(
-  "%o throws an error that says to await the peer if it is given a promise",
+  "%o throws an error that says to await the peer if it is given a promise instead of a peer",
   (call) => {
     const starting = new Promise(nothing);
     expect(() => call(starting)).toThrow(`${call.name} needs a peer, and got a promise: await`);
   },
 );
 
-test("the extra arguments that forEach passes, and an error thrown by a loader, cause no warning", async () => {
+test("passing store.delete or map.get to forEach, and an error thrown by a getOrSet loader, cause no warning about a likely mistake", async () => {
   const { store, map, warnings } = await setUp();
   for (const keys of [["a", "b"], new Set(["a"])]) {
     keys.forEach(store.delete, store);
@@ -141,7 +141,7 @@ test("the extra arguments that forEach passes, and an error thrown by a loader, 
   expect(warnings).toEqual([]);
 });
 
-test("without a logger, rejected calls whose messages differ only in a number cause a single process warning", async () => {
+test("without a logger, rejected store calls whose error messages differ only in a number cause a single process warning", async () => {
   const emit = vi.spyOn(process, "emitWarning").mockReturnValue();
   onTestFinished(() => emit.mockRestore());
   const store = (await startPeer()).store("cache");

@@ -29,7 +29,7 @@ const invalidOptions: readonly [string, unknown][] = [
 ];
 
 test.each(invalidOptions)(
-  "the INVALID_OPTION message names %s for the options %j",
+  "Peer.start rejects with INVALID_OPTION and a message that starts with %s for the options %j",
   async (name, options) => {
     const { code, message } = await errorOf(Peer.start(options as PeerOptions));
     expect(code).toBe("INVALID_OPTION");
@@ -50,7 +50,7 @@ const invalidAddresses: readonly [string, PeerOptions][] = [
 ];
 
 test.each(invalidAddresses)(
-  "the INVALID_ADDRESS message quotes the address: %s",
+  "Peer.start rejects with INVALID_ADDRESS and quotes the address when it is given %s",
   async (_, options) => {
     const { code, message } = await errorOf(Peer.start(options));
     expect(code).toBe("INVALID_ADDRESS");
@@ -61,10 +61,10 @@ test.each(invalidAddresses)(
 
 test.each([
   ["no name", {}],
-  ["a name that is no string", { name: 5 }],
+  ["a name that is not a string", { name: 5 }],
   ["a name above 1 KiB", { name: "é".repeat(513) }],
-  ["half of a surrogate pair", { name: "\ud800" }],
-])("Peer.start and updateInfo fail with INVALID_INFO for: %s", async (_, given) => {
+  ["a name that is half of a surrogate pair", { name: "\ud800" }],
+])("Peer.start and updateInfo fail with INVALID_INFO if the info has %s", async (_, given) => {
   const info = given as { name: string };
   expect((await errorOf(Peer.start({ address: ADDRESS, info }))).code).toBe("INVALID_INFO");
 
@@ -73,7 +73,7 @@ test.each([
   expect(peer.info).toEqual({ name: "before" });
 });
 
-test("more distinct seeds than limits.maxSeeds fail with TOO_MANY_SEEDS, and duplicates count once", async () => {
+test("Peer.start fails with TOO_MANY_SEEDS for more distinct seeds than limits.maxSeeds, and counts duplicates once", async () => {
   const limits = { maxSeeds: 1 };
   const seeds = ["127.0.0.1:1", "127.0.0.1:2"];
   const { code, message } = await errorOf(Peer.start({ address: ADDRESS, limits, seeds }));

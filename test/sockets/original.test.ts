@@ -1,4 +1,4 @@
-// The test scenarios of the original Go program, run over real gRPC.
+// Runs the test scenarios of the Go program that this library was ported from, over real gRPC.
 
 import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
@@ -66,7 +66,7 @@ forEachFailureDetection(() => {
     await eventually(() => expectAllSeeAll(others));
   });
 
-  test("two groups stay separate until a member of one adds a member of the other as a seed", async () => {
+  test("two groups of peers stay separate until a member of one group adds a member of the other as a seed", async () => {
     const [red0, red1] = [await startPeer({ name: "red0" }), await startPeer({ name: "red1" })];
     const [blue0, blue1] = [await startPeer({ name: "blue0" }), await startPeer({ name: "blue1" })];
     await red0.addSeed(red1.address);

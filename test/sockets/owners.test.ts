@@ -1,4 +1,5 @@
-// Tests key ownership and which members take work, over real gRPC on loopback.
+// Tests key ownership, and how readiness, health checks and cordons decide which members get keys. Uses real gRPC on
+// loopback.
 
 import { GossipError, type Peer } from "gossip";
 import { readinessOf } from "gossip/http";
@@ -15,7 +16,8 @@ function ownersBy(peer: Peer): (string | undefined)[] {
 
 test("all peers agree on the owners of keys, and a cordoned member owns no keys but stays a member", async () => {
   const [a, b, c] = await startCluster(3);
-  // With a detector worker, the notification of a new member may arrive after `members()` already shows it.
+  // Retry, because with `detector: "worker"` the key owners may be updated after `members()` already shows a new
+  // member.
   await eventually(() => {
     expect(new Set(ownersBy(a)).size).toBe(3);
     expect(ownersBy(b as Peer)).toEqual(ownersBy(a));
@@ -38,7 +40,7 @@ test("all peers agree on the owners of keys, and a cordoned member owns no keys 
   await eventually(() => expect(ownersBy(c as Peer)).toContain(address));
 });
 
-test("a request with a key runs only at the key's owner", async () => {
+test("a request with a key runs only at the key's owner, and fails with NOT_OWNER at another member", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   const ran: string[] = [];
   for (const peer of [a, b]) peer.handle("put", {}, () => void ran.push(peer.address));
@@ -59,7 +61,7 @@ test("a request with a key runs only at the key's owner", async () => {
   expect(ran.at(-1)).toBe(a.address);
 });
 
-test("moves yields the current owners first, and then each change", async () => {
+test("peer.moves() yields a key's current owner first, and then each change of owner", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   const key = KEYS.find((each) => a.owner(each)?.address === b.address) ?? "";
   const moves = a.moves({ keys: [key] });
@@ -70,7 +72,7 @@ test("moves yields the current owners first, and then each change", async () => 
   expect((await moves.next()).done).toBe(true);
 });
 
-test("no key has an owner until minMembers members are ready", async () => {
+test("a key has no owner until minMembers members are ready", async () => {
   const a = await startPeer({ minMembers: 2 });
   expect(a.owner("key")).toBeUndefined();
   expect(await errorCodeOf(a.requestOwner("key", "put", 1, { timeoutMs: 50 }))).toBe("NOT_OWNER");
@@ -82,7 +84,7 @@ test("no key has an owner until minMembers members are ready", async () => {
   expect(() => a.owners("key", { count: 0 })).toThrow(GossipError);
 });
 
-test("owners with spread are chosen from different zones, even if a member's weight is not a number", async () => {
+test('peer.owners() with spread: "zone" picks owners from different zones, even if a member\'s weight is not a number', async () => {
   const zones = ["a", "a", "b", "b"];
   const first = await startPeer({ info: { name: "0", metadata: { zone: "a", weight: "NaN" } } });
   const seeds = [first.address];
@@ -107,7 +109,7 @@ test('a peer with ready: "manual" stays in the joining phase until setReady() is
   expect(first.members().get(second.address)?.info).toEqual(second.info);
 });
 
-test("ready rejects with the address of a seed that does not answer, or with the reason of its abort signal", async () => {
+test("peer.ready() rejects with the address of a seed that does not answer, or with the reason of its abort signal", async () => {
   const seed = await unusedAddress();
   const peer = await startPeer({ seeds: [seed] });
   await eventually(async () => {
@@ -160,7 +162,7 @@ test("a member whose health check fails or hangs is shown to others as not servi
   }
 });
 
-test("update() changes only the given fields, and deletes metadata keys that are set to undefined", async () => {
+test("peer.update() changes only the given fields, and deletes metadata keys that are set to undefined", async () => {
   const peer = await startPeer({ info: { name: "a", metadata: { role: "api", zone: "a" } } });
   peer.update({ metadata: { zone: "b" } });
   expect(peer.info).toEqual({ name: "a", metadata: { role: "api", zone: "b" } });
@@ -173,7 +175,7 @@ test("update() changes only the given fields, and deletes metadata keys that are
   expect(() => peer.update({ metadata: { "gossip.phase": "ready" } })).toThrow("which is reserved");
 });
 
-test("watch yields members as they start to match its filter, change and leave, and rejects if the filter throws", async () => {
+test("peer.watch() yields members as they start to match its filter, change and leave, and rejects if the filter throws", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   const watch = a.watch({ where: "role=api" });
   b.update({ metadata: { role: "api" } });
@@ -225,7 +227,7 @@ test("a peer with the maximum number of metadata keys can be cordoned, and is st
   expect(members.get(full.address)?.reason?.isWellFormed()).toBe(true);
 });
 
-test("ready and waitFor reject when the peer stops, and invalid durations, epochs and filters are refused", async () => {
+test("ready() and waitFor() reject when the peer stops, and an invalid timeoutMs, epoch option or watch filter is refused", async () => {
   const peer = await startPeer({ ready: "manual" });
   const waiting = [peer.ready(), peer.waitFor(() => false)];
   expect(await errorCodeOf(peer.ready({ timeoutMs: Number.NaN }))).toBe("INVALID_OPTION");
@@ -239,7 +241,7 @@ test("ready and waitFor reject when the peer stops, and invalid durations, epoch
   }
 });
 
-test("a filter string that is passed in place of an options object is refused, not ignored", async () => {
+test("members(), owners(), watch() and ask() throw if a filter string is passed in place of the options object", async () => {
   const peer = await startPeer();
   const filter = "role=api" as unknown as object;
   const calls = [
@@ -254,7 +256,7 @@ test("a filter string that is passed in place of an options object is refused, n
   );
 });
 
-test("with the legacy protocol, cordon throws, and the peer still owns keys", async () => {
+test("on a peer that uses the legacy protocol, cordon() throws, and the peer still owns keys", async () => {
   const peer = await startPeer({ failureDetection: "immediate" });
   expect(() => peer.cordon()).toThrow("immediate");
   expect(peer.isOwner("key")).toBe(true);
@@ -262,7 +264,7 @@ test("with the legacy protocol, cordon throws, and the peer still owns keys", as
 });
 
 test.each(["leaves", "crashes"])(
-  "the last remaining member owns all keys and takes work after the other member %s",
+  "the last remaining member owns all keys and is ready after the other member %s",
   async (how) => {
     const first = await startPeer({ ready: "auto" });
     const last = await startPeer({ ready: "auto", seeds: [first.address] });
@@ -283,7 +285,7 @@ test.each(["leaves", "crashes"])(
   },
 );
 
-test("request accepts a member object in place of an address, and rejects an epoch without a key", async () => {
+test("peer.request() accepts a member object in place of an address, and rejects the epoch option without the key option", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   b.handle("name", {}, () => "b");
   const member = a.members().get(b.address) ?? expect.fail("it is listed");
@@ -292,7 +294,7 @@ test("request accepts a member object in place of an address, and rejects an epo
   expect(await errorCodeOf(lone)).toBe("INVALID_OPTION");
 });
 
-test("a key of one megabyte has an owner, and a filter that throws does not break later requests", async () => {
+test("requestOwner() works with a key of one megabyte, even after an owners() filter has thrown for that key", async () => {
   const peer = await startPeer();
   const key = "k".repeat(1 << 20);
   const where = (): boolean => {
@@ -303,7 +305,7 @@ test("a key of one megabyte has an owner, and a filter that throws does not brea
   expect(await peer.requestOwner(key, "echo")).toBe("done");
 });
 
-test("a member that loses a key while the schema validates the request refuses it with NOT_OWNER and its current epoch", async () => {
+test("a member that loses ownership of a key while it validates a request refuses the request with NOT_OWNER, and names its current peer.epoch", async () => {
   const peer = await startPeer();
   const validate = async (value: unknown) => {
     void peer.cordon();
@@ -319,7 +321,7 @@ test("a member that loses a key while the schema validates the request refuses i
   expect(peer.stats().ownerRefusals).toBe(1);
 });
 
-test('a peer with ownsKeys: "auto" owns keys only while no application peer is present, or after it registers a handler', async () => {
+test('a peer with ownsKeys: "auto" owns keys only while no ordinary key-owning peer is present, or after it registers a handler', async () => {
   const looker = await startPeer({ ownsKeys: "auto" });
   const seeds = [looker.address];
   const never = await startPeer({ ownsKeys: "never", seeds });
@@ -344,7 +346,7 @@ test("a member with an ownerId owns the same keys after it restarts at another a
   expect(placements[1]).toEqual(placements[0]);
 });
 
-test("all ownership calls accept a where filter, and requestOwner ignores a function filter, which cannot be sent", async () => {
+test("requestOwner(), owner(), isOwner() and moves() accept a where filter string, and requestOwner() ignores a filter function, which cannot be sent", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   b.update({ metadata: { role: "store" } });
   b.handle("name", {}, () => "b");
@@ -358,7 +360,7 @@ test("all ownership calls accept a where filter, and requestOwner ignores a func
   expect(await a.requestOwner(key, "name", undefined, unsendable)).toBe("a");
 });
 
-test("a request with a key is served despite different epochs if both peers agree on the key's owner, unless it passes an epoch", async () => {
+test("a key's owner serves a request from a peer with a different peer.epoch (view of the owners), unless the request passes the epoch option", async () => {
   const owner = await startPeer({ minMembers: 1 });
   const asker = await startPeer({ minMembers: 3, seeds: [owner.address] });
   await Promise.all([owner, asker].map((peer) => peer.waitFor((members) => members.size === 2)));
@@ -370,7 +372,7 @@ test("a request with a key is served despite different epochs if both peers agre
   expect(await errorCodeOf(strict)).toBe("NOT_OWNER");
 });
 
-test("an idempotent request is retried at the next owner when the owner whose handler hangs loses the key", async () => {
+test("an idempotent requestOwner() call is retried at the new owner when the old owner, whose handler hangs, loses the key", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   a.handle("get", {}, () => "a");
   b.handle("get", {}, () => new Promise(() => void b.cordon()));
@@ -378,7 +380,7 @@ test("an idempotent request is retried at the next owner when the owner whose ha
   expect(await a.requestOwner(key, "get", 1, { idempotent: true, timeoutMs: 3_600_000 })).toBe("a");
 });
 
-test("moves tracks keys that are later added to or removed from its collection", async () => {
+test("peer.moves() tracks keys that are later added to or removed from the collection passed as its keys option", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   const [dropped = "", added = ""] = KEYS.filter((each) => b.isOwner(each));
   const keys = new Map([[dropped, 1]]);

@@ -1,4 +1,4 @@
-// Presence, over real gRPC on loopback.
+// Tests presence (entries that end with their member's process) over real gRPC on loopback.
 
 import * as v from "valibot";
 import { expect, test } from "vitest";
@@ -9,7 +9,7 @@ import { errorCodeOf, restartPeer, startCluster, startPeer } from "../support/pe
 const schema = v.object({ room: v.string() });
 const online = (peer) => peer.presence("online", { schema });
 
-test("each member has its own entry for a key, and a newcomer has all entries after ready()", async () => {
+test("each member has its own presence entry for a key, and a new member has all entries after ready()", async () => {
   const [a, b] = await startCluster(2);
   online(a).set("ann", { room: "1" });
   online(b).set("ann", { room: "2" });
@@ -46,7 +46,7 @@ test.each(["leave", "stop", "restart"])(
   },
 );
 
-test("a slow reader gets the existing entries, and then only the latest state of each changed entry", async () => {
+test("a slow reader of presence.watch() gets the existing entries, and then only the latest state of each changed entry", async () => {
   const peer = await startPeer();
   const users = online(peer);
   users.set("u-1", { room: "first" });
@@ -68,14 +68,14 @@ test("a slow reader gets the existing entries, and then only the latest state of
   ]);
 });
 
-test("set and delete reject an options argument instead of ignoring it", async () => {
+test("presence.set() and presence.delete() reject an options argument instead of ignoring it", async () => {
   const users = online(await startPeer());
   expect(() => users.set("ann", { room: "1" }, { seenBy: "all" })).toThrow(/await ready/);
   expect(() => users.delete("ann", { seenBy: "all" })).toThrow(/await ready/);
   expect(users.size).toBe(0);
 });
 
-test("aborting the signal ends a watch", async () => {
+test("aborting its signal ends presence.watch()", async () => {
   const controller = new AbortController();
   const next = online(await startPeer())
     .watch({ signal: controller.signal })
@@ -84,7 +84,7 @@ test("aborting the signal ends a watch", async () => {
   expect(await next).toEqual({ done: true, value: undefined });
 });
 
-test("a value that fails the schema is reported as invalid and omitted from entries()", async () => {
+test("a presence value that fails the schema is reported as invalid and omitted from entries()", async () => {
   const [a, b] = await startCluster(2);
   b.presence("online", { schema: v.number() }).set("ann", 1);
   await eventually(() => expect(online(a).has("ann")).toBe(true));
@@ -93,7 +93,7 @@ test("a value that fails the schema is reported as invalid and omitted from entr
   expect((await online(a).watch().next()).value).toMatchObject({ type: "invalid", key: "ann" });
 });
 
-test("ready() does not resolve before the peer has joined", async () => {
+test("presence.ready() does not resolve before the peer has joined, and rejects when the peer stops", async () => {
   const gone = await unusedAddress();
   const peer = await startPeer({ seeds: [gone] });
   expect(await errorCodeOf(online(peer).ready({ timeoutMs: 100 }))).toBe("NOT_READY");

@@ -1,5 +1,5 @@
-// Checks that in development an address is used as a seed only if a running process holds the lock of the folder that
-// records it.
+// Tests how the processes of one project find each other in development mode. Each process records its address in its
+// data folder, and that address is used as a seed only while a running process holds the folder's lock.
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -33,14 +33,14 @@ function project() {
   return { crashIn, startIn };
 }
 
-test("the address of a crashed process is not used as a seed, and its port may be reused", async () => {
+test("in development mode, the recorded address of a crashed process is not used as a seed, and its port may be reused", async () => {
   const { crashIn, startIn } = project();
   crashIn("w1", "127.0.0.1:7001");
   const { ports } = await startIn(".");
   expect([ports.addresses, await ports.occupy(7_000)]).toEqual([[LISTEN], []]);
 });
 
-test("a running process is a seed until it crashes", async () => {
+test("in development mode, a running process of the same project is used as a seed until it crashes", async () => {
   const { startIn } = project();
   const first = await startIn(".");
   await first.ports.occupy(7_000);
@@ -52,7 +52,7 @@ test("a running process is a seed until it crashes", async () => {
   await expect(source(new AbortController().signal)).resolves.toEqual([]);
 });
 
-test("a process that reuses the folder of a crashed process does not make the stale address in it a seed", async () => {
+test("in development mode, a crashed process's stale address is not used as a seed even if a new process reuses its data folder", async () => {
   const { crashIn, startIn } = project();
   crashIn("w1", "127.0.0.1:7001");
   await startIn("w1");
@@ -60,7 +60,7 @@ test("a process that reuses the folder of a crashed process does not make the st
   expect(await ports.occupy(7_000)).toEqual([]);
 });
 
-test("of two processes that start together, at least one finds the other", async () => {
+test("in development mode, if two processes of a project start together, at least one uses the other as a seed", async () => {
   const { startIn } = project();
   const both = [await startIn("."), await startIn("w1")];
   const sources = await Promise.all(both.map(({ ports }, index) => ports.occupy(7_000 + index)));

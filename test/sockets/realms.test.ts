@@ -1,5 +1,5 @@
 // Loads a second copy of the package in another JavaScript realm, as Jest and vitest's vmThreads do for each test file.
-// No check may depend on the identity of a class that each realm has its own copy of.
+// Each realm has its own built-in classes, so the package's type checks must not depend on class identity.
 
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -59,14 +59,14 @@ async function startForeign(
   return peer;
 }
 
-test("the package and the built-in classes in the other realm are distinct from those in this realm", () => {
+test("the test's second JavaScript realm has its own GossipError, Error and Uint8Array classes", () => {
   expect(realm.exports.GossipError).not.toBe(GossipError);
   expect(realm.run("Error")).not.toBe(Error);
   expect(realm.run("Uint8Array")).not.toBe(Uint8Array);
 });
 
 describe("a data directory", () => {
-  test("is read, written and locked in another realm as in this one", async () => {
+  test("a peer loaded in another JavaScript realm reads, writes and locks its data directory like a peer in the main realm", async () => {
     const dataDir = testFolder();
     const logger = new RecordingLogger();
     const first = await startForeign({ dataDir, logger });
@@ -82,7 +82,7 @@ describe("a data directory", () => {
 });
 
 describe("GossipError", () => {
-  test("from either realm's copy of the package is an instance of the other copy's GossipError", async () => {
+  test("a GossipError from one JavaScript realm's copy of the package passes instanceof for the other copy's GossipError", async () => {
     const foreign = await startForeign().then((peer) => errorOf(peer.askLinks("127.0.0.1:1")));
     expect(foreign).toBeInstanceOf(GossipError);
     expect(foreign.code).toBe("UNKNOWN_MEMBER");
@@ -90,7 +90,7 @@ describe("GossipError", () => {
     expect(ours instanceof realm.exports.GossipError).toBe(true);
   });
 
-  test("supports instanceof for subclasses, and does not match unrelated values", () => {
+  test("instanceof works for subclasses of GossipError, and instanceof GossipError is false for unrelated values", () => {
     class Special extends GossipError {}
     const special = new Special("STOPPED", "it stopped");
     expect(special).toBeInstanceOf(GossipError);
@@ -103,7 +103,7 @@ describe("GossipError", () => {
 });
 
 describe("byte arrays from another realm", () => {
-  test("are accepted as metadata values", async () => {
+  test("a Uint8Array from another JavaScript realm is accepted as a metadata value", async () => {
     const value = realm.run("Uint8Array.of(1, 2, 3)") as Uint8Array;
     const peer = await startPeer({ info: { name: "", metadata: { key: value } } });
     expect(peer.info.metadata).toEqual({ key: Uint8Array.of(1, 2, 3) });
@@ -112,7 +112,7 @@ describe("byte arrays from another realm", () => {
     expect(checked.metadata?.["key"]).toHaveProperty("length", 1);
   });
 
-  test("are shown as binary data by the admin service", async () => {
+  test("the admin service shows metadata byte arrays from another JavaScript realm as binary data", async () => {
     const metadata = { key: Uint8Array.of(1, 2, 3) };
     const seed = await startPeer({ info: { name: "ours", metadata } });
     const peer = await startForeign({ info: { name: "foreign", metadata }, seeds: [seed.address] });
@@ -129,7 +129,7 @@ describe("byte arrays from another realm", () => {
     });
   });
 
-  test("are accepted as TLS certificates", async () => {
+  test("byte arrays from another JavaScript realm are accepted as TLS certificates", async () => {
     const { ca, cert, key } = await (await TestAuthority.make()).issue();
     const tls = { ca: Buffer.from(ca), cert: new TextEncoder().encode(cert), key };
     expect(await realm.exports.readTls(tls)).toMatchObject({ ca, cert, key });
@@ -137,14 +137,14 @@ describe("byte arrays from another realm", () => {
 });
 
 describe("in another realm, errors from Node", () => {
-  test("are recognised as an inflated frame that exceeds its size limit", () => {
+  test("in another JavaScript realm, the package still recognises zlib's error for a frame that inflates beyond its size limit", () => {
     const rejections = new realm.exports.RejectionCounter();
     const bytes = deflateRawSync(Buffer.alloc(2_000));
     expect(realm.exports.inflated(bytes, 1_000, rejections)).toBeUndefined();
     expect(rejections.take().map(({ reason }) => reason)).toEqual(["inflated-too-long"]);
   });
 
-  test("are recognised as a gRPC message that decompresses beyond its size limit", () => {
+  test("in another JavaScript realm, the package still recognises zlib's error for a gRPC message that decompresses beyond its size limit", () => {
     const reader = new realm.exports.MessageReader({
       maxBytes: 1_000,
       encoding: "gzip",
@@ -156,7 +156,7 @@ describe("in another realm, errors from Node", () => {
     expect(fault?.details).toContain("decompresses to a size larger than max");
   });
 
-  test("are recognised as a refused connection, for an IP address and for a host name", async () => {
+  test("in another JavaScript realm, a port probe still recognises a refused connection, for an IP address and for a host name", async () => {
     const port = portOf(await unusedAddress());
     for (const host of ["127.0.0.1", "localhost"]) {
       const outcome = await new Promise((resolve) => {
@@ -176,8 +176,8 @@ describe("in another realm, errors from Node", () => {
 const PER_REALM_INSTANCEOF =
   /instanceof (\w*Error|\w+Array|ArrayBuffer|DataView|Map|Set|WeakMap|Promise|RegExp|Date|Function|Object|Array|URL|AbortSignal|Headers|Buffer)\b/g;
 /**
- * Error classes that are safe to use with `instanceof`: the package's own, and those of libraries that check a brand,
- * as GossipError does.
+ * Error classes that are safe to use with `instanceof`: the package's own classes, and those of libraries whose
+ * `instanceof` checks a marker property instead of the prototype, as GossipError does.
  */
 const BRANDED_ERRORS: readonly string[] = [
   "CommanderError",
@@ -188,7 +188,7 @@ const BRANDED_ERRORS: readonly string[] = [
   "WrongNameError",
 ];
 
-test("no source file uses instanceof with a built-in class that differs between realms", () => {
+test("no source file uses instanceof with a built-in class that differs between JavaScript realms", () => {
   const root = fileURLToPath(new URL("../../src", import.meta.url));
   const files = readdirSync(root, { recursive: true, encoding: "utf8" }).filter((name) => {
     return /^(?!agent.dashboard|agent.gen|gen).*[.]ts$/.test(name) && !/[.]test[.]ts$/.test(name);

@@ -1,4 +1,4 @@
-// Requests as applications use them: bursts, nested calls, typed definitions, and a leave under load.
+// Tests requests as applications use them: bursts, nested calls, typed definitions, and a leave under load.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { deserialize, serialize } from "node:v8";
@@ -16,7 +16,7 @@ function gate() {
   return { open, opened };
 }
 
-test("a burst beyond maxRequestsPerMember is queued at the sender and handled in order", async () => {
+test("a burst of requests beyond maxRequestsPerMember is handled completely and in order", async () => {
   const [asker, peer] = await startCluster(2, { limits: { maxRequestsPerMember: 8 } });
   const seen: number[] = [];
   peer.handle("note", { schema: v.number() }, (number) => void seen.push(number));
@@ -25,7 +25,7 @@ test("a burst beyond maxRequestsPerMember is queued at the sender and handled in
   expect(seen).toEqual(numbers);
 });
 
-test("handlers that call each other do not deadlock with the default limits", async () => {
+test("request handlers on two members that call each other do not deadlock under a burst with the default limits", async () => {
   const [asker, peer] = await startCluster(2);
   for (const each of [asker, peer]) {
     each.handle("down", { schema: v.number() }, (depth, { from }) => {
@@ -36,7 +36,7 @@ test("handlers that call each other do not deadlock with the default limits", as
   expect(new Set(await Promise.all(burst))).toEqual(new Set(["bottom"]));
 });
 
-test("requests that time out free their slots even if their handlers hang", async () => {
+test("requests that time out stop counting against maxRequestsPerMember even if their handlers hang", async () => {
   const [asker, peer] = await startCluster(2, { limits: { maxRequestsPerMember: 2 } });
   peer.handle("hang", {}, () => new Promise(() => {}));
   peer.handle("ping", {}, () => "pong");
@@ -48,7 +48,7 @@ test("requests that time out free their slots even if their handlers hang", asyn
 });
 
 test.each(["thread", "worker"])(
-  "a request definition with a codec and headers works in %s mode",
+  "a request made with defineRequest() supports a custom codec and headers (detector mode: %s)",
   async (mode) => {
     const [asker, peer] = await startCluster(2, mode === "worker" ? { detector: mode } : {});
     const codec = { encode: serialize, decode: deserialize };
@@ -64,7 +64,7 @@ test.each(["thread", "worker"])(
   },
 );
 
-test("fields that the answer schema strips are not sent, and transforms apply once", async () => {
+test("a request handler's answer schema strips unknown fields before the answer is sent, and its transforms apply once, at the caller", async () => {
   const peer = await startPeer();
   const answer = v.object({
     count: v.pipe(
@@ -77,7 +77,7 @@ test("fields that the answer schema strips are not sent, and transforms apply on
   expect(await peer.request(peer, "row", undefined, { answer })).toEqual({ count: 2 });
 });
 
-test("a handler inherits no AsyncLocalStorage context from another request", async () => {
+test("a request handler inherits no AsyncLocalStorage context from another request", async () => {
   const peer = await startPeer();
   const storage = new AsyncLocalStorage<string>();
   peer.handle("whose", { concurrency: 1 }, () => {
@@ -97,7 +97,7 @@ test("a request made before the peer has joined waits until its target member is
   expect(await asker.request(peer, "ping")).toBe("pong");
 });
 
-test("leave finishes running and queued requests, and their handlers can still send requests", async () => {
+test("leave() finishes running and queued incoming requests, and their handlers can still send requests", async () => {
   const [asker, peer] = await startCluster(2);
   const { open, opened } = gate();
   asker.handle("lookup", {}, () => "found");
@@ -113,7 +113,7 @@ test("leave finishes running and queued requests, and their handlers can still s
   await left;
 });
 
-test("under load, every request to a leaving member is answered or known not to have run", async () => {
+test("under load, every request to a leaving member is either answered or fails as not-sent without having run", async () => {
   const [asker, peer] = await startCluster(2);
   let [ran, answered] = [0, 0];
   peer.handle("work", {}, () => {
@@ -127,7 +127,7 @@ test("under load, every request to a leaving member is answered or known not to 
   expect(answered).toBe(ran);
 });
 
-test("requestAny balances across the members with a handler, prefers near members, and fails if no member has a handler", async () => {
+test("requestAny balances across the members with a handler, honours the near and where options, and fails if no member has a handler", async () => {
   const peers = await startCluster(4);
   const [asker] = peers;
   await Promise.all(peers.map((peer) => peer.ready()));
@@ -162,7 +162,7 @@ test("requestAny waits for the peer to join, and loses no request when a member 
   expect(ran).toBe(800);
 });
 
-test("a burst of answers beyond limits.maxUnsentBytesOfAll is delayed by backpressure, and no answer is lost", async () => {
+test("a burst of request answers that exceeds limits.maxUnsentBytesOfAll arrives completely", async () => {
   const [asker, server] = await startCluster(2, { limits: { maxUnsentBytesOfAll: 4 << 20 } });
   const running = [];
   server.handle("file", {}, async () => {

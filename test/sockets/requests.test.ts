@@ -1,4 +1,4 @@
-// Requests and questions between peers, over real connections.
+// Tests `peer.request()` to one member and `peer.ask()` to many members, over real connections.
 
 import { GossipError, type Peer, type QuestionReply } from "gossip";
 import * as v from "valibot";
@@ -29,7 +29,7 @@ function byAddress(peers: readonly Peer[]): readonly Peer[] {
 }
 
 describe("a request", () => {
-  test("is answered by the handler registered under its name, which receives the sender's address", async () => {
+  test("a request is answered by the handler registered under its name, and the handler receives the sender's address", async () => {
     const [asker, peer] = await startCluster(2);
     peer?.handle("reindex", { schema: Task }, async (task, { from }) => {
       return { from, done: task.shards };
@@ -38,7 +38,7 @@ describe("a request", () => {
     expect(answer).toEqual({ from: asker.address, done: 3 });
   });
 
-  test("can carry limits.maxPayloadBytes in both directions, and no more", async () => {
+  test("a request and its answer can each carry limits.maxPayloadBytes, and a larger request is rejected", async () => {
     const limits = { maxPayloadBytes: 1_048_576 };
     const [asker, peer] = await startCluster(2, { limits });
     peer?.handle("echo", {}, (task) => task);
@@ -51,7 +51,7 @@ describe("a request", () => {
     expect(error.code).toBe("INVALID_VALUE");
   });
 
-  test("that fails has a reason that shows whether the handler may have run", async () => {
+  test("a failed request has a reason that tells its causes apart: no-handler, refused, handler-failed, timed-out or not-sent", async () => {
     const [asker, peer] = await startCluster(2);
     const address = peer?.address ?? "";
     peer?.handle("reindex", { schema: Task }, () => {
@@ -72,7 +72,7 @@ describe("a request", () => {
     expect(nobody).toMatchObject({ reason: "not-sent" });
   });
 
-  test("that its sender aborts also aborts the handler's signal", async () => {
+  test("aborting a request at its sender also aborts the handler's signal", async () => {
     const [asker, peer] = await startCluster(2);
     const aborted = deferred<unknown>();
     const begun = deferred<void>();
@@ -90,14 +90,14 @@ describe("a request", () => {
     expect(await aborted.promise).toBeInstanceOf(GossipError);
   });
 
-  test("fails as unsupported if the sending peer uses the legacy protocol", async () => {
+  test("a request fails as unsupported if the sending peer uses the legacy protocol", async () => {
     const peer = await startPeer({ failureDetection: "immediate" });
     const error = await errorOf(peer.request(peer.address, "any"));
     expect(error).toMatchObject({ reason: "unsupported" });
   });
 });
 
-test("an answer arrives even if the answering member leaves immediately afterwards", async () => {
+test("a request's answer of 1 MB arrives even if the answering member leaves right after its handler returns", async () => {
   const limits = { maxPayloadBytes: 1_048_576 };
   const asker = await startPeer({ limits });
   const peer = await startPeer({ limits, seeds: [asker.address] });
@@ -113,13 +113,13 @@ test("an answer arrives even if the answering member leaves immediately afterwar
 });
 
 describe("a handler", () => {
-  test("has its error message truncated to 1,024 characters for the sender", async () => {
+  test("the error message of a failed request handler is truncated to 1,024 characters for the sender", async () => {
     const peer = await startPeer();
     peer.handle("fails", {}, () => Promise.reject(new Error("e".repeat(1_025))));
     expect((await errorOf(peer.request(peer.address, "fails"))).message).toHaveLength(1_024);
   });
 
-  test("can be removed and replaced by another handler of the same name", async () => {
+  test("a request handler can be removed and replaced by another handler of the same name", async () => {
     const peer = await startPeer();
     const remove = peer.handle("name", {}, () => "first");
     expect(() => peer.handle("name", {}, () => "second")).toThrow(GossipError);
@@ -134,7 +134,7 @@ describe("a handler", () => {
 });
 
 describe("a question", () => {
-  test("yields an answer or a failure from each targeted member, and then ends", async () => {
+  test("peer.ask() yields an answer or a failure from each targeted member, and then ends", async () => {
     const peers = await startCluster(4);
     for (const [index, peer] of peers.entries()) {
       if (index < 3) peer.handle("cache-size", {}, () => index);
@@ -149,11 +149,11 @@ describe("a question", () => {
     expect(replies).toEqual(expected);
   });
 
-  test("aborts the remaining handlers when the asker stops iterating early", async () => {
+  test("peer.ask() aborts the handlers that are still running when the caller stops iterating early", async () => {
     const peers = await startCluster(2);
     const [begun, aborted] = [deferred<void>(), deferred<void>()];
-    // Answer only after the other handler has started. If the question ended sooner, that handler would get an already
-    // aborted signal and never see the abort event.
+    // Answer only after the other member's handler has started. If `ask()` ended sooner, that handler would get an
+    // already aborted signal and never see the abort event.
     peers[0].handle("quick", {}, () => begun.promise.then(() => 1));
     peers[1]?.handle("quick", {}, (_, { signal }) => {
       signal.addEventListener("abort", () => aborted.resolve());
@@ -167,7 +167,7 @@ describe("a question", () => {
     await aborted.promise;
   });
 
-  test("yields a failure for each member that has not answered when the asking peer stops", async () => {
+  test("peer.ask() yields a failure for a member that has not answered when the asking peer stops", async () => {
     const [asker, peer] = await startCluster(2);
     peer?.handle("slow", {}, () => new Promise(() => {}));
     const question = asker.ask("slow", undefined, {
@@ -181,7 +181,7 @@ describe("a question", () => {
     ]);
   });
 
-  test("that matches no member ends immediately", async () => {
+  test("peer.ask() yields nothing if its filter matches no member", async () => {
     const peer = await startPeer();
     expect(await repliesTo(peer.ask("any", undefined, { where: () => false }))).toEqual([]);
   });

@@ -24,7 +24,7 @@ test.each(["main", "worker"] as const)(
   },
 );
 
-test("a seed source that fails keeps its last result, and its error is shown in seeds()", async () => {
+test("a seed source that throws keeps its last result, and its error is shown in peer.seeds()", async () => {
   const other = await startPeer({ cluster });
   let polls = 0;
   const source = () => {
@@ -44,7 +44,7 @@ test.each([
   [[{}, "a b"], "2 of its 2 items are not a host:port, such as a value of type object"],
   [new Array(1_000_000).fill("a:1"), "it returned 1000000 addresses: return at most 10000"],
 ])(
-  "an invalid result of a seed source is reported, and the peer does not count as joined: %#",
+  "an invalid result of a seed source is reported in peer.seeds(), and the peer does not become ready (case %#)",
   async (answer, error) => {
     const peer = await startPeer({ cluster, seeds: [async () => answer as never] });
     await eventually(() => expect(stateOf(peer)).toMatchObject({ addresses: [], error }));
@@ -91,7 +91,7 @@ test("a seed source requires a cluster name, keys or TLS", async () => {
   await expect(startPeer({ seeds: [() => []] })).rejects.toThrow("requires cluster, keys or tls");
 });
 
-test("dnsSrv resolves SRV targets through its own DNS servers, but keeps a host name that the peer can resolve itself", async () => {
+test("dnsSrv replaces an SRV target with the IP address from its own DNS servers only if the peer cannot resolve that host name itself", async () => {
   const records = { "shop.test": ["a.test:1", "b.test:1", "c.test:1"], "none.test": [":0"] };
   const ips = (name, family) => (family === 4 && name !== "c.test" ? ["127.0.0.1"] : []);
   const servers = [await startDnsServer(ips, records)];

@@ -24,7 +24,7 @@ import {
 /** A seed that does not answer is retried after at most 5 s. This timeout leaves time for the retry to complete. */
 const SEED_BOUND_MS = 20_000;
 
-/** Makes a server that is not a peer listen until the test ends, and returns its address. */
+/** Makes `server`, which is not a peer, listen until the test ends. Returns its address. */
 async function listening(server: Http2Server): Promise<string> {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   onTestFinished(() => void server.close());
@@ -66,13 +66,13 @@ forEachFailureDetection((kind) => {
     const { address: silent } = await startSilentHost();
     const timedOut = await errorOf(peer.addSeed(silent));
     expect(timedOut.code).toBe("SEED_UNREACHABLE");
-    // Opening a link has a longer timeout than a legacy call.
+    // Opening a link of the native protocol has a longer timeout than a call of the legacy protocol.
     const boundMs = kind === "immediate" ? 100 : 5_000;
     expect(timedOut.message).toContain(`did not answer within ${boundMs} ms`);
     expectAllSeeAll([peer]);
   });
 
-  test("a seed that is a web server gives SEED_UNREACHABLE, and the peer does not count as joined", async () => {
+  test("addSeed fails with SEED_UNREACHABLE if the seed is a web server, and the peer does not count as joined", async () => {
     const server = createServer((_, response) => response.writeHead(404).end());
     const seed = await listening(server);
     const peer = await startPeer({ seeds: [seed] });
@@ -86,10 +86,10 @@ forEachFailureDetection((kind) => {
   });
 
   test.each([
-    ["nothing of a peer", () => false],
-    ["Ping alone", (path: string) => path.endsWith("/Ping")],
+    ["none of a peer's methods", () => false],
+    ["only the Ping method", (path: string) => path.endsWith("/Ping")],
   ])(
-    "an unrelated gRPC server that implements %s does not count as a seed that answered",
+    "addSeed fails with SEED_UNREACHABLE for an unrelated gRPC server that implements %s",
     async (_, serves) => {
       const server = createServer();
       server.on("stream", (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
@@ -110,9 +110,9 @@ forEachFailureDetection((kind) => {
   );
 
   test.each([
-    ["all that it is sent", () => true],
-    ["records alone", (path: string) => path.endsWith("/ShareData")],
-  ])("a server that echoes %s does not count as a seed that answered", async (_, serves) => {
+    ["every call", () => true],
+    ["only ShareData calls", (path: string) => path.endsWith("/ShareData")],
+  ])("addSeed fails with SEED_UNREACHABLE for a server that echoes %s", async (_, serves) => {
     const server = createServer();
     server.on("stream", (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
       const isServed = serves(headers[":path"] ?? "");

@@ -1,4 +1,4 @@
-// Tests shards and singletons under stalls, hanging callbacks and leaves.
+// Tests shards and singletons when a process stalls, a callback hangs, or a member leaves.
 
 import type { Peer } from "gossip";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -11,7 +11,10 @@ import { needsPosix } from "../support/platform.js";
 
 const never = () => new Promise<never>(() => {});
 
-/** Makes the peer a candidate that holds no shard until it is uncordoned. */
+/**
+ * Cordons the peer and registers it for the shards. It is then eligible to hold them, but gets none until it is
+ * uncordoned.
+ */
 async function standBy(peer: Peer, options = {}) {
   await peer.cordon();
   const host = counters(peer, { count: 1, ...options });
@@ -19,7 +22,7 @@ async function standBy(peer: Peer, options = {}) {
   return host;
 }
 
-test("a holder that resumes after it was declared failed runs no handler, and closes its shard", async () => {
+test("a shard's holder that resumes from a stall after it was declared failed runs no handler, and closes its shard", async () => {
   needsPosix("SIGSTOP");
   const [successor] = await startCluster(2, { probeTimeoutMs: 500 });
   await using holder = fork(new URL("stalling-holder.js", import.meta.url), [successor.address]);
@@ -29,15 +32,15 @@ test("a holder that resumes after it was declared failed runs no handler, and cl
   await eventually(() => expect(successor.members().size).toBe(2));
   successor.uncordon();
   expect(await shards.request("key", "add")).toBe(1);
-  // A cordoned holder loses the rendezvous hash. The successor can therefore keep the shard only because the old holder
-  // stalled.
+  // Cordon the successor, so that normal placement would prefer the old holder. The successor can then keep the shard
+  // only because the old holder stalled.
   await successor.cordon();
   holder.kill("SIGCONT");
   await holder.messages.next();
   expect(holder.stdout.split("\n").slice(0, 2)).toEqual(["open", "close conflict"]);
 });
 
-test("a handler that hangs fails its own request, and the state is still handed over", async () => {
+test("a shard handler that hangs fails its own request, and the shard's state is still handed over to the next holder", async () => {
   const [a, b] = await startCluster(2);
   const { shards, errors } = counters(a, { count: 1, timeoutMs: 1_000 });
   const started = vi.fn(never);
@@ -74,7 +77,7 @@ test.each([
   ["disk is full", () => Promise.reject(new Error("disk is full"))],
   ["it must return a Uint8Array", () => "text"],
 ])(
-  'after a close that fails with "%s", the next holder opens the shard without state',
+  'after a shard\'s close callback fails with "%s", the next holder opens the shard without state',
   async (text, close) => {
     const [a, b] = await startCluster(2);
     const { shards, errors } = counters(a, { count: 1, close: close as never });
@@ -87,7 +90,7 @@ test.each([
   },
 );
 
-test("stop reports the state that it drops in a single error for all shards", async () => {
+test("peer.stop() reports the lost state of all its shards in a single STATE_LOST error", async () => {
   const peer = await startPeer();
   const { errors } = counters(peer, { count: 2 });
   await openAt(peer, 2);
@@ -109,7 +112,7 @@ test("without onError, a shard error goes to the logger, or becomes a process wa
   expect(warn.mock.calls).toEqual([[fault("STATE_LOST", "no other member")]]);
 });
 
-test("the error of a shard request explains that every candidate is cordoned", async () => {
+test("a shard request fails with an error that mentions the cordon if the only member that could hold the shard is cordoned", async () => {
   const peer = await startPeer();
   await peer.cordon();
   const { shards } = counters(peer);
@@ -119,7 +122,7 @@ test("the error of a shard request explains that every candidate is cordoned", a
   );
 });
 
-test("a singleton that ignores its abort signal is reported, and does not block the leave", async () => {
+test("a singleton that ignores its abort signal is reported as failed, and does not block peer.leave()", async () => {
   const peer = await startPeer();
   const onError = vi.fn();
   const job = peer.singleton("job", never, { timeoutMs: 200, onError });
@@ -128,7 +131,7 @@ test("a singleton that ignores its abort signal is reported, and does not block 
   expect(onError.mock.calls).toEqual([[fault("SHARD_FAILED", "did not end after its signal")]]);
 });
 
-test("a member whose registry is full withdraws as a candidate, and another member takes the shards", async () => {
+test("a member whose registry is too full to record its shards stops offering to hold them, and another member takes the shards", async () => {
   const [a, b] = await startCluster(2);
   const { set } = Registry.prototype;
   const spy = vi.spyOn(Registry.prototype, "set").mockImplementation(function (
@@ -153,7 +156,7 @@ test("a member whose registry is full withdraws as a candidate, and another memb
   expect(a.stats().shardsOpen).toBe(0);
 });
 
-test("a handler that leave() is waiting for can still send requests to key owners and shards", async () => {
+test("a request handler that leave() is waiting for can still send requests to key owners and shards", async () => {
   const [leaver, other] = await startCluster(2);
   for (const peer of [leaver, other]) peer.handle("who", {}, () => peer.address);
   counters(other, { count: 1 });

@@ -1,4 +1,4 @@
-// Shards and singletons, over real gRPC on loopback.
+// Tests shards and singletons over real gRPC on loopback.
 
 import type { Peer, StoredLease } from "gossip";
 import { expect, test } from "vitest";
@@ -48,7 +48,7 @@ test("after its holder crashes, a shard is opened without state", async () => {
   expect(await other.request("key", "add", undefined, { idempotent: true })).toBe(1);
 });
 
-test("large shard state is handed over in pieces, and state above the size limit is reported as an error", async () => {
+test("a shard's state of 1 MB is handed over intact, and state above 64 MiB is reported as an error and not handed over", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   const state = Buffer.alloc(1_000_003, "abcdefg");
   const [got, errors]: [unknown[], unknown[]] = [[], []];
@@ -78,7 +78,7 @@ test("large shard state is handed over in pieces, and state above the size limit
   ]);
 });
 
-test("the last holder reports the state that it cannot hand over", async () => {
+test("the last holder of shards reports STATE_LOST when it leaves with no other member to hand the state to", async () => {
   const peer = await startPeer();
   const { errors } = counters(peer, { count: 2 });
   await openAt(peer, 2);
@@ -94,7 +94,7 @@ test.each([
   ["no database", () => Promise.reject(new Error("no database"))],
   ["longer than 20 ms", () => new Promise<never>(() => {})],
 ])(
-  'an open that fails with "%s" is reported, included in callers\' errors, and retried',
+  "a shard's open callback that fails with \"%s\" is reported, is named in callers' errors, and is retried",
   async (text, broken) => {
     const peer = await startPeer();
     let isBroken = true;
@@ -112,7 +112,7 @@ test.each([
   },
 );
 
-test("a close that hangs is reported, and does not block the leave", async () => {
+test("a shard's close callback that hangs is reported, and does not block peer.leave()", async () => {
   const peer = await startPeer();
   const { errors } = counters(peer, {
     count: 1,
@@ -124,7 +124,7 @@ test("a close that hangs is reported, and does not block the leave", async () =>
   expect(errors).toEqual([fault("SHARD_FAILED", "close failed")]);
 });
 
-test("a member with a different shard count holds no shards until the other members have left", async () => {
+test("a member that opens shards with a different count reports the mismatch, and gets the shards after the other member has left", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   counters(a);
   await openAt(a, 16);
@@ -153,7 +153,7 @@ test("invalid uses of shards and singletons are refused with an explanation", as
   expect(() => peer.singleton("job", () => {})).toThrow("already runs");
 });
 
-test("a singleton stays at its member when other candidates join, and ends before its successor starts", async () => {
+test("a singleton stays at its member when other members register it too, and ends there before it starts at another member", async () => {
   const peers = await startCluster(3);
   const log: string[] = [];
   const start = (peer: Peer) =>
@@ -188,7 +188,7 @@ test("a singleton that throws is reported, and restarts with a higher fencing to
   expect(errors[0]).toEqual(fault("SHARD_FAILED", "boom"));
 });
 
-test("a singleton whose lease renewal hangs is aborted before a separate cluster with the same lease starts it", async () => {
+test("a singleton whose lease renewal hangs is aborted before a separate cluster that shares the lease starts the same singleton", async () => {
   const [a, b] = [await startPeer(), await startPeer()];
   const records = new Map<string, StoredLease>();
   const [log, errors]: [string[], unknown[]] = [[], []];

@@ -1,5 +1,5 @@
-// Tests `sharedPeer`, which returns the same peer to every evaluation of a module. In development, a new registration
-// replaces the earlier one.
+// Tests `sharedPeer`, which returns the same peer each time a module is evaluated, as in a hot reload. In development
+// mode, registering a handler, singleton or shards again replaces the earlier registration.
 
 import { once } from "node:events";
 import { sharedPeer } from "gossip";
@@ -40,7 +40,7 @@ function job(steps: string[], version: number, mayEnd?: Promise<unknown>) {
   };
 }
 
-test("concurrent calls and a second copy of the package get the same peer", async () => {
+test("concurrent sharedPeer calls, and a call through a second copy of the package, return the same peer", async () => {
   const [first, second] = await Promise.all([startShared(), startShared()]);
   vi.resetModules();
   const copy = await import("gossip");
@@ -56,7 +56,7 @@ test("calling sharedPeer after a failed start tries again", async () => {
 });
 
 test.each(["stop", "leave"] as const)(
-  "calling sharedPeer after %s starts a new peer in the same data directory",
+  "calling sharedPeer after %s() starts a new peer in the same data directory",
   async (end) => {
     const options = { dataDir: testFolder() };
     const first = await startShared(options);
@@ -69,7 +69,7 @@ test.each(["stop", "leave"] as const)(
   },
 );
 
-test("a module that loads during a graceful shutdown starts no new peer", async () => {
+test("a sharedPeer call during a graceful shutdown returns the existing peer instead of starting a new peer", async () => {
   const { peer } = await startShared();
   const late: unknown[] = [];
   await shutDown(peer, { onShutdown: async () => void late.push(await sharedPeer(OPTIONS)) });
@@ -83,7 +83,7 @@ test("calling sharedPeer with changed options logs a warning that names them, bu
   expect(logger.warn.mock.calls).toEqual([[{}, expect.stringContaining("(cluster, minMembers)")]]);
 });
 
-test("in development, a new handler replaces the earlier one, whose remove function becomes a no-op", async () => {
+test("on a sharedPeer in development mode, a new request handler replaces the earlier handler, whose remove function becomes a no-op", async () => {
   const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   const { peer } = await startShared({ logger: undefined });
   const removeFirst = peer.handle("version", {}, () => 1);
@@ -93,7 +93,7 @@ test("in development, a new handler replaces the earlier one, whose remove funct
   expect(write.mock.calls).toEqual([['gossip: replaced the handler of "version"\n']]);
 });
 
-test("a replaced singleton ends before its replacement starts, and only the latest of several quick replacements starts", async () => {
+test("on a sharedPeer in development mode, a replaced singleton ends before its replacement starts, and only the latest of several quick replacements starts", async () => {
   const { peer } = await startShared();
   const steps: string[] = [];
   const gate = new EventTarget();
@@ -109,7 +109,7 @@ test("a replaced singleton ends before its replacement starts, and only the late
   expect(third.isRunning).toBe(true);
 });
 
-test("a replaced singleton restarts at the same member, even if another candidate exists", async () => {
+test("on a sharedPeer in development mode, a replaced singleton restarts at the same member, even if another member could run it", async () => {
   const { peer } = await startShared();
   const steps: string[] = [];
   const first = peer.singleton("job", job(steps, 1));
@@ -121,7 +121,7 @@ test("a replaced singleton restarts at the same member, even if another candidat
   await eventually(() => expect(steps).toEqual(["start 1", "end 1", "start 2"]));
 });
 
-test("a singleton can be registered again while it is still stopping", async () => {
+test("on a sharedPeer in development mode, a singleton can be registered again while it is still stopping", async () => {
   const { peer } = await startShared();
   const steps: string[] = [];
   const first = peer.singleton("job", job(steps, 1));
@@ -131,7 +131,7 @@ test("a singleton can be registered again while it is still stopping", async () 
   await eventually(() => expect(steps).toEqual(["start 1", "end 1", "start 2"]));
 });
 
-test("a replaced singleton that ignores its signal delays its replacement until timeoutMs, with a warning", async () => {
+test("on a sharedPeer in development mode, a singleton's replacement starts even if the replaced code ignores its abort signal, and the wait is logged", async () => {
   const { peer, logger } = await startShared();
   const first = peer.singleton("job", () => new Promise(() => {}), { timeoutMs: 2_500 });
   await eventually(() => expect(first.isRunning).toBe(true));
@@ -141,7 +141,7 @@ test("a replaced singleton that ignores its signal delays its replacement until 
   expect(String(logger.error.mock.calls)).toContain("did not end after its signal");
 });
 
-test("a replacement singleton that is still waiting does not start during a leave", async () => {
+test("on a sharedPeer in development mode, a singleton's replacement that is waiting for the old code to end does not start during a leave", async () => {
   const { peer } = await startShared();
   const steps: string[] = [];
   const first = peer.singleton("job", job(steps, 1));
@@ -151,42 +151,45 @@ test("a replacement singleton that is still waiting does not start during a leav
   expect(steps).toEqual(["start 1", "end 1"]);
 });
 
-test.each([0, 1])("replaced shards keep their state (other members: %i)", async (others) => {
-  const { peer, logger } = await startShared();
-  const register = (member: typeof peer, version: number) => {
-    const shards = member.shards("counters", {
-      count: 32,
-      open: (_, bytes) => ({ count: bytes?.[0] ?? 0 }),
-      close: ({ count }) => Uint8Array.of(count),
-    });
-    shards.handle("add", {}, (state) => [version, ++state.count]);
-    return shards;
-  };
-  // The other member opens the shards first, so that a shard which reaches this peer stays here.
-  const other = others > 0 ? register(await startPeer({ seeds: [peer.address] }), 0) : undefined;
-  if (other) await eventually(() => expect(other.holder("key0")).toBeDefined());
-  const first = register(peer, 1);
-  first.handle("removed", {}, () => {});
-  const elsewhere = other ?? first;
-  const keys = Array.from({ length: 100 }, (_, index) => `key${index}`);
-  const holders = () => new Set(keys.map((key) => elsewhere.holder(key)));
-  await eventually(() =>
-    expect([holders().size, holders().has(undefined)]).toEqual([others + 1, false]),
-  );
-  const key = keys.find((each) => elsewhere.holder(each) === peer.address) ?? "";
-  const add = async () => (await elsewhere.request(key, "add")) as number[];
-  expect((await add())[1]).toBe(1);
-  register(peer, 2);
-  expect((await add())[1]).toBe(2);
-  register(peer, 3);
-  register(peer, 4);
-  await first.stop();
-  expect(await add()).toEqual([4, 3]);
-  await expect(first.request(key, "removed")).rejects.toMatchObject({ reason: "no-handler" });
-  expect(logger.error).not.toHaveBeenCalled();
-});
+test.each([0, 1])(
+  "on a sharedPeer in development mode, shards that are registered again keep their state (other members: %i)",
+  async (others) => {
+    const { peer, logger } = await startShared();
+    const register = (member: typeof peer, version: number) => {
+      const shards = member.shards("counters", {
+        count: 32,
+        open: (_, bytes) => ({ count: bytes?.[0] ?? 0 }),
+        close: ({ count }) => Uint8Array.of(count),
+      });
+      shards.handle("add", {}, (state) => [version, ++state.count]);
+      return shards;
+    };
+    // The other member opens the shards first, so that a shard which then moves to this peer does not move again.
+    const other = others > 0 ? register(await startPeer({ seeds: [peer.address] }), 0) : undefined;
+    if (other) await eventually(() => expect(other.holder("key0")).toBeDefined());
+    const first = register(peer, 1);
+    first.handle("removed", {}, () => {});
+    const elsewhere = other ?? first;
+    const keys = Array.from({ length: 100 }, (_, index) => `key${index}`);
+    const holders = () => new Set(keys.map((key) => elsewhere.holder(key)));
+    await eventually(() =>
+      expect([holders().size, holders().has(undefined)]).toEqual([others + 1, false]),
+    );
+    const key = keys.find((each) => elsewhere.holder(each) === peer.address) ?? "";
+    const add = async () => (await elsewhere.request(key, "add")) as number[];
+    expect((await add())[1]).toBe(1);
+    register(peer, 2);
+    expect((await add())[1]).toBe(2);
+    register(peer, 3);
+    register(peer, 4);
+    await first.stop();
+    expect(await add()).toEqual([4, 3]);
+    await expect(first.request(key, "removed")).rejects.toMatchObject({ reason: "no-handler" });
+    expect(logger.error).not.toHaveBeenCalled();
+  },
+);
 
-test("a shard that the replaced code is still opening is opened again by the new code", async () => {
+test("on a sharedPeer in development mode, a shard whose replaced open callback is still running is opened again by the new callback", async () => {
   const { peer } = await startShared();
   const gate = new EventTarget();
   const open = vi.fn(() => once(gate, "open").then(() => 1));
@@ -199,7 +202,7 @@ test("a shard that the replaced code is still opening is opened again by the new
   expect(await answer).toBe(2);
 });
 
-test("shards that are replaced with a different count start empty, and report the lost state", async () => {
+test("on a sharedPeer in development mode, shards that are registered again with a different count start empty, and the lost state is reported", async () => {
   const { peer, logger } = await startShared();
   const register = (count: number) => {
     const open = (_: number, bytes?: Uint8Array) => bytes?.[0] ?? 0;
@@ -212,7 +215,7 @@ test("shards that are replaced with a different count start empty, and report th
   await eventually(() => expect(String(logger.error.mock.calls)).toContain("state is lost"));
 });
 
-test("a second copy of gossip/cron shares the claims of the first", async () => {
+test("runCoordinator from a second copy of gossip/cron works on a peer that the first copy already uses", async () => {
   const { peer } = await startShared({ dev: false });
   runCoordinator(peer);
   vi.resetModules();
@@ -221,7 +224,7 @@ test("a second copy of gossip/cron shares the claims of the first", async () => 
   expect(await copy.runCoordinator(peer).shouldRun("job:2026-01-31T03:00:00.000Z")).toBe(true);
 });
 
-test("a replaced socket.io server that closes after its replacement has started does not make the replacement unreachable", async () => {
+test("on a sharedPeer in development mode, closing a replaced socket.io server does not make its replacement unreachable", async () => {
   const { peer } = await startShared();
   const [first, second] = [1, 2].map(() => new Server({ adapter: createAdapter(peer) }));
   second.on("version", (answer) => answer(2));
@@ -231,7 +234,7 @@ test("a replaced socket.io server that closes after its replacement has started 
   await eventually(async () => expect(await asker.serverSideEmitWithAck("version")).toEqual([2]));
 });
 
-test("a shared peer without dev, and a dev peer that is not shared, refuse a second registration", async () => {
+test("a sharedPeer without dev, and an unshared peer with dev, refuse to register the same handler or singleton twice", async () => {
   const peers = [(await startShared({ dev: false })).peer, await startPeer({ dev: true })];
   for (const peer of peers) {
     peer.handle("name", {}, () => {});
@@ -241,7 +244,7 @@ test("a shared peer without dev, and a dev peer that is not shared, refuse a sec
   }
 });
 
-test("a second Peer.start with dev logs a warning if the first peer is still running", async () => {
+test("a second Peer.start with dev: true logs a warning that suggests sharedPeer if the first peer is still running", async () => {
   const logger = newLogger();
   await (await startPeer({ dev: true, logger })).stop();
   await startPeer({ dev: true, logger });

@@ -16,7 +16,8 @@ shards.handle("add", {}, () => {
   console.log("ran here");
   return 0;
 });
-// Send a request in the same tick in which the process resumes, before it has read anything from the network.
+// Stop this process when the test sends a message. Then send a request in the same tick in which the process resumes,
+// before it has read anything from the network.
 process.on("message", () => {
   process.kill(process.pid, "SIGSTOP");
   void shards.request("key", "add").then((count) => process.send(count));

@@ -27,7 +27,10 @@ async function addressOf(server): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** Waits until the seeds have been tried, and then shortens the one-second timers that lead to the warning. */
+/**
+ * Waits until the peer has tried its seeds. Then shortens the one-second timers after which the peer warns that its
+ * start is stuck.
+ */
 async function hurry(peer: Peer): Promise<void> {
   await eventually(() => expect(peer.seeds().every(({ ended }) => ended)).toBe(true));
   const { setTimer } = peer.environment;
@@ -41,7 +44,7 @@ function recordWarnings(): (peer: Peer) => string[] {
     emit.mock.calls.map(String).filter((text) => text.startsWith(`the peer at ${address} `));
 }
 
-test("each cause of a long wait at the start gives one warning, and a healthy start gives none", async () => {
+test("a peer that cannot join or become ready emits one process warning that names the cause, and a healthy peer emits none", async () => {
   const warningsOf = recordWarnings();
   const healthy = await startBeside({}, { ready: "manual" });
   healthy.setReady();
@@ -87,11 +90,11 @@ function resolvingTo(...ips: string[]) {
 
 describe.skipIf(!hasIpv6Loopback())("with IPv6 seeds", () => {
   test.each([
-    ["an address", { seeds: ["[::1]:1"] }],
-    ["a name", { seeds: ["shop.test:1"], lookup: resolvingTo("::1") }],
-    ["a source", { seeds: [async () => ["[::1]:1"]], cluster: "shop" }],
+    ["an IP address", { seeds: ["[::1]:1"] }],
+    ["a host name", { seeds: ["shop.test:1"], lookup: resolvingTo("::1") }],
+    ["a seed source", { seeds: [async () => ["[::1]:1"]], cluster: "shop" }],
   ])(
-    "the warning of an IPv4 listener advises listening on [::] rather than continuing alone (seed: %s)",
+    "a peer that listens on IPv4 and has only IPv6 seeds warns to listen on [::] rather than to continue alone (seed: %s)",
     async (_, options) => {
       const warning = await warningWith(options);
       expect(warning).toContain("listen on [::]:");
@@ -100,15 +103,21 @@ describe.skipIf(!hasIpv6Loopback())("with IPv6 seeds", () => {
   );
 
   test.each([
-    ["an IPv6 listener", { address: "[::1]:0", seeds: ["[::1]:1"] }],
-    ["a seed with both families", { seeds: ["a.test:1"], lookup: resolvingTo("::1", "127.0.0.1") }],
-  ])("%s gets the usual advice, without a hint about IPv6", async (_, options) => {
-    const warning = await warningWith(options);
-    expect(warning).toContain("aloneAfterMs");
-    expect(warning).not.toContain("IPv6");
-  });
+    ["the peer listens on IPv6", { address: "[::1]:0", seeds: ["[::1]:1"] }],
+    [
+      "the seed resolves to both IPv4 and IPv6",
+      { seeds: ["a.test:1"], lookup: resolvingTo("::1", "127.0.0.1") },
+    ],
+  ])(
+    "the warning about an unreachable IPv6 seed suggests aloneAfterMs, without a hint about IPv6, if %s",
+    async (_, options) => {
+      const warning = await warningWith(options);
+      expect(warning).toContain("aloneAfterMs");
+      expect(warning).not.toContain("IPv6");
+    },
+  );
 
-  test("an IPv4 listener that continues alone logs that it should listen on [::]", async () => {
+  test("a peer that listens on IPv4 and continues alone because its IPv6 seed is unreachable logs that it should listen on [::]", async () => {
     const logger = new RecordingLogger();
     await (await startPeer({ seeds: ["[::1]:1"], aloneAfterMs: 0, logger })).ready();
     await eventually(() => expect(logger.messages.join()).toMatch(/alone.*listen on \[::\]:/));
@@ -121,17 +130,20 @@ describe.each([
   ["closes after the first bytes", (socket: Socket) => socket.once("data", () => socket.destroy())],
 ])("a seed behind a proxy that %s", (_, drop) => {
   test.each([
-    ["plain text", async () => ({})],
+    ["no encryption", async () => ({})],
     ["keys", async () => key(1)],
     ["TLS", tls],
-  ])("causes a warning about sidecar proxies at a peer with %s", async (_, security) => {
-    const proxy = createTcpServer((socket) => drop(socket.on("error", () => {})));
-    const options = { ...(await security()), seeds: [await addressOf(proxy)] };
-    expect(await warningWith(options)).toMatch(/sidecar.*exclude the peers' port/);
-  });
+  ])(
+    "a peer with %s warns about sidecar proxies if its seed accepts connections and then drops them",
+    async (_, security) => {
+      const proxy = createTcpServer((socket) => drop(socket.on("error", () => {})));
+      const options = { ...(await security()), seeds: [await addressOf(proxy)] };
+      expect(await warningWith(options)).toMatch(/sidecar.*exclude the peers' port/);
+    },
+  );
 });
 
-test("if a seed's DNS name does not list this peer, the warning suggests that it may list only healthy replicas", async () => {
+test("if a seed's DNS name does not list this peer, the start-up warning suggests that the name may list only healthy replicas", async () => {
   const servers = [await startDnsServer(() => [])];
   for (const options of [
     { seeds: ["shop.test:1"], lookup: resolvingTo() },
@@ -143,7 +155,7 @@ test("if a seed's DNS name does not list this peer, the warning suggests that it
     );
 });
 
-test("the warning for a closed port or a wrong key does not mention proxies, DNS health filtering or IPv6", async () => {
+test("the start-up warning for a seed with a closed port or a wrong shared key does not mention proxies, DNS health filtering or IPv6", async () => {
   for (const options of [
     { seeds: [CLOSED_PORT] },
     { seeds: ["localhost:1"] },
@@ -154,14 +166,14 @@ test("the warning for a closed port or a wrong key does not mention proxies, DNS
   }
 });
 
-test("addSeed keeps reporting the last refusal as its reason while the dial budget suppresses new dials", async () => {
+test("repeated addSeed calls keep reporting the wrong shared key as their reason, even when rate limiting suppresses new dials", async () => {
   const { address } = await startPeer(key(1));
   const peer = await startPeer(key(2));
   for (let tries = 0; tries < 12; tries += 1)
     await expect(peer.addSeed(address)).rejects.toThrow("none of our shared keys");
 });
 
-test("aloneAfterMs lets a peer continue alone after a closed port, but not after a wrong key, missing key or wrong cluster name", async () => {
+test("aloneAfterMs lets a peer continue alone if its seed's port is closed, but not if the seed refuses it for a wrong key, missing key or wrong cluster name", async () => {
   const warningsOf = recordWarnings();
   const refused = [
     await startBeside({ cluster: "a" }, { aloneAfterMs: 0 }),

@@ -8,7 +8,7 @@ import { unusedAddress } from "../support/hosts.js";
 import { errorCodeOf, startCluster, startPeer } from "../support/peers.js";
 import { RecordingLogger } from "../support/recording-logger.js";
 
-test("with listenRetryMs, a start waits until the previous process releases the port and the data directory", async () => {
+test("with listenRetryMs, Peer.start waits until the previous peer releases the port and the data directory", async () => {
   const dataDir = testFolder();
   const before = await startPeer({ dataDir });
   const options = { address: before.address, dataDir };
@@ -44,7 +44,7 @@ test("a seed is still dialled after its addSeed call is aborted", async () => {
   await eventually(() => expect(peer.members().has(seed)).toBe(true));
 });
 
-test("host names are resolved with the application's lookup function", async () => {
+test("a peer resolves the host names of seeds with its lookup option", async () => {
   const first = await startPeer();
   const port = first.address.split(":")[1];
   const asked: string[] = [];
@@ -59,7 +59,7 @@ test("host names are resolved with the application's lookup function", async () 
   expect(new Set(asked)).toEqual(new Set(["first.example", "second.example"]));
 });
 
-test("an aborted start releases its port", async () => {
+test("an aborted Peer.start releases its port", async () => {
   const address = await unusedAddress();
   const giving = new AbortController();
   const seeds = [await unusedAddress()];
@@ -88,7 +88,7 @@ test("with a data directory, a cordon persists across restarts until uncordon, u
   expect(await phaseAfter((peer) => void peer.cordon("", { untilRestart: true }))).toBe("ready ");
 });
 
-test("an update with seenBy resolves after the requested members have received it", async () => {
+test("peer.update() with seenBy resolves after the requested members have received the update", async () => {
   const [writer, ...others] = await startCluster(4);
   for (const seenBy of ["all", "neighbours", 2] as const) {
     const value = String(seenBy);
@@ -103,7 +103,7 @@ test("an update with seenBy resolves after the requested members have received i
   expect(await errorCodeOf(writer.update({}, { seenBy: -1 }))).toBe("INVALID_OPTION");
 });
 
-test("seenBy works before the peer has joined, for an update without changes, and for a hundred concurrent updates", async () => {
+test("peer.update() with seenBy works before the peer has joined, for an update without changes, and for a hundred concurrent updates", async () => {
   const first = await startPeer();
   const second = await startPeer({ seeds: [first.address] });
   const valueAt = () => first.members().get(second.address)?.info.metadata?.["value"];
@@ -116,7 +116,7 @@ test("seenBy works before the peer has joined, for an update without changes, an
   expect(valueAt()).toBe("99");
 });
 
-test("an update with seenBy does not wait for a member that has left, or when the peer is alone", async () => {
+test('peer.update() with seenBy: "all" resolves if the other member leaves, and if the peer is alone', async () => {
   const [writer, other] = await startCluster(2);
   const seen = writer.update({ name: "y" }, { seenBy: "all" });
   await other?.leave();

@@ -41,7 +41,7 @@ forEachFailureDetection((kind) => {
     expect(peer0.detail("10.99.99.99:1")).toBeUndefined();
   });
 
-  test("a member's details include its measured round-trip time", async () => {
+  test("peer.detail() includes a member's measured round-trip time", async () => {
     const [peer0, peer1] = await startCluster(2);
     await eventually(() => {
       const roundTripMs = peer0.detail(peer1?.address ?? "")?.roundTripMs;
@@ -49,7 +49,7 @@ forEachFailureDetection((kind) => {
     });
   });
 
-  test("in a small cluster every member watches every other member, and a dead member has no watchers", async () => {
+  test("in a small cluster, watchersOf() lists all other members for a live member, and none for a dead member", async () => {
     const [peer0, peer1, peer2] = await startCluster(3);
     const [first, second] = [peer1?.address ?? "", peer2?.address ?? ""];
     await eventually(() => expect(peer0.watchersOf(first)).toEqual([peer0.address, second].sort()));
@@ -58,7 +58,7 @@ forEachFailureDetection((kind) => {
     expect(peer0.watchersOf("10.99.99.99:1")).toEqual([]);
   });
 
-  test("a member that failed can be forgotten; a live or unknown one, or the peer itself, cannot", async () => {
+  test("forget() removes a failed member, and throws for a live member, an unknown address or the peer itself", async () => {
     const [peer0, peer1, peer2] = await startCluster(3);
     const [dead, live] = [peer1?.address ?? "", peer2?.address ?? ""];
     await peer1?.stop();
@@ -78,7 +78,7 @@ forEachFailureDetection((kind) => {
     expect(codeThrownBy(() => peer0.forget(dead))).toBe("STOPPED");
   });
 
-  test("events carry a wall-clock timestamp", async () => {
+  test("membership events carry a wall-clock timestamp", async () => {
     const startedAtMs = Date.now();
     const [peer0, peer1] = await startCluster(2);
     const log = new EventLog(peer0);

@@ -16,7 +16,7 @@ async function take<Value>(subscription: Subscription<Value>, count: number) {
 }
 
 describe.each([true, false])("a topic with retain: %s", (retain) => {
-  test("makes send wait when the publish queue is full, and loses no message", async () => {
+  test("a burst of topic.send() calls that exceeds the publish queue is delivered completely and in order", async () => {
     const [publisher, reader] = await startCluster(2, {
       limits: { maxPublishQueueBytes: 200_000 },
     });
@@ -31,7 +31,7 @@ describe.each([true, false])("a topic with retain: %s", (retain) => {
     expect(events.every(({ value }, index) => value?.[999] === index % 256)).toBe(true);
   });
 
-  test("gives each event of a burst its own cursor position, and each reader its own copy of the bytes", async () => {
+  test("each topic message of a burst carries the subscription's current cursor, and each subscriber gets its own copy of the bytes", async () => {
     const [publisher, reader] = await startCluster(2);
     const [first, second] = [reader.topic("rows").subscribe(), reader.topic("rows").subscribe()];
     await first.ready();
@@ -50,7 +50,7 @@ describe.each([true, false])("a topic with retain: %s", (retain) => {
     expect(new Set(values)).toEqual(new Set(["7".repeat(100)]));
   });
 
-  test("has delivered all messages when flush resolves, even if the publisher then crashes", async () => {
+  test("a topic message reaches its subscriber once flush() has resolved, even if the publisher then crashes", async () => {
     const [publisher, reader] = await startCluster(2);
     const subscription = reader.subscribe("room.*");
     expect(await subscription.ready()).toEqual({ unsupported: [] });
@@ -67,7 +67,7 @@ describe.each([true, false])("a topic with retain: %s", (retain) => {
     });
   });
 
-  test("delivers all messages of a short-lived peer that publishes before it has joined, and then leaves", async () => {
+  test("a short-lived peer that publishes before it has joined, and then leaves, delivers all its topic messages", async () => {
     const service = await startPeer();
     const subscription = service.topic("deploys").subscribe();
     const job = await startPeer({ seeds: [service.address] });
@@ -92,7 +92,7 @@ test("a leave that cannot deliver its published messages logs their number, and 
   expect(warnings.join()).toContain("left with 1 published messages");
 });
 
-test("a custom codec replaces JSON, and an error in the codec affects only that message", async () => {
+test("a topic's custom codec replaces JSON, and an error in the codec affects only that message", async () => {
   const peer = await startPeer();
   const codec = {
     encode: (date: Date) => Buffer.from(date.toISOString()),
@@ -106,7 +106,7 @@ test("a custom codec replaces JSON, and an error in the codec affects only that 
   expect(await take(subscription, 2)).toMatchObject([{ type: "invalid" }, { value: new Date(7) }]);
 });
 
-test("a malformed pattern, oversized headers and the cursor of another topic are refused", async () => {
+test("topics reject a malformed subscription pattern, oversized headers, and a cursor from another topic", async () => {
   const peer = await startPeer();
   const { cursor } = peer.topic("a").subscribe();
   const headers = { long: "x".repeat(10_000) };
@@ -117,7 +117,7 @@ test("a malformed pattern, oversized headers and the cursor of another topic are
   expect(await take(peer.topic("a").subscribe({ from: cursor }), 1)).toMatchObject([{ id }]);
 });
 
-test("many subscriptions with the same abort signal share one listener", async () => {
+test("many topic subscriptions with the same abort signal add only one listener to that signal", async () => {
   const peer = await startPeer();
   const stop = new AbortController();
   const reads = Array.from({ length: 50 }, (_, room) =>
@@ -128,7 +128,7 @@ test("many subscriptions with the same abort signal share one listener", async (
   expect((await Promise.all(reads)).every(({ done }) => done)).toBe(true);
 });
 
-test("a handler that a leave waits for can still open a topic and publish", async () => {
+test("a request handler that leave() is waiting for can still open a topic and publish", async () => {
   const [server, client] = await startCluster(2);
   const subscription = client.topic("done").subscribe();
   server.handle("work", {}, async () => {
@@ -140,7 +140,7 @@ test("a handler that a leave waits for can still open a topic and publish", asyn
   expect(await take(subscription, 1)).toMatchObject([{ id }]);
 });
 
-test("a subscriber gets a message before its peer relays a spare copy", async () => {
+test("a subscriber gets a topic message before its peer forwards a redundant copy of that message to other members", async () => {
   const [publisher, ...readers] = await startCluster(3);
   const subscriptions = readers.map((reader) => reader.topic("news").subscribe());
   await Promise.all(subscriptions.map((subscription) => subscription.ready()));

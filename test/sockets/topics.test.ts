@@ -1,4 +1,4 @@
-// Topics between peers, over real connections.
+// Tests topics between peers, over real connections.
 
 import { GossipError, type Peer, type Subscription, type TopicEvent } from "gossip";
 import * as v from "valibot";
@@ -36,7 +36,7 @@ function numbersAt(peer: Peer, retain = RETAIN) {
 }
 
 describe("a topic", () => {
-  test("delivers each message with its publisher, ID, cursor and clock", async () => {
+  test("a topic delivers each message with its publisher, ID, cursor and clock", async () => {
     const [publisher, peer] = await startCluster(2);
     const subscription = peer?.topic("prices", { schema: Price }).subscribe({ from: "now" });
     const prices = publisher.topic("prices", { schema: Price });
@@ -53,7 +53,7 @@ describe("a topic", () => {
     });
   });
 
-  test("without a schema carries raw bytes, up to limits.maxPayloadBytes", async () => {
+  test("a topic without a schema carries raw bytes, up to limits.maxPayloadBytes", async () => {
     const limits = { maxPayloadBytes: 1_048_576 };
     const [publisher, peer] = await startCluster(2, { limits });
     const subscription = peer?.topic("files").subscribe() as Subscription<Uint8Array>;
@@ -65,7 +65,7 @@ describe("a topic", () => {
     expect(tooLong).toThrow(expect.objectContaining({ code: "INVALID_VALUE" }));
   });
 
-  test("can be resumed from a cursor, even at another peer", async () => {
+  test("a topic subscription can be resumed from a cursor, even at another peer", async () => {
     const [publisher, peer] = await startCluster(2);
     const topic = numbersAt(publisher);
     for (const number of numbers(10)) topic.publish(number);
@@ -76,7 +76,7 @@ describe("a topic", () => {
     expect(() => topic.subscribe({ from: "yesterday" })).toThrow(GossipError);
   });
 
-  test("refuses to publish a value that fails its schema, and marks such messages from other peers as invalid", async () => {
+  test("a topic refuses to publish a value that fails its schema, and marks such messages from other peers as invalid", async () => {
     const [publisher, peer] = await startCluster(2);
     const topic = peer?.topic("prices", { schema: Price });
     const subscription = topic?.subscribe() as Subscription<unknown>;
@@ -90,7 +90,7 @@ describe("a topic", () => {
     expect(events[0]).toMatchObject({ from: publisher.address, reason: expect.any(String) });
   });
 
-  test("ends a subscription when the reader breaks out of its loop, its signal aborts, or the peer stops", async () => {
+  test("a topic subscription ends when the reader breaks out of its loop, its signal aborts, or the peer stops", async () => {
     const peer = await startPeer();
     const topic = numbersAt(peer);
     const controller = new AbortController();
@@ -112,14 +112,14 @@ describe("a topic", () => {
     expect(() => topic.subscribe()).toThrow(expect.objectContaining({ code: "STOPPED" }));
   });
 
-  test("refuses more messages per second than limits.maxPublishedPerSecond", async () => {
+  test("topic.publish() throws TOO_MANY_MESSAGES beyond limits.maxPublishedPerSecond", async () => {
     const peer = await startPeer({ limits: { maxPublishedPerSecond: 3 } });
     const topic = numbersAt(peer);
     for (const number of numbers(3)) topic.publish(number);
     expect(() => topic.publish(4)).toThrow(expect.objectContaining({ code: "TOO_MANY_MESSAGES" }));
   });
 
-  test("refuses messages when the publish queue is full, and delivers all that it accepted", async () => {
+  test("topic.publish() throws TOO_MANY_MESSAGES when the publish queue is full, and all accepted messages are delivered", async () => {
     const [publisher, peer] = await startCluster(2);
     const subscription = (peer ?? publisher).topic("files").subscribe();
     const files = publisher.topic("files");
@@ -133,7 +133,7 @@ describe("a topic", () => {
     expect(events.filter(({ type }) => type === "message")).toHaveLength(count);
   });
 
-  test("cannot be opened by a peer that uses the legacy protocol", async () => {
+  test("peer.topic() throws on a peer that uses the legacy protocol", async () => {
     const peer = await startPeer({ failureDetection: "immediate" });
     expect(() => peer.topic("any")).toThrow(expect.objectContaining({ code: "INVALID_OPTION" }));
   });

@@ -1,5 +1,5 @@
-// Tests the security of the admin service: when it may listen beyond loopback, how its actions are authenticated, and
-// its TLS.
+// Tests the security of the admin service: when it may listen beyond loopback, how its mutating methods (actions) are
+// authenticated, and its TLS.
 
 import { once } from "node:events";
 import { connect as connectHttp2, type IncomingHttpHeaders } from "node:http2";
@@ -29,7 +29,7 @@ interface ClientSetup {
   readonly cert?: TlsMaterial;
 }
 
-/** Returns two clients: Connect over HTTP/1.1, and gRPC over HTTP/2. */
+/** Returns two clients of the admin service: Connect over HTTP/1.1, and gRPC over HTTP/2. */
 function clientsOf({ url: baseUrl }: Admin, { token, cert }: ClientSetup = {}) {
   const bearing: Interceptor = (next) => (request) => {
     if (token !== undefined) request.header.set("Authorization", `Bearer ${token}`);
@@ -46,7 +46,8 @@ function clientsOf({ url: baseUrl }: Admin, { token, cert }: ClientSetup = {}) {
 }
 
 /**
- * Attempts an action with each protocol, and returns the error messages. An entry is undefined if the action succeeded.
+ * Calls the mutating method SetInfo over each of the two protocols, and returns the error messages. An entry is
+ * undefined if that call succeeded.
  */
 async function actionErrors(admin: Admin, setup: ClientSetup = {}): Promise<unknown[]> {
   const faults: unknown[] = [];
@@ -67,7 +68,7 @@ const REFUSED = [
 ];
 
 describe("on an address other than loopback", () => {
-  test("the admin service refuses to start without a token, TLS or read-only mode", async () => {
+  test("the admin service refuses to start on a non-loopback address without a token, TLS or read-only mode", async () => {
     const peer = await startPeer();
     for (const address of ["0.0.0.0:0", "[::]:0", "10.0.0.1:0", "gossip.internal:0"]) {
       const error = await errorOf(startAdmin(peer, { address }));
@@ -78,7 +79,7 @@ describe("on an address other than loopback", () => {
   });
 
   test.each<AdminOptions>([{ token: TOKEN }, { tls: own }, { isReadOnly: true }])(
-    "the admin service starts with a token, TLS or read-only mode",
+    "the admin service starts on a non-loopback address if it has a token, TLS or read-only mode",
     async (options) => {
       const peer = await startPeer();
       await serve(peer, { address: "0.0.0.0:0", ...options });
@@ -87,7 +88,7 @@ describe("on an address other than loopback", () => {
 });
 
 describe("the admin token", () => {
-  test("is required for every action, even on loopback, but not for reads", async () => {
+  test("an admin service with a token requires it for mutating methods, even on loopback, but not for reads", async () => {
     const { admin, peer } = await startAgent({}, { token: TOKEN });
     expect(await actionErrors(admin)).toEqual(REFUSED);
     expect(await actionErrors(admin, { token: `${TOKEN}x` })).toEqual(REFUSED);
@@ -107,10 +108,10 @@ describe("the admin token", () => {
     expect(peer.info.name).toBe("renamed");
   });
 
-  test("is needed by exactly the methods that the proto does not mark NO_SIDE_EFFECTS", async () => {
+  test("the admin token is required by exactly those methods that the proto file does not mark NO_SIDE_EFFECTS", async () => {
     const { admin } = await startAgent({}, { token: TOKEN });
     for (const { name, idempotency } of AdminService.methods) {
-      // No protocol has this content type, so a call that passes the guard gets 415 and does nothing.
+      // No protocol has this content type, so a call that passes the authentication check gets 415 and does nothing.
       const response = await fetch(`${admin.url}/${AdminService.typeName}/${name}`, {
         method: "POST",
         headers: { "content-type": "application/unknown" },
@@ -121,7 +122,7 @@ describe("the admin token", () => {
   });
 
   test.each(["short", "with a space in it, alas", "", `${"x".repeat(1_025)}`])(
-    "%j is rejected as invalid, and is not repeated in the error message",
+    "the admin token %j is rejected as invalid, and is not repeated in the error message",
     async (token) => {
       const error = await errorOf(startAdmin(await startPeer(), { token }));
       expect(error.code).toBe("INVALID_OPTION");
@@ -131,7 +132,7 @@ describe("the admin token", () => {
 });
 
 describe("the admin service over TLS", () => {
-  test("allows reads for everyone, and actions only for clients with a certificate from its CA", async () => {
+  test("the admin service over TLS allows reads for everyone, and mutating methods only for clients with a certificate from its CA", async () => {
     const { admin, peer } = await startAgent({}, { tls: own });
     expect(admin.url).toMatch(/^https:/);
     for (const client of clientsOf(admin)) {
@@ -144,14 +145,14 @@ describe("the admin service over TLS", () => {
     expect(await actionErrors(admin, { cert: own })).toEqual(DONE);
   });
 
-  test("accepts either the token or a client certificate for actions", async () => {
+  test("the admin service with both TLS and a token accepts either the token or a client certificate for mutating methods", async () => {
     const { admin } = await startAgent({}, { tls: own, token: TOKEN });
     expect(await actionErrors(admin)).toEqual(REFUSED);
     expect(await actionErrors(admin, { token: TOKEN })).toEqual(DONE);
     expect(await actionErrors(admin, { cert: own })).toEqual(DONE);
   });
 
-  test("refuses an unauthenticated action before the caller has sent its body", async () => {
+  test("the admin service refuses an unauthenticated mutating call before the caller has sent its body", async () => {
     const { admin } = await startAgent({}, { token: TOKEN });
     const session = connectHttp2(admin.url);
     onTestFinished(() => session.destroy());
@@ -172,18 +173,18 @@ describe("the admin service over TLS", () => {
     }
   });
 
-  test("refuses actions with an expired client certificate", async () => {
+  test("the admin service refuses mutating calls with an expired client certificate", async () => {
     const { admin } = await startAgent({}, { tls: own });
     const past = await authority.issue({ from: -7_200_000, to: -3_600_000 });
     expect(await actionErrors(admin, { cert: past })).toEqual(REFUSED);
   });
 
-  test("does not answer plain HTTP", async () => {
+  test("the admin service over TLS does not answer plain HTTP", async () => {
     const { admin } = await startAgent({}, { tls: own });
     await expect(fetch(admin.url.replace("https", "http"))).rejects.toThrow();
   });
 
-  test("uses new certificates after reloadTls, and rejects files that cannot be read", async () => {
+  test("the admin service uses new certificates after reloadTls(), and reloadTls() rejects a file that cannot be read", async () => {
     const { admin } = await startAgent({}, { tls: own });
     const next = await TestAuthority.make("the next");
     await admin.reloadTls(await next.issue({}, [next, authority]));
@@ -194,7 +195,7 @@ describe("the admin service over TLS", () => {
     expect(error.message).toMatch(/^admin: tls\.key \/nowhere cannot be read/);
   });
 
-  test("refuses actions with a certificate whose CA was removed by a reload, even on an existing connection", async () => {
+  test("the admin service refuses mutating calls with a client certificate whose CA was removed by reloadTls(), even on an existing connection", async () => {
     const former = await TestAuthority.make("the former");
     const operator = await former.issue({}, [authority]);
     const { admin } = await startAgent({}, { tls: { ...own, ca: [own.ca, former.keys.cert] } });
@@ -209,7 +210,7 @@ describe("the admin service over TLS", () => {
     expect(await actionErrors(admin, { cert: own })).toEqual(DONE);
   });
 
-  test("names an unreadable certificate file at the start, and does not subscribe to the peer's events", async () => {
+  test("startAdmin fails with the name of an unreadable certificate file, without having subscribed to the peer's events", async () => {
     const peer = await startPeer();
     const events = vi.spyOn(peer, "events");
     const error = await errorOf(serve(peer, { tls: { ...own, cert: "/nowhere" } }));

@@ -1,5 +1,5 @@
-// Tests admission by cluster name and by the options `allow` and `allowedAddresses`, and how these affect the legacy
-// protocol, which supports none of them.
+// Tests how a peer admits other peers by cluster name and by the options `allow` and `allowedAddresses`. Also tests how
+// these affect the legacy protocol, which has no such checks of its own.
 
 import { status } from "@grpc/grpc-js";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -11,7 +11,7 @@ import { RawClient, SHARE_DATA } from "../../support/raw-client.js";
 import { RecordingLogger } from "../../support/recording-logger.js";
 
 describe("a cluster with a name", () => {
-  test("refuses calls of the legacy protocol with an explanation", async () => {
+  test("a peer with a cluster name refuses calls of the legacy protocol with an explanation", async () => {
     const peer = await startPeer({ cluster: "blue" });
     const client = new RawClient(peer.address);
     for (const method of ["/GossipService/Ping", SHARE_DATA]) {
@@ -22,7 +22,7 @@ describe("a cluster with a name", () => {
     expect(peer.stats().rejected["dialect-off"]).toBe(2);
   });
 
-  test("does not join a peer that speaks only the legacy protocol, and explains why", async () => {
+  test("a peer with a cluster name does not join a peer that speaks only the legacy protocol, and explains why", async () => {
     const original = await startPeer({ failureDetection: "immediate" });
     const peer = await startPeer({ cluster: "blue" });
     const error = await errorOf(peer.addSeed(original.address));
@@ -31,7 +31,7 @@ describe("a cluster with a name", () => {
     expect([peer.members().size, original.members().size]).toEqual([1, 1]);
   });
 
-  test("never merges with a cluster that has a different name or no name", async () => {
+  test("a named cluster does not merge with a peer that has a different cluster name or none, whichever side dials", async () => {
     const [blue] = await startCluster(2, { cluster: "blue" });
     for (const cluster of ["green", ""]) {
       const stranger = await startPeer({ cluster });
@@ -44,7 +44,7 @@ describe("a cluster with a name", () => {
     }
   });
 
-  test("cannot be combined with the legacy failure detection", async () => {
+  test('the cluster option cannot be combined with the legacy failureDetection: "immediate"', async () => {
     const error = await errorOf(startPeer({ cluster: "blue", failureDetection: "immediate" }));
     expect(error.code).toBe("INVALID_OPTION");
     expect(error.message).toContain("remove either");
@@ -52,7 +52,7 @@ describe("a cluster with a name", () => {
 });
 
 describe("the option allow", () => {
-  test("receives the candidate's address and source IP, and refuses inbound and outbound links with a reason", async () => {
+  test("the allow callback receives the other peer's address and source IP, and returning false refuses inbound and outbound links with a reason", async () => {
     const asked: unknown[] = [];
     const logger = new RecordingLogger();
     const strict = await startPeer({
@@ -74,7 +74,7 @@ describe("the option allow", () => {
     expect(logger.messages.some((message) => message.includes("not-allowed"))).toBe(true);
   });
 
-  test("admits the peers that it approves, and admits no peer if it throws", async () => {
+  test("the allow callback admits a peer for which it returns true, and refuses a peer if it throws", async () => {
     const peer = await startPeer();
     const choosy = await startPeer({ allow: ({ address }) => address === peer.address });
     await peer.addSeed(choosy.address);
@@ -89,7 +89,7 @@ describe("the option allow", () => {
 });
 
 describe("the option allowedAddresses", () => {
-  test("refuses and counts connections from outside the allowed ranges", async () => {
+  test("allowedAddresses refuses and counts connections from outside the allowed ranges", async () => {
     const closed = await startPeer({ allowedAddresses: ["10.0.0.0/8", "fd00::/8"] });
     const peer = await startPeer();
     await errorOf(peer.addSeed(closed.address));
@@ -97,7 +97,7 @@ describe("the option allowedAddresses", () => {
     expect(peer.members().size).toBe(1);
   });
 
-  test("prevents dialling outside the allowed ranges, whether by IP address or by host name", async () => {
+  test("allowedAddresses prevents dialling outside the allowed ranges, whether by IP address or by host name", async () => {
     const peer = await startPeer();
     const closed = await startPeer({ allowedAddresses: ["10.0.0.0/8"] });
     for (const host of ["127.0.0.1", "localhost"]) {
@@ -107,7 +107,7 @@ describe("the option allowedAddresses", () => {
     expect(peer.stats().probesServed).toBe(0);
   });
 
-  test("drops records of members outside the allowed ranges, and does not forward them", async () => {
+  test("allowedAddresses drops the records of members outside the allowed ranges, and does not forward them", async () => {
     const allowedAddresses = ["127.0.0.0/8"];
     const closed = await startPeer({ allowedAddresses });
     const friend = await startPeer({ seeds: [closed.address] });
@@ -127,7 +127,7 @@ describe("the option allowedAddresses", () => {
   });
 
   test.each(["suspicion", "immediate"] as const)(
-    "also drops outside records that arrive by the legacy protocol, with failureDetection %s",
+    "allowedAddresses drops records of members outside the allowed ranges that arrive by the legacy protocol, with failureDetection %s",
     async (failureDetection) => {
       const closed = await startPeer({ allowedAddresses: ["127.0.0.0/8"], failureDetection });
       const client = new RawClient(closed.address);
@@ -138,7 +138,7 @@ describe("the option allowedAddresses", () => {
     },
   );
 
-  test("refuses a peer that advertises an address outside the allowed ranges, with the reason", async () => {
+  test("allowedAddresses refuses a peer that advertises an address outside the allowed ranges, and tells it the reason", async () => {
     const closed = await startPeer({ allowedAddresses: ["127.0.0.0/8"] });
     const peer = await startPeer({ advertiseAddress: "10.99.0.1:7946" });
     const error = await errorOf(peer.addSeed(closed.address));
@@ -147,7 +147,7 @@ describe("the option allowedAddresses", () => {
   });
 
   test.each(["10.0.0.0/33", "10.0.0", "host", "::/129", ""])(
-    "rejects the invalid range %j",
+    "allowedAddresses rejects the invalid range %j",
     async (text) => {
       const error = await errorOf(startPeer({ allowedAddresses: [text] }));
       expect(error.code).toBe("INVALID_OPTION");

@@ -1,5 +1,5 @@
 // Checks that environment variables for skipping certificate checks, extra CAs, proxies and key logging do not affect
-// any connection of a peer, an agent or a command. Only their options decide.
+// any connection of a peer, an agent or a CLI command. Only explicit options configure these connections.
 
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
@@ -51,7 +51,10 @@ async function listening(server: Server): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** Writes the certificates and the key to files, and returns the command flags that point to them. */
+/**
+ * Writes the certificates and the key to files. Returns the path of the CA file, and the CLI flags that point to all
+ * three files.
+ */
 function tlsFiles(material: TlsMaterial): { readonly ca: string; readonly flags: string[] } {
   const folder = testFolder();
   const path = (name: keyof TlsMaterial): string => join(folder, `${name}.pem`);
@@ -74,7 +77,7 @@ describe("NODE_TLS_REJECT_UNAUTHORIZED=0", () => {
     onTestFinished(() => void vi.unstubAllEnvs());
   }
 
-  test("does not disable the check of the server's certificate for links", async () => {
+  test("NODE_TLS_REJECT_UNAUTHORIZED=0 does not disable the check of the server's certificate for links between peers", async () => {
     setHere();
     const { address, received } = await startRogue();
     const peer = await startPeer({ tls: own, cluster: SECRET, seeds: [address] });
@@ -82,7 +85,7 @@ describe("NODE_TLS_REJECT_UNAUTHORIZED=0", () => {
     expect(Buffer.concat(received).toString()).toBe("");
   });
 
-  test("does not disable the check of the server's certificate for gRPC calls", async () => {
+  test("NODE_TLS_REJECT_UNAUTHORIZED=0 does not disable the check of the server's certificate for a peer's gRPC calls", async () => {
     setHere();
     const { address, received } = await startRogue();
     const failures: TlsFailure[] = [];
@@ -94,7 +97,7 @@ describe("NODE_TLS_REJECT_UNAUTHORIZED=0", () => {
     expect(Buffer.concat(received).toString()).toBe("");
   });
 
-  test("does not admit a caller without a certificate from the cluster's CA", async () => {
+  test("NODE_TLS_REJECT_UNAUTHORIZED=0 does not make a peer admit a caller whose certificate is from another CA", async () => {
     setHere();
     const peer = await startPeer({ tls: own });
     const caller = await startPeer({ tls: { ...rogue, ca: own.ca }, seeds: [peer.address] });
@@ -103,7 +106,7 @@ describe("NODE_TLS_REJECT_UNAUTHORIZED=0", () => {
     expect(peer.members().size).toBe(1);
   });
 
-  test("does not make a command send its token to an untrusted server", async () => {
+  test("NODE_TLS_REJECT_UNAUTHORIZED=0 does not make a CLI command send its admin token to an untrusted server", async () => {
     const { address, received } = await startRogue();
     const flags = ["--admin", address, "--tls-ca", tlsFiles(own).ca];
     const action = ["info", "set", "a=b", "--admin-token-file", tokenFile(), ...flags];
@@ -113,7 +116,7 @@ describe("NODE_TLS_REJECT_UNAUTHORIZED=0", () => {
     expect(Buffer.concat(received).toString()).toBe("");
   });
 
-  test("does not make an HTTP health check accept an untrusted server", async () => {
+  test("NODE_TLS_REJECT_UNAUTHORIZED=0 does not make an HTTP health check accept an untrusted server", async () => {
     setHere();
     const server = createHttpsServer(rogue, (_request, response) => response.end());
     const check = httpCheck(`https://${await listening(server)}/health`);
@@ -122,7 +125,7 @@ describe("NODE_TLS_REJECT_UNAUTHORIZED=0", () => {
   });
 });
 
-test("changing the TLS defaults of the process does not affect its peers", async () => {
+test("peers still connect over TLS after the process changes tls.DEFAULT_MAX_VERSION and tls.DEFAULT_CIPHERS", async () => {
   const { DEFAULT_MAX_VERSION, DEFAULT_CIPHERS } = tls;
   onTestFinished(() => void Object.assign(tls, { DEFAULT_MAX_VERSION, DEFAULT_CIPHERS }));
   Object.assign(tls, { DEFAULT_MAX_VERSION: "TLSv1.2", DEFAULT_CIPHERS: "AES128-SHA" });
@@ -133,7 +136,7 @@ test("changing the TLS defaults of the process does not affect its peers", async
 });
 
 describe("NODE_EXTRA_CA_CERTS", () => {
-  test("is ignored by a peer or command that is given its own CA", async () => {
+  test("NODE_EXTRA_CA_CERTS is ignored by an agent or CLI command that is given its own CA", async () => {
     const env = { NODE_EXTRA_CA_CERTS: tlsFiles(rogue).ca };
     const { address, received } = await startRogue();
     const files = tlsFiles(own);
@@ -146,7 +149,7 @@ describe("NODE_EXTRA_CA_CERTS", () => {
 });
 
 describe("proxy environment variables", () => {
-  test("are ignored by links, gRPC calls, HTTP health checks and commands", async () => {
+  test("proxy environment variables are ignored by links, gRPC calls, HTTP health checks and CLI commands", async () => {
     let connections = 0;
     const proxy = createServer((socket) => {
       connections += 1;

@@ -21,7 +21,7 @@ const authority = await TestAuthority.make();
 const codec = new NativeCodec(DEFAULT_LIMITS);
 
 describe("a caller with a valid certificate", () => {
-  test("cannot claim the address of a host that its certificate does not name", async () => {
+  test("a caller with a valid TLS certificate cannot claim an address whose host the certificate does not name", async () => {
     const called = await startTlsPeer(await authority.issue());
     const wrong = await authority.issue({ hosts: ["10.9.9.9"] });
     const claim = await claimBy(wrong, called.peer.address, "127.0.0.1:7946");
@@ -37,7 +37,7 @@ describe("a caller with a valid certificate", () => {
     expect(called.peer.members().size).toBe(1);
   });
 
-  test("that contains a peer id can claim only that peer's address", async () => {
+  test("a caller whose TLS certificate contains a peer ID can claim only that peer's address", async () => {
     const called = await startTlsPeer(await authority.issue());
     const own = await unusedAddress();
     const bound = await authority.issue({ peerIds: [own] });
@@ -51,7 +51,7 @@ describe("a caller with a valid certificate", () => {
     expect(honest.ends).toEqual([]);
   });
 
-  test("cannot switch to another identity on an established link", async () => {
+  test("a caller whose TLS certificate contains a peer ID cannot switch to another address on an established link", async () => {
     const called = await startTlsPeer(await authority.issue());
     const own = await unusedAddress();
     const claim = await claimBy(
@@ -66,7 +66,7 @@ describe("a caller with a valid certificate", () => {
   });
 });
 
-test("a peer that is dialled cannot claim an address other than the peer id in its certificate", async () => {
+test("a dialled peer cannot claim an address other than the peer ID in its TLS certificate", async () => {
   const victim = await unusedAddress();
   const bound = await authority.issue({ peerIds: [victim] });
   const transport = new GrpcTransport(DEFAULT_LIMITS, { tls: new TransportTls(bound) });
@@ -102,7 +102,7 @@ test("a peer that is dialled cannot claim an address other than the peer id in i
   expect(caller.peer.members().size).toBe(1);
 });
 
-test("peers with peer ids in their certificates form a cluster", async () => {
+test("peers whose TLS certificates contain their own peer IDs form a cluster", async () => {
   const addresses = [await unusedAddress(), await unusedAddress(), await unusedAddress()];
   const peers: Peer[] = [];
   for (const address of addresses) {
@@ -112,14 +112,14 @@ test("peers with peer ids in their certificates form a cluster", async () => {
   await eventually(() => expectAllSeeAll(peers));
 });
 
-test("a peer refuses to start with a certificate that has another peer's id", async () => {
+test("a peer refuses to start with a TLS certificate that contains another peer's ID", async () => {
   const tls = await authority.issue({ peerIds: ["127.0.0.1:1"] });
   const error = await errorOf(startPeer({ tls }));
   expect(error.code).toBe("INVALID_TLS");
   expect(error.message).toContain("is of the peer 127.0.0.1:1");
 });
 
-test("a seed that is dialled by host name may have a certificate for only that name", async () => {
+test("a seed that is dialled by host name may have a TLS certificate that names only that host, and no IP address", async () => {
   const address = await unusedAddress();
   const advertiseAddress = address.replace("127.0.0.1", "localhost");
   const named = await authority.issue({ hosts: ["localhost"] });

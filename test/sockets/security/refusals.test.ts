@@ -36,7 +36,7 @@ const WRONG: readonly (readonly [string, TlsRefusalCause, TlsMaterial])[] = [
 ];
 
 describe.each(WRONG)("a certificate %s", (_, cause, wrong) => {
-  test("is refused when the caller presents it, and the caller learns of the refusal", async () => {
+  test("an invalid TLS certificate is refused when the dialling peer presents it, and both peers log the refusal", async () => {
     const called = await startTlsPeer(sound);
     const caller = await startTlsPeer(wrong);
     const error = await errorOf(caller.peer.addSeed(called.peer.address));
@@ -44,7 +44,7 @@ describe.each(WRONG)("a certificate %s", (_, cause, wrong) => {
     expect(error.message).toContain("gossip_tls_refused_total");
   });
 
-  test("is refused when the called peer presents it, and that peer learns of the refusal", async () => {
+  test("an invalid TLS certificate is refused when the dialled peer presents it, and both peers log the refusal", async () => {
     const called = await startTlsPeer(wrong);
     const caller = await startTlsPeer(sound);
     const error = await errorOf(caller.peer.addSeed(called.peer.address));
@@ -68,7 +68,7 @@ test("repeated refusals of the same certificate are logged only a few times, and
   expect(called.logger.messages.at(-1)).toMatch(/^… \d+ more in \d+ s: TLS refused 127\.0\.0\.1/);
 });
 
-test("a peer whose certificate expires logs a warning, and counts as not joined until it loads a valid one", async () => {
+test("a peer whose TLS certificate expires logs the reason, and counts as not joined until it loads a valid certificate", async () => {
   const seed = await startTlsPeer(sound);
   const { peer, logger } = await startTlsPeer(await authority.issue({ to: ENDS_SOON_MS }), {
     seeds: [seed.peer.address],
@@ -81,7 +81,7 @@ test("a peer whose certificate expires logs a warning, and counts as not joined 
   expect(peer.health()).toEqual({ isJoined: true, stage: "agreed", score: 0 });
 });
 
-test("a certificate that does not name the dialled host is refused", async () => {
+test("a peer refuses a TLS certificate that does not name the host that it dialled", async () => {
   const called = await startTlsPeer(await authority.issue({ hosts: ["other.test"] }), {
     advertiseAddress: "other.test:0",
   });
@@ -92,7 +92,7 @@ test("a certificate that does not name the dialled host is refused", async () =>
 });
 
 describe("a peer without TLS", () => {
-  test("is refused when it dials a peer with TLS", async () => {
+  test("a peer without TLS is refused when it dials a peer with TLS", async () => {
     const secure = await startTlsPeer(sound);
     const logger = new RecordingLogger();
     const plain = { peer: await startPeer({ logger }), logger };
@@ -102,7 +102,7 @@ describe("a peer without TLS", () => {
     expectAlone(secure, plain);
   });
 
-  test("gets no link when a peer with TLS dials it", async () => {
+  test("a peer with TLS fails to link to a peer without TLS, and reports that the other peer does not speak TLS", async () => {
     const secure = await startTlsPeer(sound);
     const logger = new RecordingLogger();
     const plain = { peer: await startPeer({ logger }), logger };
@@ -114,7 +114,7 @@ describe("a peer without TLS", () => {
 });
 
 describe("a client of a peer's TLS port", () => {
-  test("that speaks TLS 1.2 only is refused", async () => {
+  test("a peer's TLS port refuses a client that speaks only TLS 1.2", async () => {
     const called = await startTlsPeer(sound);
     const socket = connectTls({ ...at(called), ...sound, maxVersion: "TLSv1.2" });
     const code = await new Promise((resolve) => {
@@ -125,7 +125,7 @@ describe("a client of a peer's TLS port", () => {
     await expectWarning(called, "it does not support TLS 1.3");
   });
 
-  test('without a certificate is refused with the TLS alert "certificate required"', async () => {
+  test('a peer\'s TLS port refuses a client without a certificate with the TLS alert "certificate required"', async () => {
     const called = await startTlsPeer(sound);
     const socket = connectTls({ ...at(called), ca: sound.ca });
     const code = await new Promise((resolve) => {
@@ -135,7 +135,7 @@ describe("a client of a peer's TLS port", () => {
     await eventually(() => expect(called.peer.stats().tlsRefused["no-certificate"]).toBe(1));
   });
 
-  test("cannot resume an earlier TLS session to skip the certificate check", async () => {
+  test("a client of a peer's TLS port cannot resume an earlier TLS session, which would skip the certificate check", async () => {
     const called = await startTlsPeer(sound);
     const session = await new Promise<Buffer | undefined>((resolve) => {
       const socket = connectTls({ ...at(called), ...sound, ALPNProtocols: ["h2"] });
@@ -154,7 +154,7 @@ describe("a client of a peer's TLS port", () => {
     expect(isReused).toBe(false);
   });
 
-  test("that only connects and disconnects, like a port probe, is not counted as a refusal", async () => {
+  test("a peer does not count a TLS refusal for a client that only connects and disconnects, like a port probe", async () => {
     const called = await startTlsPeer(sound);
     for (let count = 0; count < 5; count += 1) {
       await new Promise<void>((resolve) => {
@@ -172,7 +172,7 @@ describe("a client of a peer's TLS port", () => {
     expect(tlsRefusedByOthers).toBe(0);
   });
 
-  test("that stays silent is evicted at maxHandshakes, so that other peers can still connect", async () => {
+  test("a peer's TLS port evicts silent connections beyond maxHandshakes, so that other peers can still connect", async () => {
     const called = await startTlsPeer(sound, { limits: { maxHandshakes: 4 } });
     const sockets = Array.from({ length: 12 }, () => connectTcp(at(called)).on("error", () => {}));
     onTestFinished(() => {
@@ -184,7 +184,7 @@ describe("a client of a peer's TLS port", () => {
     expect(peer.members().size).toBe(2);
   });
 
-  test("that does not finish its handshake is disconnected after a timeout", async () => {
+  test("a peer's TLS port disconnects a client that does not finish its handshake in time", async () => {
     const called = await startTlsPeer(sound);
     const closed = new Promise<void>((resolve) => {
       connectTcp(at(called)).once("close", () => resolve());

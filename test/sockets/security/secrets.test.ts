@@ -1,4 +1,5 @@
-// A key or a token that is given in the wrong form or place appears in no error, cause, log or report.
+// Checks that a private key or a token that is given in the wrong form or place appears in no error, error cause, log
+// line or command output.
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -27,20 +28,23 @@ function expectNoSecret(output: unknown): void {
 describe("the library", () => {
   test.each([
     ["base64", { tls: { ...tls, key: BASE64 } }],
-    ["the lines of PEM alone", { tls: { ...tls, key: BODY.join("\n") } }],
+    ["base64 lines without the PEM header", { tls: { ...tls, key: BODY.join("\n") } }],
     ["hex", { tls: { ...tls, key: DER.toString("hex") } }],
     ["damaged PEM", { tls: { ...tls, key: tls.key.replaceAll("\n", "^M") } }],
-    ["base64 as the certificate", { tls: { ...tls, cert: BASE64 } }],
-    ["PEM as the certificate", { tls: { ...tls, cert: tls.key } }],
-    ["base64 as all of tls", { tls: BASE64 }],
-    ["PEM as another option", { cluster: tls.key.repeat(2) }],
-  ])("does not repeat a key that is given as %s", async (_, options) => {
-    const error = await errorOf(Peer.start({ address: "127.0.0.1:0", ...options } as never));
-    expect(error.message).toMatch(/^(tls|cluster)/);
-    expectNoSecret(error);
-  });
+    ["base64 in tls.cert", { tls: { ...tls, cert: BASE64 } }],
+    ["PEM in tls.cert", { tls: { ...tls, cert: tls.key } }],
+    ["base64 in place of the whole tls option", { tls: BASE64 }],
+    ["PEM in the cluster option", { cluster: tls.key.repeat(2) }],
+  ])(
+    "the error from Peer.start does not reveal a private key that is wrongly given as %s",
+    async (_, options) => {
+      const error = await errorOf(Peer.start({ address: "127.0.0.1:0", ...options } as never));
+      expect(error.message).toMatch(/^(tls|cluster)/);
+      expectNoSecret(error);
+    },
+  );
 
-  test("keeps secrets out of the error and log of a failed reload, and out of the errors of the admin service", async () => {
+  test("the error and log of a failed reloadTls(), and the errors of startAdmin(), do not reveal a private key or token", async () => {
     const lines: unknown[] = [];
     const log = (...line: unknown[]) => void lines.push(line);
     const logger = { debug: log, info: log, warn: log, error: log };
@@ -56,7 +60,7 @@ describe("the library", () => {
     }
   });
 
-  test("shows values that are clearly file paths, hides other values, and masks the credentials in a URL", () => {
+  test("shownPath() hides any value that is not clearly a file path, and shownUrl() masks the credentials in a URL", () => {
     const paths = ["a-key.pem", "/none/tls.key", "./token", join(testFolder(), "none/token")];
     expect(paths.map(shownPath)).toEqual(paths);
     for (const secret of [TOKEN, "/9j+abc/defghijklmnop==", "eyJhbGci.eyJzdWIi.SflKxwRJSMeKKF2"]) {
@@ -85,13 +89,33 @@ describe("the command", () => {
   test.each([
     ["agent --check", [...AGENT, "--check"], secrets, "[hidden]"],
     ["agent --check --json", [...AGENT, "--check", "--json"], secrets, "[hidden]"],
-    ["agent, a key as base64", AGENT, withKey(BASE64), "tls.key [hidden] cannot be read"],
-    ["agent, a token as its file", [...AGENT, "--admin-token-file", TOKEN], {}, "[hidden]"],
-    ["agent, a mistyped flag", [...AGENT, `--admin-token=${TOKEN}`], {}, "'--admin-token'"],
-    ["agent, a key without its flag", [...AGENT, tls.key], {}, "unknown option"],
-    ["members, a key as base64", ASK, withKey(BASE64), "--tls-key"],
-    ["members, a key as the token", [...ASK, "--admin-token-file", "key.pem"], {}, "no token"],
-  ])("prints no secret: %s", async (_, argv, env, expected) => {
+    [
+      "agent with a private key as base64",
+      AGENT,
+      withKey(BASE64),
+      "tls.key [hidden] cannot be read",
+    ],
+    [
+      "agent with a token in place of the token file's path",
+      [...AGENT, "--admin-token-file", TOKEN],
+      {},
+      "[hidden]",
+    ],
+    [
+      "agent with a token in a mistyped flag",
+      [...AGENT, `--admin-token=${TOKEN}`],
+      {},
+      "'--admin-token'",
+    ],
+    ["agent with a private key as a bare argument", [...AGENT, tls.key], {}, "unknown option"],
+    ["members with a private key as base64", ASK, withKey(BASE64), "--tls-key"],
+    [
+      "members with a private key file as the token file",
+      [...ASK, "--admin-token-file", "key.pem"],
+      {},
+      "no token",
+    ],
+  ])("the CLI prints no private key or token for: gossip %s", async (_, argv, env, expected) => {
     const cwd = testFolder();
     writeFileSync(join(cwd, "key.pem"), tls.key);
     const ended = await gossip(argv, { cwd, env });

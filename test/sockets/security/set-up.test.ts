@@ -20,7 +20,7 @@ function setUpCommands(): readonly string[] {
 }
 
 test(
-  "the documented TLS setup starts two agents that see each other, and `gossip members` fails without the CA",
+  "the TLS setup commands in the manual start two agents that see each other, and `gossip members` fails without the CA",
   async () => {
     const cwd = testFolder();
     const [one = 0, two = 0, adminPort = 0] = await freePorts(3);

@@ -32,8 +32,8 @@ function offerOf(key: string) {
 }
 
 /**
- * Connects with TLS, and returns whether the peer admitted the caller by sending HTTP/2 data, and the last session
- * ticket that it sent.
+ * Connects to the peer with TLS. Returns whether the peer admitted the caller, which it shows by sending HTTP/2 data,
+ * and the last session ticket that the peer sent.
  */
 async function call(peer: Peer, options: ConnectionOptions) {
   const target = { host: "127.0.0.1", port: portOf(peer), rejectUnauthorized: false };
@@ -50,7 +50,7 @@ async function call(peer: Peer, options: ConnectionOptions) {
   return { isAdmitted, session };
 }
 
-test("links are encrypted", async () => {
+test("links between peers with a shared key are encrypted, so a relay sees no member names or addresses", async () => {
   const first = await startPeer({ keys: [NEW], name: "first-member" });
   let seen = "";
   const relay = createTcp((caller) => {
@@ -70,7 +70,7 @@ test("links are encrypted", async () => {
   expect(seen).not.toMatch(/first-member|127\.0\.0\.1|HTTP\/2/);
 });
 
-test("a handshake that the caller abandons is not logged as a certificate problem", async () => {
+test("a peer with a shared key does not log a handshake that the caller abandons as a certificate problem", async () => {
   const logger = new RecordingLogger();
   const member = await startPeer({ keys: [NEW], logger });
   const caller = connectTcp(portOf(member), "127.0.0.1").on("error", () => {});
@@ -106,7 +106,7 @@ describe("a peer with shared keys refuses links in both directions, with the rea
   });
 });
 
-test("a caller with neither a key nor a certificate, or with only a key's ID, is refused", async () => {
+test("a peer with a shared key refuses a caller that offers no key, or that offers the key's ID without the right key", async () => {
   const peer = await startPeer({ keys: [NEW] });
   const forged = { ...offerOf(NEW), psk: offerOf(OLD).psk };
   const strange = { ...forged, identity: "__proto__ é".repeat(9) };
@@ -127,7 +127,7 @@ test("a caller that prefers a SHA-384 cipher can still authenticate with its sha
   expect(called.isAdmitted).toBe(true);
 });
 
-test("a session ticket cannot be used after its shared key is removed", async () => {
+test("a TLS session ticket cannot be used after reloadKeys() removes the shared key that it was issued for", async () => {
   const peer = await startPeer({ keys: [NEW, OLD] });
   const { isAdmitted, session } = await call(peer, { pskCallback: () => offerOf(OLD) });
   expect(isAdmitted).toBe(true);
@@ -135,7 +135,7 @@ test("a session ticket cannot be used after its shared key is removed", async ()
   expect(await call(peer, { session })).toMatchObject({ isAdmitted: false });
 });
 
-test("a caller falls back to its second key without counting a refusal, and loses its link when that key is removed", async () => {
+test("a dialling peer falls back to its second shared key without counting a refusal, and loses its link when that key is removed", async () => {
   const behind = await startPeer({ keys: [OLD] });
   const ahead = await startPeer({ keys: [NEW, OLD] });
   await ahead.addSeed(behind.address);
@@ -176,7 +176,8 @@ test("rotating the shared key under load causes no member failure and loses no m
     for (const peer of peers) {
       rounds += 1;
       for (const topic of topics) topic.publish(new Uint8Array(100));
-      // Removing a key makes all these peers repeat their handshakes in one thread, which is slow on a busy machine.
+      // Use a long timeout. Removing a shared key makes all these peers repeat their handshakes in one thread, which is
+      // slow on a busy machine.
       const asked = peers.map((other) =>
         other.request(peer.address, "echo", new Uint8Array(1), { timeoutMs: 60_000 }),
       );
@@ -220,7 +221,7 @@ test.each([
   [{ keysFile: NEW }, "may be a secret"],
   [{ keys: [NEW], tls: { ca: "a", cert: "b", key: "c" } }, "keys and tls cannot both be given"],
 ])(
-  "invalid key options are rejected without repeating the key in the error: %#",
+  "invalid shared-key options are rejected without repeating the key in the error (case %#)",
   async (options, text) => {
     const error = await errorOf(startPeer(options));
     expect(error.message).toContain(text);

@@ -15,7 +15,7 @@ import { startTlsCluster, startTlsPeer } from "../../support/tls-peers.js";
 const authority = await TestAuthority.make();
 const sound = await authority.issue();
 
-test("the certificate authority can be replaced without losing a member", async () => {
+test("a cluster's certificate authority can be replaced with reloadTls() without losing a member", async () => {
   const next = await TestAuthority.make("the next authority");
   const cluster = await startTlsCluster([sound, sound, sound]);
   const peers = cluster.map(({ peer }) => peer);
@@ -32,8 +32,8 @@ test("the certificate authority can be replaced without losing a member", async 
     await newcomer.peer.leave();
     await eventually(() => expectAllSeeAll(peers));
   }
-  // A newcomer that leaves immediately may be declared failed before its leave arrives. Check only the original
-  // members.
+  // Check only the original members. A new peer that leaves right after joining may be declared failed before its leave
+  // announcement arrives.
   const isOfThese = (message: string) => peers.some(({ address }) => message.includes(address));
   for (const { logger } of cluster) {
     const lost = logger.messages.filter((message) => /^(deleted|suspect)/.test(message));
@@ -44,7 +44,7 @@ test("the certificate authority can be replaced without losing a member", async 
   await eventually(() => expect(peers[0]?.stats().tlsRefused.untrusted).toBeGreaterThan(0));
 });
 
-test("a connection stays open when an authority is added and the certificate changes", async () => {
+test("an existing TLS connection stays open when reloadTls() adds a CA and changes the peer's certificate", async () => {
   const next = await TestAuthority.make("the next authority");
   const renewed = await next.issue({}, [authority, next]);
   const { peer } = await startTlsPeer(sound);
@@ -56,7 +56,7 @@ test("a connection stays open when an authority is added and the certificate cha
   expect(session.closed).toBe(false);
 });
 
-test("a link closes when a reload removes the CA of the other side's certificate", async () => {
+test("a link closes when reloadTls() removes the CA of the other peer's certificate", async () => {
   const next = await TestAuthority.make("the next authority");
   const [old, changed, other] = await startTlsCluster([
     await authority.issue({}, [authority, next]),
@@ -72,7 +72,7 @@ test("a link closes when a reload removes the CA of the other side's certificate
   expect(linked()).toEqual([other.peer.address]);
 });
 
-test("a handshake is refused if the caller's CA is removed while the handshake is in progress", async () => {
+test("a TLS handshake is refused if reloadTls() removes the caller's CA while the handshake is in progress", async () => {
   const next = await TestAuthority.make("the next authority");
   const { peer } = await startTlsPeer(await authority.issue({}, [authority, next]));
   const { ca, cert, key } = await authority.issue();
@@ -116,7 +116,7 @@ async function slowConnection(address: string) {
   return { port: (server.address() as net.AddressInfo).port, release: () => release() };
 }
 
-test("a link closes when the other side's certificate expires, and is restored after that certificate is renewed", async () => {
+test("a link closes when the other peer's TLS certificate expires, and is restored after that certificate is renewed", async () => {
   // OpenSSL uses the real clock, so the certificate must be valid for long enough that the peers can join.
   const short = await authority.issue({ to: 10_000 });
   const [lasting, brief] = await startTlsCluster([sound, short]);
@@ -156,7 +156,7 @@ test("reloadTls rejects unusable certificates with an explanation, and keeps the
   expect((await errorOf(plain.reloadTls())).code).toBe("INVALID_OPTION");
 });
 
-test("a peer does not start with a certificate for another host", async () => {
+test("a peer does not start with a TLS certificate for another host", async () => {
   const stranger = await authority.issue({ hosts: ["10.9.9.9"] });
   const error = await errorOf(startPeer({ tls: stranger }));
   expect(error.code).toBe("INVALID_TLS");

@@ -1,5 +1,5 @@
-// Tests the adapters that are built on a store. test/packed compares them with the default stores of their host
-// libraries.
+// Tests the rate limiter, session and Keyv adapters, which are built on a store. test/packed compares them with the
+// default stores of the libraries that they plug into.
 
 import { promisify } from "node:util";
 import session from "express-session";
@@ -30,7 +30,7 @@ function fastifyLimiter(peer, rule: object, options = {}) {
   return async () => (await promisify((done) => store.incr("ada", done, HOUR_MS))()).current;
 }
 
-/** A stub for the base class of rate-limiter-flexible, which stores the settings. */
+/** A stub for the base class of rate-limiter-flexible. It only copies the settings onto the instance. */
 class FlexibleBase {
   constructor(settings: object) {
     Object.assign(this, settings);
@@ -75,7 +75,7 @@ test.each([
   ],
   ["flexible", flexibleLimiter, { points: 4, duration: 60, blockDuration: 60 }],
 ])(
-  "%s limiters whose rules differ in any single field keep separate counts",
+  "%s rate limiters whose settings differ in a single field keep separate counts",
   async (_, limiter, fields) => {
     const peer = await startPeer({ logger: spyLogger() });
     await limiter(peer, {})();
@@ -89,7 +89,7 @@ test.each([
   ["Express", expressLimiter, [{}, { skipFailedRequests: true }, { skipSuccessfulRequests: true }]],
   ["Fastify", fastifyLimiter, [{ max: 3 }, { max: 4 }, { max: 5 }]],
 ])(
-  "%s limiters without a prefix whose keys would collide cause one warning",
+  "%s rate limiters that have no prefix and whose store keys could collide cause one warning",
   async (_, limiter, rules) => {
     const logger = spyLogger();
     const peer = await startPeer({ logger });
@@ -107,7 +107,7 @@ test.each([
   ["Express", expressLimiter, [{}, { skipSuccessfulRequests: true }]],
   ["Fastify", fastifyLimiter, [{ max: 3 }, { max: 100 }]],
 ])(
-  "%s limiters with different rules keep separate counts in any order of creation, unless they share a prefix",
+  "%s rate limiters with different settings keep separate counts in any order of creation, unless they share a prefix",
   async (_, limiter, rules) => {
     const [a, b] = await startCluster(2);
     const apart = [
@@ -121,7 +121,7 @@ test.each([
   },
 );
 
-test("a limiter that is the only one of its kind uses the same store keys as release 0.3.0", async () => {
+test("a rate limiter that is the only one of its kind uses the same store keys as release 0.3.0", async () => {
   const peer = await startPeer();
   await expressLimiter(peer, {})();
   await fastifyLimiter(peer, { max: 3 })();
@@ -138,7 +138,7 @@ test("a limiter that is the only one of its kind uses the same store keys as rel
 });
 
 test.each([`${HOUR_MS}`, NaN, Infinity])(
-  "a limiter still counts hits if its windowMs is the string or non-finite number %s",
+  "the Express rate limiter still counts hits if its windowMs is the string or non-finite number %s",
   async (windowMs) => {
     const hit = expressLimiter(await startPeer(), { windowMs });
     expect([await hit(), await hit()]).toEqual([1, 2]);
@@ -167,7 +167,7 @@ test.each([
   ["refuse", "INVALID_VALUE", "old", 1_100_000],
   ["refuse", "STORE_FULL", "old", 200_000],
 ] as const)(
-  "with whenFull %s, a Keyv write that fails with %s leaves the value %s, and is reported",
+  "with whenFull %s, a Keyv write that fails with %s is reported to onError, and a later get returns %s",
   async (whenFull, code, left, length) => {
     const onError = vi.fn();
     const cache = keyvStore(startPeer(), { onError, maxBytes: 100_000, whenFull });
@@ -193,7 +193,7 @@ test("concurrent saves of a session are batched into few writes, and an oversize
   expect(set.mock.calls.length).toBeLessThan(10);
 });
 
-test("a loaded session has the expiry of its last touch, and loading it calls none of the application's callbacks", async () => {
+test("the session store's load() returns a session with the expiry of its last touch, and calls none of the application's express-session callbacks", async () => {
   const store = sessionStore(startPeer());
   const own = vi.fn();
   session({ store, genid: own, cookie: own, secret: "s", resave: false, saveUninitialized: false });
@@ -206,7 +206,7 @@ test("a loaded session has the expiry of its last touch, and loading it calls no
   expect(await store.ids()).toEqual(["id"]);
 });
 
-test("the warning for an option of a Redis session store names the option to use instead", async () => {
+test("sessionStore() warns about the Redis store options prefix and ttl, and names the options to use instead", async () => {
   const logger = spyLogger();
   sessionStore(await startPeer({ logger }), { prefix: "shop:", ttl: 60 });
   expect(logger.warn.mock.calls.join()).toMatch(
@@ -219,7 +219,7 @@ test.each([
   ["caught", "start", 'peer.catch(({ code }) => console.log("caught", code))'],
   ["warning", "start.then()", ""],
 ])(
-  "a failed Peer.start that several adapters wait for is reported to the application only once: %s",
+  "a failed Peer.start that several adapters wait for is reported to the application only once (expected report: %s)",
   async (how, promise, handler) => {
     const program = `
     process.on("unhandledRejection", ({ code }) => console.log("unhandled", code));
@@ -237,7 +237,7 @@ test.each([
   },
 );
 
-test("limiters of express-slow-down keep separate counts, although the store cannot see their rules", async () => {
+test("two express-slow-down limiters keep separate counts, although the store cannot see their settings", async () => {
   const peer = await startPeer();
   const [one, other] = [0, 1].map(() => expressLimiter(peer, { limit: 0 }));
   expect([await one(), await one(), await other()]).toEqual([1, 2, 1]);
@@ -251,7 +251,7 @@ test("the Nest throttler does not count a refused request if there is no block d
 });
 
 test.each(["get", "has", "delete"])(
-  "a failed %s of the Keyv store is reported to onError",
+  "a failed %s() of the Keyv store is reported to onError",
   async (method) => {
     const peer = await startPeer();
     const onError = vi.fn();
@@ -269,7 +269,7 @@ test("without onError, a repeated failure of the Keyv store is logged once", asy
   expect(log.mock.calls.join().match(/a write to the store/g)).toHaveLength(1);
 });
 
-test("a limiter's calls run in order, both before and after its peer has started", async () => {
+test("the Express rate limiter's calls run in order, both before and after its peer has started", async () => {
   const store = expressRateLimitStore(startPeer());
   store.init({ windowMs: HOUR_MS, limit: 3 });
   for (const key of ["before", "after"]) {

@@ -15,7 +15,10 @@ const bytesValue = (size: number) =>
   ({ kind: { case: "data", value: new Uint8Array(size) } }) as const;
 const first = (stream: AsyncIterable<unknown>) => stream[Symbol.asyncIterator]().next();
 
-/** Starts `count` holders, and an admin client that is connected to a further member, which holds no shards. */
+/**
+ * Starts `count` holders of the store `carts`, and an admin client. The client is connected to an additional member,
+ * which holds no shards.
+ */
 async function startHolders(count: number, options = {}) {
   const [agent, ...holders] = await startCluster(1 + count);
   const stores = holders.map((peer) => peer.store("carts", options));
@@ -45,7 +48,7 @@ test.each([
   ["--read-only", { hasStoreAccess: true, isReadOnly: true }],
   ['"carts" is unknown, because no member holds it: is it "cart"?', { hasStoreAccess: true }],
 ])(
-  "every store call of the admin service fails with an explanation, and creates no store: %s",
+  "the admin service refuses every store call, and creates no store, with an error that contains: %s",
   async (missing, options) => {
     const peer = await startPeer();
     peer.store("cart");
@@ -64,7 +67,7 @@ test.each([
   },
 );
 
-test("an admin write uses the holders' default TTL, supports ifVersion and the largest value, and does not fix the store's options at the agent", async () => {
+test("a store write through the admin service uses the holders' default TTL, supports ifVersion and a 1 MiB value, and still lets the agent open the store with its own options", async () => {
   const options = { ttlMs: 3_600_000, whenFull: "evict" } as const;
   const { agent, store, client } = await startHolders(1, options);
   await client.setStoreEntry({ ...KEY, value: bytesValue(2 ** 20) });
@@ -77,7 +80,7 @@ test("an admin write uses the holders' default TTL, supports ifVersion and the l
   expect(await agent.store("carts", options).delete("ada")).toBe(true);
 });
 
-test("an export contains every key once, even if a holder stops during it", async () => {
+test("a store export through the admin service contains every key once, even if a holder stops during the export", async () => {
   const { agent, holders, store, client } = await startHolders(3);
   const keys = Array.from({ length: 2_000 }, (_, index) => `key ${index}`);
   await Promise.all(keys.map((key) => store.set(key, 1)));
@@ -92,23 +95,26 @@ test("an export contains every key once, even if a holder stops during it", asyn
 
 test.each([
   ["two of three holders crash", 3],
-  ["the only holder is replaced by an empty one", 1],
-])("an export fails with DataLoss and omits its end marker if %s", async (_, count) => {
-  const { agent, holders, store, client } = await startHolders(count, { onError: () => {} });
-  await fill(store);
-  await eventually(() => expect(agent.storeStats()[0].shardsWithoutBackup % 64).toBe(0));
-  const read = async () => {
-    for await (const { text, keys } of client.exportStore(KEY)) {
-      expect(text).not.toContain('"end"');
-      if (keys !== 1) continue;
-      await Promise.all(holders.slice(0, 2).map((peer) => peer.stop()));
-      if (count === 1) agent.store("carts");
-    }
-  };
-  await expect(read()).rejects.toMatchObject({ code: Code.DataLoss });
-});
+  ["the only holder is replaced by an empty holder", 1],
+])(
+  "a store export through the admin service fails with DataLoss and omits its end marker if %s",
+  async (_, count) => {
+    const { agent, holders, store, client } = await startHolders(count, { onError: () => {} });
+    await fill(store);
+    await eventually(() => expect(agent.storeStats()[0].shardsWithoutBackup % 64).toBe(0));
+    const read = async () => {
+      for await (const { text, keys } of client.exportStore(KEY)) {
+        expect(text).not.toContain('"end"');
+        if (keys !== 1) continue;
+        await Promise.all(holders.slice(0, 2).map((peer) => peer.stop()));
+        if (count === 1) agent.store("carts");
+      }
+    };
+    await expect(read()).rejects.toMatchObject({ code: Code.DataLoss });
+  },
+);
 
-test("the usage scan reports the same bytes as the holders count, for every kind of value", async () => {
+test("the admin method MeasureStoreUsage reports the same bytes as the holder counts, for JSON, binary and counter values", async () => {
   const { holders, store, client } = await startHolders(1);
   expect(await usageOf(client)).toMatchObject({ keys: 0, groups: [], largest: [] });
   await store.set("user:é", { name: "Zoë 😀", tags: [null, 1e21] });
@@ -126,26 +132,35 @@ test("the usage scan reports the same bytes as the holders count, for every kind
 });
 
 test.each([
-  ["skips keys that are deleted after the scan has listed them", "clear"],
+  ["skips keys that are deleted while it runs", "clear"],
   ["counts every key once although a holder stops", "stop one"],
-  ["fails if the store loses keys", "stop two"],
-])("the usage scan reports its progress, and %s", async (_, fault) => {
-  const { agent, holders, store } = await startHolders(3, { onError: () => {} });
-  await Promise.all(Array.from({ length: 200 }, (_, index) => store.set(`${index}`, 1)));
-  await eventually(() => expect(agent.storeStats()[0].shardsWithoutBackup).toBe(0));
-  // Call the scan directly. With no connection to buffer its output, it pauses at its first report.
-  const visited = agent.runtime.usable.stores.visit("carts");
-  const scan = measureUsage(agent, visited, { prefix: "", limit: 0 }, new AbortController().signal);
-  expect((await scan.next()).value).toEqual({ keys: expect.any(Number) });
-  if (fault === "clear") await store.clear();
-  else await Promise.all(holders.slice(fault === "stop one" ? 2 : 1).map((peer) => peer.stop()));
-  const result = lastUsage(scan);
-  if (fault === "stop two") await expect(result).rejects.toMatchObject({ code: "STATE_LOST" });
-  else if (fault === "clear") expect((await result).keys).toBeLessThan(10);
-  else expect((await result).keys).toBe(200);
-});
+  ["fails with STATE_LOST if the store loses keys", "stop two"],
+])(
+  "the admin service's scan of a store's memory usage reports its progress, and %s",
+  async (_, fault) => {
+    const { agent, holders, store } = await startHolders(3, { onError: () => {} });
+    await Promise.all(Array.from({ length: 200 }, (_, index) => store.set(`${index}`, 1)));
+    await eventually(() => expect(agent.storeStats()[0].shardsWithoutBackup).toBe(0));
+    // Call the scan directly instead of through the admin service. With no connection to buffer its output, the scan
+    // pauses at its first progress report.
+    const visited = agent.runtime.usable.stores.visit("carts");
+    const scan = measureUsage(
+      agent,
+      visited,
+      { prefix: "", limit: 0 },
+      new AbortController().signal,
+    );
+    expect((await scan.next()).value).toEqual({ keys: expect.any(Number) });
+    if (fault === "clear") await store.clear();
+    else await Promise.all(holders.slice(fault === "stop one" ? 2 : 1).map((peer) => peer.stop()));
+    const result = lastUsage(scan);
+    if (fault === "stop two") await expect(result).rejects.toMatchObject({ code: "STATE_LOST" });
+    else if (fault === "clear") expect((await result).keys).toBeLessThan(10);
+    else expect((await result).keys).toBe(200);
+  },
+);
 
-test("pages of keys are sorted, and together list each key with the prefix once", async () => {
+test("the admin method GetStoreKeyPage returns sorted pages that together list each key with the prefix once", async () => {
   const { store, client } = await startHolders(1);
   const keys = Array.from({ length: 50 }, (_, index) => `a:${index}`).sort();
   await Promise.all([...keys, "b"].map((key) => store.set(key, 1)));
@@ -161,14 +176,14 @@ test.each([
   [false, { hasStoreAccess: true, hasStoreBrowsing: true, isReadOnly: true }],
   [true, { hasStoreAccess: true, hasStoreBrowsing: true }],
 ])(
-  "the health response reports storeBrowsing as %s for the options %o",
+  "the admin method GetHealth reports storeBrowsing as %s for the admin options %o",
   async (storeBrowsing, options) => {
     const client = clientOf(await serve(await startPeer(), options));
     expect(await client.getHealth({})).toMatchObject({ storeBrowsing });
   },
 );
 
-test("a client that aborts an export is not logged as an error of the agent", async () => {
+test("the admin service does not log an error when a client aborts a store export", async () => {
   const peer = await startPeer();
   await fill(peer.store("carts"));
   const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
@@ -178,7 +193,7 @@ test("a client that aborts an export is not logged as an error of the agent", as
   expect(logger.error).not.toHaveBeenCalled();
 });
 
-test("a store call to an agent that is still joining waits, and then distinguishes an unknown store from an absent key", async () => {
+test("an admin read of a store key waits until the agent has joined, and then distinguishes an unknown store from an absent key", async () => {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const agent = await startPeer({ seeds: [address] });
   const client = clientOf(await serve(agent, { hasStoreAccess: true }));
@@ -190,7 +205,7 @@ test("a store call to an agent that is still joining waits, and then distinguish
   expect(await Promise.all(failures)).toEqual([Code.NotFound, Code.FailedPrecondition]);
 });
 
-test("store move events are sent only to watchers that set withStores, even at a member that holds no shards", async () => {
+test("the admin method WatchEvents includes store move events only if withStores is set, even at a member that holds no shards", async () => {
   const { holders, client } = await startHolders(2);
   const latestEvents = async (request) => {
     const events = [];

@@ -42,7 +42,7 @@ class Cluster {
   }
 }
 
-test("a backup taken from one member at a time can be opened in a staging cluster, and restores keys after a clear", async () => {
+test("data directories copied from one stopped member at a time can be opened in a staging cluster, and restore a store's keys after a clear()", async () => {
   const [live, staging] = [new Cluster(), new Cluster()];
   const backups = live.dirs.map(() => testFolder());
   await live.start();

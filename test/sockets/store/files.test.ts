@@ -32,7 +32,7 @@ async function saved(): Promise<[string, string]> {
   return [dataDir, join(dataDir, filesIn(dataDir)[0])];
 }
 
-test("a leave saves the keys with their expiry times, and the next start loads and removes the file", async () => {
+test("a store without a journal saves its keys and expiry times to a file when the peer leaves, and the next start loads and removes that file", async () => {
   const [dataDir] = await saved();
   await (await open(dataDir, { cluster: "a wrong name" })).peer.leave();
   const { store } = await open(dataDir);
@@ -41,7 +41,7 @@ test("a leave saves the keys with their expiry times, and the next start loads a
   await expect.poll(() => filesIn(dataDir)).toEqual([]);
 });
 
-test("a store file of format 1 is loaded completely", async () => {
+test("a store loads all keys from a saved file of format version 1", async () => {
   const [dataDir, file] = await saved();
   copyFileSync(new URL("../../released/store-1.bin", import.meta.url), file);
   const { store } = await open(dataDir);
@@ -57,9 +57,9 @@ test("a store file of format 1 is loaded completely", async () => {
 
 test.each([
   ["is cut short", (bytes) => bytes.subarray(0, -1), /checksum does not match/],
-  ["has a later format", (bytes) => bytes.fill(2, 11, 12), /has format 2/],
+  ["has a later format version", (bytes) => bytes.fill(2, 11, 12), /has format 2/],
   ["is empty", () => "", /is not a store file/],
-])("a store file that %s is reported and moved aside", async (_, damage, message) => {
+])("a store's saved file that %s is reported and moved aside", async (_, damage, message) => {
   const [dataDir, file] = await saved();
   writeFileSync(file, damage(readFileSync(file)));
   const { store, errors } = await open(dataDir);
@@ -68,7 +68,7 @@ test.each([
   expect(filesIn(dataDir)).toEqual([expect.stringContaining(".aside-")]);
 });
 
-test("a store file that is larger than a lowered maxBytes is still loaded completely", async () => {
+test("a store loads its saved file completely even if the file is larger than a lowered maxBytes", async () => {
   const dataDir = testFolder();
   const first = await open(dataDir);
   for (let key = 0; key < 24; key += 1) await first.store.set(`${key}`, new Uint8Array(500_000));

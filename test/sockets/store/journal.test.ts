@@ -32,7 +32,8 @@ async function open(dataDir, options = {}, seeds = []) {
 const filesIn = (dataDir, pattern) => readdirSync(dataDir).filter((name) => pattern.test(name));
 
 /**
- * Returns a copy of a data directory in the state that a crash right after the third acknowledged write would leave.
+ * Writes three keys, and returns a copy of the data directory as a crash right after the third acknowledged write would
+ * leave it.
  */
 async function crashed() {
   const [running, dataDir] = [testFolder(), testFolder()];
@@ -45,11 +46,11 @@ async function crashed() {
 }
 
 test.each([
-  ["is whole", (bytes) => bytes, "value-c"],
+  ["is intact", (bytes) => bytes, "value-c"],
   ["ends in zeros", (bytes) => Buffer.concat([bytes, Buffer.alloc(99)]), "value-c"],
-  ["has a torn tail", (bytes) => bytes.subarray(0, -3), undefined],
+  ["ends in a partly written record", (bytes) => bytes.subarray(0, -3), undefined],
 ])(
-  "a journal that %s is loaded without errors, and can be appended to",
+  "a store's journal that %s is loaded without errors, and can be appended to",
   async (_, change, last) => {
     const { dataDir, file } = await crashed();
     if (!IS_WINDOWS) expect(statSync(file).mode & 0o777).toBe(0o600);
@@ -65,8 +66,8 @@ test.each([
 
 test.each([
   ["is damaged", (bytes) => bytes.indexOf("value-b"), /is damaged after byte/, "value-a"],
-  ["has a later format", () => 13, /has format 2/, undefined],
-])("a journal that %s is reported and moved aside", async (_, placeIn, message, first) => {
+  ["has a later format version", () => 13, /has format 2/, undefined],
+])("a store's journal that %s is reported and moved aside", async (_, placeIn, message, first) => {
   const { dataDir, file } = await crashed();
   const bytes = readFileSync(file);
   writeFileSync(file, bytes.fill(2, placeIn(bytes), placeIn(bytes) + 1));
@@ -76,14 +77,14 @@ test.each([
   expect(readFileSync(join(dataDir, filesIn(dataDir, /aside/)[0]))).toEqual(bytes);
 });
 
-test("a journal is moved aside if an earlier release has removed the directory's ID file", async () => {
+test("a store's journal is moved aside if the data directory's ID file is missing, as after running an earlier release", async () => {
   const { dataDir } = await crashed();
   rmSync(join(dataDir, ID_FILE));
   expect(await (await open(dataDir)).read(["a"])).toEqual([undefined]);
   expect(filesIn(dataDir, /aside/)).toHaveLength(1);
 });
 
-test("a store file saved at a stop is imported into the journal, and removed before the next write completes", async () => {
+test("a store that turns its journal on imports the file saved at its last stop, and removes that file before the next write completes", async () => {
   const dataDir = testFolder();
   const first = await open(dataDir, { journal: false });
   await first.store.set("a", 1);
@@ -96,13 +97,13 @@ test("a store file saved at a stop is imported into the journal, and removed bef
   expect(await (await open(dataDir)).read(["a", "b"])).toEqual([1, 2]);
 });
 
-test("journal: false loads an earlier journal, and then removes it", async () => {
+test("a store opened with journal: false loads an existing journal, and then removes it", async () => {
   const { dataDir } = await crashed();
   expect(await (await open(dataDir, { journal: false })).read(["c"])).toEqual(["value-c"]);
   await expect.poll(() => filesIn(dataDir, /journal/)).toEqual([]);
 });
 
-test("a journal keeps working while the process is out of file descriptors", async () => {
+test("a store's journal keeps working while the process is out of file descriptors", async () => {
   const { peer, store, errors } = await open(testFolder());
   await store.ready();
   const { disk } = peer.runtime.setup.storeFolder;
@@ -116,7 +117,7 @@ test("a journal keeps working while the process is out of file descriptors", asy
   expect([peer.storeStats()[0].own.journal, errors]).toEqual(["working", []]);
 });
 
-test("a pm2 worker recovers the journal in an unused worker folder, and a worker that starts later can still use that folder", async () => {
+test("a pm2 worker recovers store data from the journal in another worker's unused folder, and a worker that starts later can still use that folder", async () => {
   vi.stubEnv("pm_id", "0");
   onTestFinished(() => void vi.unstubAllEnvs());
   const dataDir = testFolder();
@@ -127,7 +128,7 @@ test("a pm2 worker recovers the journal in an unused worker folder, and a worker
   await first.peer.leave();
   await second.store.set("a", 1);
   await second.peer.leave();
-  // Make the newer folder look old, so that the restarted worker takes the outdated folder.
+  // Make the folder with the newest data look old, so that the restarted worker picks the other, outdated folder.
   utimesSync(join(dataDir, "w1", "snapshot.json"), 1, 1);
   const lone = await open(dataDir, options);
   expect([await lone.read(["a"]), lone.errors]).toEqual([[1], []]);
@@ -137,7 +138,7 @@ test("a pm2 worker recovers the journal in an unused worker folder, and a worker
   expect([await late.read(["a"]), filesIn(dataDir, /^w/)]).toEqual([[undefined], ["w1"]]);
 }, 60_000);
 
-test("a journal of format 1 is loaded completely", async () => {
+test("a store loads all keys from a journal of format version 1", async () => {
   const { dataDir, file } = await crashed();
   cpSync(new URL("../../released/store-journal-1.bin", import.meta.url), file);
   writeFileSync(join(dataDir, ID_FILE), "1\n");

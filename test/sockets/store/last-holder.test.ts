@@ -41,7 +41,7 @@ describe("the last holder of a store", () => {
     ["leave", undefined, []],
     ["stop", undefined, []],
   ])(
-    "warns of lost keys only at shutDown or in production: %s with NODE_ENV %s",
+    "a store's last holder warns of lost keys only in shutDown() or in production: %s() with NODE_ENV %s",
     async (end, environment, expected) => {
       vi.stubEnv("NODE_ENV", environment);
       const peer = await startPeer();
@@ -53,15 +53,18 @@ describe("the last holder of a store", () => {
     },
   );
 
-  test.each(Object.keys(ENDS))("with a dataDir gives no warning at %s", async (end) => {
-    vi.stubEnv("NODE_ENV", "production");
-    const peer = await startPeer({ dataDir: testFolder() });
-    await fill(peer);
-    await ENDS[end](peer);
-    expect(warnings).toEqual([]);
-  });
+  test.each(Object.keys(ENDS))(
+    "a store's last holder with a dataDir gives no warning about lost keys at %s()",
+    async (end) => {
+      vi.stubEnv("NODE_ENV", "production");
+      const peer = await startPeer({ dataDir: testFolder() });
+      await fill(peer);
+      await ENDS[end](peer);
+      expect(warnings).toEqual([]);
+    },
+  );
 
-  test("warns through its logger, if it has one", async () => {
+  test("a store's last holder warns about lost keys through its logger instead of a process warning, if it has a logger", async () => {
     const logger = new RecordingLogger();
     const peer = await startPeer({ logger });
     await fill(peer);
@@ -70,7 +73,7 @@ describe("the last holder of a store", () => {
     expect(warnings).toEqual([]);
   });
 
-  test("warns once if the only other member holds nothing, and does not warn about a store that evicts", async () => {
+  test("a store's last holder warns once about lost keys if the only other member cannot take them, and does not warn about an evicting store", async () => {
     const peer = await startPeer();
     await (await startPeer({ seeds: [peer.address], ownsKeys: "auto" })).ready();
     await fill(peer);
@@ -88,7 +91,7 @@ describe("three holders", () => {
     return peers;
   }
 
-  test("that shut down one after another give no warning until the last one exits", async () => {
+  test("three holders of a store that shut down one after another give no warning about lost keys until the last holder exits", async () => {
     const [last, ...others] = await startHolders();
     for (const peer of others) await ENDS.shutDown(peer);
     expect(warnings).toEqual([]);
@@ -96,7 +99,7 @@ describe("three holders", () => {
     expect(warnings).toEqual([LOSS]);
   });
 
-  test("that shut down together report every key as lost", async () => {
+  test("three holders of a store that shut down together report at least as many lost keys as the store had", async () => {
     await Promise.all((await startHolders()).map(ENDS.shutDown));
     const counts = warnings.map((warning) => Number(/(\d+) keys? (is|are) lost/.exec(warning)[1]));
     expect(counts.reduce((sum, count) => sum + count, 0)).toBeGreaterThanOrEqual(25);
@@ -106,7 +109,7 @@ describe("three holders", () => {
 describe("a peer from optionsFromEnv", () => {
   const variables = { NODE_ENV: "production", GOSSIP_LISTEN: "127.0.0.1:0" };
 
-  test("warns once if it listens on loopback in production, unless it has seeds or a dataDir", async () => {
+  test("peers configured by optionsFromEnv warn once if they listen on loopback in production, unless they have seeds or a dataDir", async () => {
     await startPeer(optionsFromEnv({ ...variables, NODE_ENV: "test" }));
     const seed = await startPeer({ ...optionsFromEnv(variables), dataDir: testFolder() });
     await startPeer({ ...optionsFromEnv(variables), seeds: [seed.address] });

@@ -1,5 +1,5 @@
-// Tests how a caller is identified for its share of a peer's resources: by its certificate if it has one, and otherwise
-// by its IP address.
+// Tests how a peer identifies a caller when it divides its resources among callers: by the caller's certificate if it
+// has one, and otherwise by its IP address.
 
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
@@ -16,8 +16,8 @@ function transportWith(material: TlsMaterial | undefined): GrpcTransport {
 }
 
 /**
- * Opens one link with the TLS material of each caller, and returns the identities that the host assigns to these
- * callers.
+ * Starts a listener with the TLS material `host`, and opens one link to it with the TLS material of each of `callers`.
+ * Returns the identity that the listener assigns to each caller.
  */
 async function callersOf(
   host: TlsMaterial | undefined,
@@ -31,7 +31,7 @@ async function callersOf(
   return links.map(({ link }) => link.caller);
 }
 
-test("all connections whose certificates have the same peer id count as one caller, including a renewed certificate", async () => {
+test("the transport counts all connections whose certificates have the same peer ID as one caller, including a renewed certificate", async () => {
   const authority = await TestAuthority.make();
   const one = { peerIds: ["127.0.0.1:1"] };
   const [first, renewed] = [await authority.issue(one), await authority.issue(one)];
@@ -42,6 +42,6 @@ test("all connections whose certificates have the same peer id count as one call
   expect(d).toBe("127.0.0.1:2");
 });
 
-test("without certificates, all connections from one IP address are one caller", async () => {
+test("without certificates, the transport counts all connections from one IP address as one caller", async () => {
   expect(await callersOf(undefined, [undefined, undefined])).toEqual(["127.0.0.1", "127.0.0.1"]);
 });

@@ -12,7 +12,7 @@ import type {
   Transport,
 } from "../../../src/transport/transport.js";
 
-/** The methods that the tests' listeners serve. */
+/** The gRPC method paths that the test servers serve. */
 export const UNARY = "/test.Echo/Unary";
 export const STREAM = "/test.Echo/Stream";
 
@@ -22,13 +22,13 @@ export const echo: CallHandler = (call, respond) => respond(call.messages);
 /** Accepts a call and never answers it. */
 export const neverRespond: CallHandler = () => {};
 
-/** Closes a transport when the test ends, unless the test did it. */
+/** Returns `transport`, and closes it when the test ends if it is still open. */
 export function closedAtEnd<T extends Transport>(transport: T): T {
   onTestFinished(() => transport.close());
   return transport;
 }
 
-/** A transport without TLS, closed when the test ends. */
+/** Creates a transport without TLS, which is closed when the test ends. */
 export function newTransport(limits = {}): GrpcTransport {
   return closedAtEnd(new GrpcTransport({ ...DEFAULT_LIMITS, ...limits }));
 }

@@ -11,7 +11,7 @@ export const FRAME = {
   windowUpdate: 8,
 } as const;
 
-/** What a client sends before its first frame. */
+/** The HTTP/2 connection preface, which a client sends before its first frame. */
 export const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 const FRAME_HEADER_BYTES = 9;
@@ -23,7 +23,7 @@ export interface Frame {
   readonly payload: Buffer;
 }
 
-/** Encodes a frame. */
+/** Encodes an HTTP/2 frame with its nine-byte header. */
 export function frame({ type, flags, streamId, payload }: Frame): Buffer {
   const header = Buffer.alloc(FRAME_HEADER_BYTES);
   header.writeUIntBE(payload.byteLength, 0, 3);

@@ -1,5 +1,5 @@
-// Makes calls to servers that misbehave at random, from callers that close at random. Each call must complete exactly
-// once, and leak no connection.
+// Makes calls to servers that misbehave at random, and closes the calling transports at random times. Each call must
+// complete exactly once, and leak no connection.
 
 import type { ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
@@ -50,7 +50,7 @@ function tcpMischief(chance: Chance): (socket: Socket) => void {
   ];
   return (socket) => {
     socket.resume();
-    // The server closes its own end, because the test is about the caller's.
+    // Close the server's end when the caller closes its own. The test checks only that the caller closes its sockets.
     socket.on("end", () => socket.end());
     chance.pick(choices)(socket);
   };
@@ -74,8 +74,8 @@ function callMischief(chance: Chance): (stream: ServerHttp2Stream) => void {
 }
 
 /**
- * Sends GOAWAY on a call's session, and closes the session. After GOAWAY, Node stops reading from a session
- * once it has no call left, so it would never see the caller close either.
+ * Sends GOAWAY on a call's session, and then closes the session. The explicit close is needed because, after GOAWAY,
+ * Node stops reading from a session that has no calls left, and so would never see the caller disconnect.
  */
 function sayGoodbye({ session }: ServerHttp2Stream, code: number): void {
   session?.goaway(code);
@@ -95,7 +95,7 @@ function answerMischief(chance: Chance): CallHandler {
 }
 
 test.each([1, 2, 3])(
-  "calls to misbehaving servers complete exactly once, and leak no connection (seed %i)",
+  "transport calls to misbehaving servers complete exactly once, and leak no connection (seed %i)",
   async (seed) => {
     const chance = new Chance(seed);
     const tcpServer = await TestTcpServer.start(tcpMischief(chance));

@@ -28,7 +28,10 @@ import {
   TestTcpServer,
 } from "./http2-server.js";
 
-/** Serves each successive call with the next of these behaviours, and then keeps repeating the last. */
+/**
+ * Returns a handler that serves the first call with the first of `serves`, the second call with the second, and so on.
+ * The last entry serves all remaining calls.
+ */
 function oneAfterAnother(...serves: readonly ServeCall[]): ServeCall {
   let calls = 0;
   return (stream, path) => {
@@ -40,7 +43,7 @@ function oneAfterAnother(...serves: readonly ServeCall[]): ServeCall {
 const answerOk = answering(message("ok"));
 
 describe("a call to a silent server", () => {
-  test("fails with CALL_TIMEOUT, and every connection to the server is closed", async () => {
+  test("gRPC calls to a silent server fail with CALL_TIMEOUT, and the client closes every connection to that server", async () => {
     const server = await TestTcpServer.start((socket) => socket.resume());
     const caller = newTransport();
     const { address } = server;
@@ -64,7 +67,7 @@ describe("a call to a silent server", () => {
     });
   });
 
-  test("fails with CALL_TIMEOUT if the server does not read a large request", async () => {
+  test("a gRPC call fails with CALL_TIMEOUT if the server does not read its large request", async () => {
     const server = await TestHttp2Server.start((stream) => stream.pause());
     const caller = newTransport();
     const outcome = await callBy(caller, {
@@ -76,7 +79,7 @@ describe("a call to a silent server", () => {
     await eventually(() => expect(server.sessions.size).toBe(0));
   });
 
-  test("fails with CALL_TIMEOUT if the server's answer never ends", async () => {
+  test("a gRPC call fails with CALL_TIMEOUT if the server's answer never ends", async () => {
     const server = await TestHttp2Server.start((stream) => {
       respondTo(stream);
       const chunk = Buffer.concat(messagesOf(1_000).map((one) => framed(one)));
@@ -92,7 +95,7 @@ describe("a call to a silent server", () => {
     await eventually(() => expect(server.sessions.size).toBe(0));
   });
 
-  test("that times out does not end another call on the same connection", async () => {
+  test("a gRPC call that times out does not end another call on the same connection", async () => {
     const streams = new Map<string, ServerHttp2Stream>();
     const server = await TestHttp2Server.start((stream, path) => {
       streams.set(path, stream);
@@ -113,7 +116,7 @@ describe("a call to a silent server", () => {
     answerNow(stream, message("ok"));
     expect(textsOf(await slow)).toEqual(["ok"]);
     expect(server.connections).toBe(1);
-    // The connection is not used again, and closes with its last call.
+    // After a timeout, the client does not reuse the connection, and closes it when its last call ends.
     expect(caller.connectionCount).toBe(0);
     await eventually(() => expect(server.sessions.size).toBe(0));
   });
@@ -123,22 +126,28 @@ describe("a server that is not a peer", () => {
   test.each([
     ["nonsense", "nonsense".repeat(100)],
     ["HTTP/1.1", "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n"],
-    ["an empty greeting, then nonsense", `\0\0\0\x04\0\0\0\0\0${"nonsense".repeat(100)}`],
-    ["one zero byte after another", Buffer.alloc(100_000)],
-  ])("and answers with %s causes CALL_UNREACHABLE or CALL_FAILED immediately", async (_, bytes) => {
-    const server = await TestTcpServer.start((socket) => {
-      socket.resume();
-      socket.write(bytes);
-    });
-    const caller = newTransport();
-    const outcome = await callBy(caller, { address: server.address, timeoutMs: 600_000 });
-    expect(["CALL_UNREACHABLE", "CALL_FAILED"]).toContain(errorOf(outcome).code);
-    expect(errorOf(outcome).message).toMatch(/^127\.0\.0\.1:\d+: \S/);
-    expect(caller.connectionCount).toBe(0);
-    await eventually(() => {
-      expect(Array.from(server.sockets, (socket) => socket.readableEnded)).not.toContain(false);
-    });
-  });
+    [
+      "an empty SETTINGS frame followed by nonsense",
+      `\0\0\0\x04\0\0\0\0\0${"nonsense".repeat(100)}`,
+    ],
+    ["a long run of zero bytes", Buffer.alloc(100_000)],
+  ])(
+    "a gRPC call fails with CALL_UNREACHABLE or CALL_FAILED, and does not wait for its timeout, if the server answers with %s",
+    async (_, bytes) => {
+      const server = await TestTcpServer.start((socket) => {
+        socket.resume();
+        socket.write(bytes);
+      });
+      const caller = newTransport();
+      const outcome = await callBy(caller, { address: server.address, timeoutMs: 600_000 });
+      expect(["CALL_UNREACHABLE", "CALL_FAILED"]).toContain(errorOf(outcome).code);
+      expect(errorOf(outcome).message).toMatch(/^127\.0\.0\.1:\d+: \S/);
+      expect(caller.connectionCount).toBe(0);
+      await eventually(() => {
+        expect(Array.from(server.sockets, (socket) => socket.readableEnded)).not.toContain(false);
+      });
+    },
+  );
 
   test.each<[string, ServeCall, string]>([
     [
@@ -152,14 +161,14 @@ describe("a server that is not a peer", () => {
       "CALL_UNREACHABLE",
     ],
     [
-      "HTTP 200 without a status",
+      "HTTP 200 without a gRPC status",
       (stream) => stream.respond({ ":status": 200 }, { endStream: true }),
       "CALL_FAILED",
     ],
-    ["a reset of the call", (stream) => stream.close(2), "CALL_FAILED"],
-    ["a refused stream", (stream) => stream.close(7), "CALL_UNREACHABLE"],
+    ["a stream reset", (stream) => stream.close(2), "CALL_FAILED"],
+    ["REFUSED_STREAM", (stream) => stream.close(7), "CALL_UNREACHABLE"],
     [
-      "a status that does not exist",
+      "an unknown gRPC status",
       (stream) => {
         respondTo(stream, { "grpc-status": "99" });
         stream.end();
@@ -175,7 +184,7 @@ describe("a server that is not a peer", () => {
       "answered",
     ],
   ])(
-    "and answers with %s gives the expected outcome, and the next call succeeds",
+    "after a server answers a gRPC call with %s, the call has the expected outcome and the next call succeeds",
     async (_, serve, expected) => {
       const server = await TestHttp2Server.start(oneAfterAnother(serve, answerOk));
       const caller = newTransport();
@@ -189,12 +198,20 @@ describe("a server that is not a peer", () => {
 
 describe("a connection that breaks", () => {
   test.each<[string, (server: TestHttp2Server) => void, Buffer]>([
-    ["in the middle of the call", (server) => server.cut(), Buffer.alloc(0)],
-    ["with a reset in the middle of the call", (server) => server.reset(), Buffer.alloc(0)],
-    ["in the middle of the answer", (server) => server.cut(), framed(message("half of it"))],
-    ["in the middle of a message", (server) => server.cut(), Buffer.from([0, 0, 0, 0, 9, 1])],
+    ["is closed before the answer starts", (server) => server.cut(), Buffer.alloc(0)],
+    ["is reset before the answer starts", (server) => server.reset(), Buffer.alloc(0)],
+    [
+      "is closed between two messages of the answer",
+      (server) => server.cut(),
+      framed(message("half of it")),
+    ],
+    [
+      "is closed in the middle of a message",
+      (server) => server.cut(),
+      Buffer.from([0, 0, 0, 0, 9, 1]),
+    ],
   ])(
-    "%s fails the call immediately, and the next call uses a new connection",
+    "a gRPC call fails with CALL_UNREACHABLE if its connection %s, and the next call uses a new connection",
     async (_, breakIt, part) => {
       let isFirst = true;
       const server = await TestHttp2Server.start((stream, path) => {
@@ -212,7 +229,7 @@ describe("a connection that breaks", () => {
     },
   );
 
-  test("while it is idle is replaced without a failed call", async () => {
+  test("the gRPC client replaces a connection that broke while idle, without failing the next call", async () => {
     const server = await TestHttp2Server.start(answerOk);
     const caller = newTransport();
     const { address } = server;
@@ -224,7 +241,7 @@ describe("a connection that breaks", () => {
     }
   });
 
-  test("on every call fails the call after one retry", async () => {
+  test("a gRPC call fails with CALL_UNREACHABLE after one retry if the server breaks the connection on every call", async () => {
     const server = await TestHttp2Server.start(oneAfterAnother(answerOk, () => server.cut()));
     const caller = newTransport();
     const { address } = server;
@@ -234,7 +251,7 @@ describe("a connection that breaks", () => {
     expect(server.connections).toBe(2);
   });
 
-  test("after part of an answer arrived causes no retry", async () => {
+  test("a gRPC call is not retried if its connection breaks after part of the answer has arrived", async () => {
     const server = await TestHttp2Server.start(
       oneAfterAnother(answerOk, (stream) => {
         respondTo(stream);
@@ -252,11 +269,13 @@ describe("a connection that breaks", () => {
 describe("a server that sends GOAWAY", () => {
   const NOTHING = Buffer.alloc(0);
   const SETTINGS = frame({ type: FRAME.settings, flags: 0, streamId: 0, payload: NOTHING });
-  /** A GOAWAY without an error: no call has been accepted, and none will be. */
+  /**
+   * A GOAWAY frame with no error code and a last stream ID of 0: the server has accepted no call, and will accept none.
+   */
   const GOAWAY = frame({ type: FRAME.goaway, flags: 0, streamId: 0, payload: Buffer.alloc(8) });
 
-  // Node before 20.18 reports this GOAWAY as a stream error, hence the two possible codes.
-  test("before the first call causes CALL_UNREACHABLE or CALL_FAILED", async () => {
+  // Node before 20.18 reports this GOAWAY as a stream error, so the test accepts either error code.
+  test("a gRPC call fails with CALL_UNREACHABLE or CALL_FAILED if the server sends GOAWAY right after connecting", async () => {
     const server = await TestTcpServer.start((socket) => {
       socket.resume();
       socket.write(Buffer.concat([SETTINGS, GOAWAY]));
@@ -267,7 +286,7 @@ describe("a server that sends GOAWAY", () => {
     expect(server.connections).toBe(1);
   });
 
-  test("for a call that it has not accepted causes CALL_UNREACHABLE", async () => {
+  test("a gRPC call fails with CALL_UNREACHABLE if the server sends GOAWAY instead of accepting it", async () => {
     const server = await TestTcpServer.start((socket) => {
       socket.write(SETTINGS);
       const reader = new FrameReader();
@@ -282,7 +301,7 @@ describe("a server that sends GOAWAY", () => {
     expect(server.connections).toBe(1);
   });
 
-  test("still answers the call that it accepted, and the next call uses a new connection", async () => {
+  test("a gRPC call that the server accepted before its GOAWAY is still answered, and the next call uses a new connection", async () => {
     const server = await TestHttp2Server.start((stream) => {
       stream.session?.goaway(0);
       answerNow(stream, message("ok"));
@@ -295,7 +314,7 @@ describe("a server that sends GOAWAY", () => {
   });
 });
 
-test("an address that refused a connection is not redialled in the background before the next call", async () => {
+test("the gRPC client does not redial an address in the background after that address refused a connection", async () => {
   useFakeTimers();
   const address = await unusedAddress();
   const caller = newTransport();
@@ -313,7 +332,7 @@ test("an address that refused a connection is not redialled in the background be
 });
 
 describe("a healthy connection", () => {
-  test("stays in use after a call of a method that the server does not implement", async () => {
+  test("the gRPC client keeps using a connection after calling a method that the server does not implement", async () => {
     const server = await TestHttp2Server.start((stream, path) => {
       if (path === UNARY) return answerOk(stream, path);
       respondTo(stream, { "grpc-status": "12", "grpc-message": "no such method" });
@@ -328,7 +347,7 @@ describe("a healthy connection", () => {
     expect(server.connections).toBe(1);
   });
 
-  test("stays in use after an answer that arrived before the request was fully sent", async () => {
+  test("the gRPC client keeps using a connection after an answer that arrived before the request was fully sent", async () => {
     const server = await TestHttp2Server.start((stream) => {
       respondTo(stream);
       stream.end(framed(message("enough")));
@@ -340,7 +359,7 @@ describe("a healthy connection", () => {
     expect(server.connections).toBe(1);
   });
 
-  test("gets no keepalive pings, either while idle or during a call", async () => {
+  test("the gRPC client sends no keepalive pings, either on an idle connection or during a call", async () => {
     useFakeTimers();
     const responds: (() => void)[] = [];
     const server = await TestHttp2Server.start((stream, path) => {

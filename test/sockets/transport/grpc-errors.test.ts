@@ -1,4 +1,5 @@
-// The error message of a failed call is short, and names the address once.
+// Tests the error messages of failed gRPC calls and failed listens. The message of a failed call must be short, and
+// name the address once.
 
 import { expect, test } from "vitest";
 import { callError, listenError } from "../../../src/transport/grpc-errors.js";
@@ -31,13 +32,13 @@ test.each([
   ],
   ["a reset", "127.0.0.1:7946", "read ECONNRESET", "127.0.0.1:7946: read ECONNRESET"],
   [
-    "the error for a failure without a reason shows the status name",
+    "the error for a failed gRPC call without details shows the status name",
     "127.0.0.1:7946",
     "",
     "127.0.0.1:7946: UNAVAILABLE",
   ],
   [
-    "the error for a failure with a blank reason shows the status name",
+    "the error for a failed gRPC call with blank details shows the status name",
     "127.0.0.1:7946",
     " \n ",
     "127.0.0.1:7946: UNAVAILABLE",
@@ -55,14 +56,14 @@ test.each([
   [STATUS.RESOURCE_EXHAUSTED, "CALL_FAILED", "a:1: RESOURCE_EXHAUSTED: because"],
   [STATUS.INTERNAL, "CALL_FAILED", "a:1: INTERNAL: because"],
   [STATUS.CANCELLED, "CALL_FAILED", "a:1: CANCELLED: because"],
-])("gRPC status %i from the server becomes %s", (code, expectedCode, message) => {
+])("gRPC status %i from the server becomes the error code %s", (code, expectedCode, message) => {
   expect(callError("a:1", { code, details: "because" })).toMatchObject({
     code: expectedCode,
     message,
   });
 });
 
-test("a multi-line reason of a megabyte is cut to one log line", () => {
+test("a gRPC error's multi-line details of a megabyte are truncated to one short line", () => {
   const details = `first\r\nsecond\u2028third\u001b[31m ${"😀".repeat(500_000)}`;
   const { message } = callError("a:1", { code: STATUS.INTERNAL, details });
   expect(message).toMatch(/^a:1: INTERNAL: first second third \[31m 😀+\uFFFD?…$/u);
@@ -74,7 +75,7 @@ test.each([
   ["EADDRINUSE", "ADDRESS_IN_USE", /^a:1 is in use: .* choose another port/],
   ["EADDRNOTAVAIL", "LISTEN_FAILED", /^cannot listen on a:1 \(EADDRNOTAVAIL\): .* this machine$/],
   ["EACCES", "LISTEN_FAILED", /^cannot listen on a:1 \(EACCES\): choose a port above 1023/],
-])("a listen error %s becomes %s", (code, expectedCode, message) => {
+])("the listen error %s becomes the error code %s, with advice", (code, expectedCode, message) => {
   const cause = Object.assign(new Error("listen failed"), { code });
   const error = listenError("a:1", cause);
   expect(error).toMatchObject({ code: expectedCode, message: expect.stringMatching(message) });

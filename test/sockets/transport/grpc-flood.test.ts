@@ -24,7 +24,7 @@ async function startFloodedServer(): Promise<string> {
   return String(await child.messages.next());
 }
 
-test("a call with a million messages is answered, and only the first 1,000 messages are kept", async () => {
+test("the gRPC server answers a call with a million messages, and keeps only the first 1,000 of them", async () => {
   const address = await startFloodedServer();
   const call = new Http2Caller(address).begin().read();
   const chunk = Buffer.concat(

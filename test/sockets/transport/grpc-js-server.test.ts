@@ -53,7 +53,7 @@ test.each([
   [status.UNIMPLEMENTED, "CALL_UNSUPPORTED"],
   [status.DEADLINE_EXCEEDED, "CALL_TIMEOUT"],
 ])(
-  "gRPC status %i becomes %s with its details, even in a trailers-only response",
+  "gRPC status %i from a grpc-js server becomes %s with its details, even in a trailers-only response",
   async (code, expected) => {
     for (const hasBody of [false, true]) {
       const { call } = await serve((one) => {
@@ -69,7 +69,7 @@ test.each([
   },
 );
 
-test("the server receives the call's deadline, and sees the call cancelled at the timeout", async () => {
+test("a grpc-js server receives the deadline of this package's gRPC call, and sees the call cancelled at the timeout", async () => {
   const calls: Call[] = [];
   const { call } = await serve((one) => calls.push(one));
   useFakeTimers();
@@ -81,7 +81,7 @@ test("the server receives the call's deadline, and sees the call cancelled at th
   expect(Number(calls[0]?.getDeadline())).toBeLessThan(Number.POSITIVE_INFINITY);
 });
 
-test("a message above the size limit of either side fails only that call", async () => {
+test("a message above the size limit of this package's gRPC client or of a grpc-js server fails only that call", async () => {
   const { call } = await serve(echo, { "grpc.max_receive_message_length": 2_000 });
   for (const bytes of [1_001, 2_001]) {
     const error = errorOf(await call({ messages: [new Uint8Array(bytes)] }));
@@ -90,7 +90,7 @@ test("a message above the size limit of either side fails only that call", async
   }
 });
 
-test("metadata in headers and trailers is ignored", async () => {
+test("this package's gRPC client ignores metadata in a grpc-js server's headers and trailers", async () => {
   const metadata = Metadata.fromHttp2Headers({ trace: "1", "blob-bin": "AAEC" });
   const { call } = await serve((one) => {
     one.sendMetadata(metadata);
@@ -99,14 +99,14 @@ test("metadata in headers and trailers is ignored", async () => {
   expect(textsOf(await call())).toEqual(["ping"]);
 });
 
-test("calls beyond the server's limit on concurrent streams are queued, and then answered", async () => {
+test("gRPC calls beyond a grpc-js server's limit on concurrent streams are queued, and then answered", async () => {
   const { call } = await serve(echo, { "grpc.max_concurrent_streams": 1 });
   await call();
   const outcomes = await Promise.all(Array.from({ length: 8 }, () => call()));
   expect(outcomes.flatMap(textsOf)).toEqual(Array(8).fill("ping"));
 });
 
-test("a pending call is answered after a GOAWAY", async () => {
+test("a pending gRPC call is still answered after a grpc-js server sends GOAWAY", async () => {
   const { server, call } = await serve((one) => {
     server.tryShutdown(() => {});
     echo(one);
@@ -115,7 +115,7 @@ test("a pending call is answered after a GOAWAY", async () => {
   expect(errorOf(await call()).code).toBe("CALL_UNREACHABLE");
 });
 
-test("keepalive pings of the server are acknowledged", async () => {
+test("this package's gRPC client acknowledges a grpc-js server's keepalive pings", async () => {
   const options = { "grpc.keepalive_time_ms": 10, "grpc.keepalive_timeout_ms": 1_000 };
   // If its pings were not acknowledged, the server would close the connection before it answers.
   const { call } = await serve((one) => setTimeout(echo, 1_500, one), options);

@@ -15,17 +15,20 @@ import { respondTo, TestHttp2Server } from "./http2-server.js";
 import { hostLinks, LINK, TestLink } from "./linking.js";
 import { portProbeBy } from "./port-probe-conformance.js";
 
-/** Smaller than a flow-control window, so that some frames are sent. */
+/**
+ * A test frame that is smaller than an HTTP/2 flow-control window, so that some frames are sent even if the receiver
+ * does not read.
+ */
 const FRAME = new Uint8Array(10_000);
-/** More frames than all windows and buffers can hold if the receiver does not read. */
+/** A frame count that exceeds what all flow-control windows and buffers can hold if the receiver does not read. */
 const MANY = 2_000;
 /** An upper bound on the bytes that HTTP/2 sends to a receiver that does not read. */
 const WINDOWS = 200_000;
 
-/** Short timeouts for calls. */
+/** Listen options with short receive and send timeouts for calls. */
 const SHORT = { receiveTimeoutMs: 500, sendTimeoutMs: 500 };
 
-/** Sends frames until far more is queued than any window can hold. */
+/** Sends frames on the link until far more is queued than any HTTP/2 flow-control window can hold. */
 async function flood({ link }: TestLink): Promise<void> {
   for (let count = 0; count < MANY; count += 1) link.send(FRAME);
   expect(link.unsentBytes).toBe(MANY * FRAME.byteLength);
@@ -43,7 +46,7 @@ describe("a link to a host name", () => {
     return closedAtEnd(new GrpcTransport(DEFAULT_LIMITS, {}, names.resolver));
   }
 
-  test("delivers frames sent before the name resolved, in order, and then the close", async () => {
+  test("a link to a host name delivers the frames that were sent before the name resolved, in order, and then closes", async () => {
     const host = await hostLinks(newTransport());
     const near = TestLink.open(transportWithNames(), {
       address: `peer.test:${portOf(host.address)}`,
@@ -59,7 +62,7 @@ describe("a link to a host name", () => {
     await eventually(() => expect(far.ends).toEqual([{ type: "closed" }]));
   });
 
-  test("knows its remote IP address", async () => {
+  test("both ends of a link that was dialled by host name know the remote IP address", async () => {
     const host = await hostLinks(newTransport());
     const near = TestLink.open(transportWithNames(), {
       address: `peer.test:${portOf(host.address)}`,
@@ -74,24 +77,27 @@ describe("a link to a host name", () => {
 
   test.each([
     ["is not found", [], "neither DNS nor the hosts file has the name (ENOTFOUND)"],
-    ["leads to nobody", ["127.0.0.1"], "connect ECONNREFUSED"],
-  ])("that %s breaks, with the reason", async (_what, found, reason) => {
-    const address = `peer.test:${portOf(await unusedAddress())}`;
-    const near = TestLink.open(transportWithNames(), { address });
-    await names.find(...found);
-    await eventually(() => expect(near.ends).toHaveLength(1));
-    expect(near.ends).toMatchObject([
-      { type: "broken", error: { message: expect.stringContaining(`${address}: ${reason}`) } },
-    ]);
-  });
+    ["resolves to an address at which nothing listens", ["127.0.0.1"], "connect ECONNREFUSED"],
+  ])(
+    "a link to a host name that %s is reported as broken, with the reason",
+    async (_what, found, reason) => {
+      const address = `peer.test:${portOf(await unusedAddress())}`;
+      const near = TestLink.open(transportWithNames(), { address });
+      await names.find(...found);
+      await eventually(() => expect(near.ends).toHaveLength(1));
+      expect(near.ends).toMatchObject([
+        { type: "broken", error: { message: expect.stringContaining(`${address}: ${reason}`) } },
+      ]);
+    },
+  );
 
-  test("that times out cancels its DNS lookup", async () => {
+  test("a link to a host name cancels its DNS lookup when the link times out", async () => {
     const near = TestLink.open(transportWithNames(), { address: "peer.test:1", timeoutMs: 50 });
     await eventually(() => expect(near.ends).toMatchObject([{ type: "timed-out" }]));
     expect(names.lookups).toMatchObject([{ isCancelled: true }]);
   });
 
-  test("has its DNS lookup cancelled when the transport closes, as does a port probe", async () => {
+  test("closing the transport cancels the pending DNS lookups of a link and of a port probe", async () => {
     const transport = transportWithNames();
     const near = TestLink.open(transport, { address: "peer.test:1" });
     const onPortProbed = vi.fn();
@@ -104,7 +110,7 @@ describe("a link to a host name", () => {
 });
 
 describe("the bytes that a slow reader has not read", () => {
-  test("are counted by the side that opened the link, until they are read", async () => {
+  test("the side that opened a link counts frames in unsentBytes until a slow reader has read them", async () => {
     const streams: ServerHttp2Stream[] = [];
     const server = await TestHttp2Server.start((stream) => {
       respondTo(stream);
@@ -119,7 +125,7 @@ describe("the bytes that a slow reader has not read", () => {
     expect(near.drains).toBeGreaterThan(0);
   });
 
-  test("are counted by the side that accepted the link, until they are read", async () => {
+  test("the side that accepted a link counts frames in unsentBytes until a slow reader has read them", async () => {
     const host = await hostLinks(newTransport());
     const call = new Http2Caller(host.address).begin({ ":path": LINK });
     const far = await host.first();
@@ -132,7 +138,7 @@ describe("the bytes that a slow reader has not read", () => {
     });
   });
 
-  test("do not prevent either side from closing the link", async () => {
+  test("either side can close a link although the other side has not read its queued frames", async () => {
     const server = await TestHttp2Server.start((stream) => respondTo(stream));
     const opener = newTransport();
     const near = TestLink.open(opener, { address: server.address });
@@ -153,7 +159,7 @@ describe("the bytes that a slow reader has not read", () => {
 });
 
 describe("the lifetime of a link", () => {
-  test("is limited by neither the call timeout nor the idle timeout", async () => {
+  test("an idle link stays open for a day, despite the transport's call timeouts and idle timeout", async () => {
     useFakeTimers();
     const host = await hostLinks(newTransport(), (link) => link.send("welcome"), SHORT);
     const caller = newTransport();
@@ -168,7 +174,7 @@ describe("the lifetime of a link", () => {
     expect([...near.ends, ...far.ends]).toEqual([]);
   });
 
-  test("is unlimited for a silent caller, which gets no pings", async () => {
+  test("the server keeps a silent caller's link open for a day, and sends it no pings", async () => {
     useFakeTimers();
     const host = await hostLinks(newTransport());
     const caller = new Http2Caller(host.address);
@@ -183,7 +189,7 @@ describe("the lifetime of a link", () => {
 });
 
 describe("a link breaks", () => {
-  test("on both sides when its connection does", async () => {
+  test("a link is reported as broken on both sides when its connection is cut", async () => {
     const road = await Road.build();
     const host = await hostLinks(newTransport(), (link) => link.send("welcome"));
     road.leadTo(host.address);
@@ -198,7 +204,7 @@ describe("a link breaks", () => {
   });
 
   test.each(["cut", "reset"] as const)(
-    "when its connection is %s while many frames are queued",
+    "a link is reported as broken when its connection is %s while many frames are queued",
     async (end) => {
       const server = await TestHttp2Server.start((stream) => {
         respondTo(stream);
@@ -214,7 +220,7 @@ describe("a link breaks", () => {
     },
   );
 
-  test("on a frame above maxMessageBytes from the side that opened it", async () => {
+  test("a link breaks if the side that opened it sends a frame above the other side's maxMessageBytes", async () => {
     const host = await hostLinks(newTransport({ maxMessageBytes: 1_000 }));
     const near = TestLink.open(newTransport(), { address: host.address });
     near.link.send(new Uint8Array(1_000));
@@ -228,7 +234,7 @@ describe("a link breaks", () => {
     expect(far.frames.map(({ byteLength }) => byteLength)).toEqual([1_000]);
   });
 
-  test("on a frame above maxMessageBytes from the side that accepted it", async () => {
+  test("a link breaks if the side that accepted it sends a frame above the other side's maxMessageBytes", async () => {
     const host = await hostLinks(newTransport(), ({ link }) => {
       link.send(new Uint8Array(1_000));
       link.send(new Uint8Array(1_001));
@@ -242,7 +248,7 @@ describe("a link breaks", () => {
     await (await host.first()).ended();
   });
 
-  test("on any other error status from the other side", async () => {
+  test("a link breaks, with the server's message, if the server ends it with the gRPC status INTERNAL", async () => {
     const server = await TestHttp2Server.start((stream) => {
       respondTo(stream, { "grpc-status": "13", "grpc-message": "out of order" });
       stream.end();
@@ -254,7 +260,7 @@ describe("a link breaks", () => {
     });
   });
 
-  test("on the answer of a web server, which is not mistaken for a legacy peer", async () => {
+  test("a link to a web server that answers 404 is reported as broken, and the server is not mistaken for a legacy peer", async () => {
     const server = await TestHttp2Server.start((stream) => {
       stream.respond({ ":status": 404, "content-type": "text/plain" });
       stream.end("no such page");
@@ -268,7 +274,7 @@ describe("a link breaks", () => {
 });
 
 describe("a link that is left half open", () => {
-  test("by the caller after the server closes it gets its connection closed", async () => {
+  test("the server closes the connection of a caller that keeps its side of a link open after the server has closed the link", async () => {
     const host = await hostLinks(newTransport(), ({ link }) => link.close(), SHORT);
     const caller = new Http2Caller(host.address);
     const call = caller.begin({ ":path": LINK }).read();
@@ -276,7 +282,7 @@ describe("a link that is left half open", () => {
     await caller.waitForClose();
   });
 
-  test("by the caller after the server refuses it gets its connection closed", async () => {
+  test("the server closes the connection of a caller that keeps its side of a link open after the server has refused the link", async () => {
     const host = await hostLinks(
       newTransport(),
       ({ link }) => link.refuse("not \ud800 you"),
@@ -288,7 +294,7 @@ describe("a link that is left half open", () => {
     await caller.waitForClose();
   });
 
-  test("by the server after the caller closes it does not keep the caller's connection open", async () => {
+  test("a caller that closes a link also closes its connection, even if the server keeps its side of the link open", async () => {
     const server = await TestHttp2Server.start((stream) => {
       stream.resume();
       respondTo(stream);
@@ -303,7 +309,7 @@ describe("a link that is left half open", () => {
   });
 });
 
-test("port probes do not use up inbound connection slots", async () => {
+test("a server still accepts calls after many more port probes than its maxInboundConnections", async () => {
   const host = await hostLinks(newTransport({ maxInboundConnections: 2 }));
   const caller = newTransport();
   for (let count = 0; count < 50; count += 1) {

@@ -21,7 +21,7 @@ function newTransport(): GrpcTransport {
   return closedAtEnd(new GrpcTransport(DEFAULT_LIMITS, {}, names.resolver));
 }
 
-test("a host name is resolved once for many calls", async () => {
+test("the transport resolves a host name once for many calls", async () => {
   const port = portOf(await listenWith(newTransport(), echo));
   const caller = newTransport();
   const request = { address: `peer.test:${port}`, messages: [message("hello")] };
@@ -43,7 +43,7 @@ async function listenSecond(): Promise<number> {
   return portOf(await listenWith(newTransport(), echo, { address }));
 }
 
-test("if one address of a host name stays silent, the call uses another address that answers", async () => {
+test("if one IP address of a host name stays silent, a transport call uses another address that answers", async () => {
   const port = await listenSecond();
   const silent = await TestTcpServer.start((socket) => socket.resume(), { port });
   const caller = newTransport();
@@ -88,7 +88,7 @@ test("a DNS lookup that hangs fails the call with CALL_TIMEOUT, and its late res
 });
 
 test.each(loopbackWithZone())(
-  "an IP address with a zone, such as %s, is not looked up",
+  "the transport does no DNS lookup for an IPv6 address with a zone ID, such as %s",
   async (host) => {
     const port = portOf(await listenWith(newTransport(), echo, { address: "[::1]:0" }));
     const request = { address: `[${host}]:${port}`, messages: [message("hello")] };
@@ -97,7 +97,10 @@ test.each(loopbackWithZone())(
   },
 );
 
-/** The IPv6 loopback address with the zone of its interface, if there is one. */
+/**
+ * Returns the IPv6 loopback address with its interface name as the zone ID, or an empty list if the machine has no such
+ * address.
+ */
 function loopbackWithZone(): string[] {
   const interfaces = Object.entries(networkInterfaces());
   return interfaces

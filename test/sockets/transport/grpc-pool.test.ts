@@ -1,4 +1,4 @@
-// The bounded pool of connections: which connection is evicted, and which calls wait.
+// Tests the transport's bounded pool of outbound connections: which connection is evicted, and which calls wait.
 
 import type { ServerHttp2Stream } from "node:http2";
 import { expect, test } from "vitest";
@@ -8,7 +8,7 @@ import { eventually } from "../../support/eventually.js";
 import { callBy, closedAtEnd, errorOf, message, textsOf } from "./calling.js";
 import { answering, answerNow, TestHttp2Server } from "./http2-server.js";
 
-/** A server that holds its calls until `answerAll` is called. */
+/** A test server that leaves its calls unanswered until `answerAll` is called. */
 interface PatientServer {
   readonly server: TestHttp2Server;
   readonly address: string;
@@ -50,7 +50,7 @@ async function expectAnswer(caller: GrpcTransport, address: string): Promise<voi
   expect(textsOf(await callBy(caller, { address }))).toEqual(["ok"]);
 }
 
-test("only the least recently used connection is evicted", async () => {
+test("the transport's connection pool evicts only the least recently used connection when it is full", async () => {
   const servers = await startServers(4, startServer);
   const [a, b, c, d] = servers as [TestHttp2Server, ...TestHttp2Server[]] & TestHttp2Server[];
   if (!b || !c || !d) expect.fail();
@@ -69,7 +69,7 @@ test("only the least recently used connection is evicted", async () => {
   expect(caller.connectionCount).toBe(3);
 });
 
-test("a busy connection is not closed, however long ago it was last used", async () => {
+test("the transport's connection pool does not evict a connection with a pending call, even if it is the least recently used", async () => {
   const busy = await startPatientServer();
   const [b, c] = await startServers(2, startServer);
   const caller = newCaller(2);
@@ -81,7 +81,7 @@ test("a busy connection is not closed, however long ago it was last used", async
   expect(busy.server.connections).toBe(1);
 });
 
-test("calls wait in order while all connections are busy", async () => {
+test("transport calls wait, and are then sent in order, while all pooled connections are busy", async () => {
   const servers = await startServers(6, startPatientServer);
   const caller = newCaller(2);
   const ends: string[] = [];
@@ -100,7 +100,7 @@ test("calls wait in order while all connections are busy", async () => {
   expect(ends).toEqual(servers.map(({ address }) => `answered ${address}`));
 });
 
-test("a call that gets no connection in time fails with CALL_TIMEOUT, and is not sent later", async () => {
+test("a transport call that gets no pooled connection in time fails with CALL_TIMEOUT, and is not sent later", async () => {
   const [busy, other] = await startServers(2, startPatientServer);
   if (!busy || !other) expect.fail();
   const caller = newCaller(1);
@@ -121,7 +121,7 @@ test("a call that gets no connection in time fails with CALL_TIMEOUT, and is not
   expect(other.server.connections).toBe(0);
 });
 
-test("a waiting call does not block later calls whose connection is open", async () => {
+test("a transport call that waits for a pooled connection does not block later calls whose connection is already open", async () => {
   const [first, second, third, fourth] = await startServers(4, startPatientServer);
   if (!first || !second || !third || !fourth) expect.fail();
   const caller = newCaller(2);
@@ -147,7 +147,7 @@ test("a connection that is abandoned after a timeout counts against maxConnectio
   expect(errorOf(await callBy(caller, { address: slow.address, timeoutMs: 200 })).code).toBe(
     "CALL_TIMEOUT",
   );
-  // The connection of `kept` is not reused, so a second one is opened.
+  // The timeout has retired the connection that `kept` is using, so this call opens a second connection.
   const renewed = callBy(caller, { address: slow.address });
   await eventually(() => expect(slow.server.sessions.size).toBe(2));
   expect(caller.connectionCount).toBe(2);

@@ -25,7 +25,7 @@ import { FRAME } from "./frames.js";
 import { framed, Http2Caller } from "./http2-caller.js";
 import { RawCaller } from "./raw-caller.js";
 
-/** A server with short timeouts. */
+/** Starts a gRPC server with short timeouts, and returns its address. */
 async function startServer(
   handler: CallHandler,
   options: Partial<ListenOptions & TransportLimits> = {},
@@ -47,15 +47,16 @@ function blockThread(durationMs: number): void {
 }
 
 describe("a caller that does not finish its request", () => {
-  test("is answered based on the messages that it sent before the timeout", async () => {
+  test("the gRPC server answers a request that is still unfinished at receiveTimeoutMs from the messages received so far", async () => {
     const address = await startServer(echo);
     const call = new Http2Caller(address).begin().read().send("one").send("two");
     expect(await call.status()).toBe("0 OK");
     expect(call.bytesReceived).toBe(framed(message("one")).length + framed(message("two")).length);
   });
 
-  test("while the server's process stalls gets its receive timeout restarted once", async () => {
-    // A legacy peer treats an answer that arrives before it has sent everything as an error.
+  test("the gRPC server restarts a request's receive timeout if its own process stalled while the request was arriving", async () => {
+    // The server must not answer early, because a legacy peer treats an answer that arrives before it has sent
+    // everything as an error.
     const address = await startServer(echo, { receiveTimeoutMs: 300 });
     const caller = new Http2Caller(address);
     const call = caller.begin().read().send("one");
@@ -67,7 +68,7 @@ describe("a caller that does not finish its request", () => {
     expect(call.bytesReceived).toBe(framed(message("one")).length + framed(message("two")).length);
   });
 
-  test("even after it has been answered is disconnected", async () => {
+  test("the gRPC server disconnects a caller that leaves its request unfinished even after it has been answered", async () => {
     const address = await startServer(echo);
     const caller = new Http2Caller(address);
     const call = caller.begin().read();
@@ -77,7 +78,7 @@ describe("a caller that does not finish its request", () => {
     await expectServing(address);
   });
 
-  test("and keeps sending after it has been answered is disconnected", async () => {
+  test("the gRPC server disconnects a caller that keeps sending after its call has been answered", async () => {
     const address = await startServer(echo);
     const caller = new Http2Caller(address);
     const call = caller.begin().read();
@@ -88,7 +89,7 @@ describe("a caller that does not finish its request", () => {
     await expectServing(address);
   });
 
-  test("keeps its connection until its other calls have ended", async () => {
+  test("the gRPC server keeps the connection of a caller with an unfinished request open until that caller's other calls have ended", async () => {
     const responds: (() => void)[] = [];
     const address = await startServer(
       (call, respond) => {
@@ -110,7 +111,7 @@ describe("a caller that does not finish its request", () => {
     await caller.waitForClose();
   });
 
-  test("because it disconnected does not affect the server, even if its call is answered later", async () => {
+  test("the gRPC server keeps serving after callers disconnect in the middle of their calls, even if a handler answers later", async () => {
     const responds: (() => void)[] = [];
     const address = await startServer(
       (call, respond) => {
@@ -134,15 +135,15 @@ describe("a caller that does not finish its request", () => {
 });
 
 describe("a caller that does not read", () => {
-  /** 32 MiB, far more than the windows and buffers between server and caller can hold. */
+  /** A response of 32 MiB, far more than the flow-control windows and buffers between server and caller can hold. */
   const ANSWER = new Array<Uint8Array>(512).fill(new Uint8Array(65_536));
 
-  /** Answers a call without messages with the large answer, and echoes any other. */
+  /** Answers a call that has no messages with the 32 MiB `ANSWER`, and echoes any other call. */
   const muchOrEcho: CallHandler = (call, respond) => {
     respond(call.messages.length === 0 ? ANSWER : call.messages);
   };
 
-  test("its answer is disconnected after sendTimeoutMs, while other callers are still served", async () => {
+  test("the gRPC server disconnects a caller that does not read its answer after sendTimeoutMs, and still serves other callers", async () => {
     useFakeTimers();
     const address = await startServer(muchOrEcho, { sendTimeoutMs: FAKE_TIMEOUT_MS });
     const caller = new Http2Caller(address);
@@ -155,8 +156,8 @@ describe("a caller that does not read", () => {
     await expectServing(address);
   });
 
-  test("from its socket at all is disconnected too", async () => {
-    // While this caller is connected, no other can connect.
+  test("the gRPC server disconnects a caller that stops reading from its TCP socket", async () => {
+    // Allow only one connection, so that another caller is served only after this caller has been disconnected.
     const address = await startServer(muchOrEcho, { maxInboundConnections: 1 });
     const caller = await RawCaller.start(address);
     caller.openWindows();
@@ -169,7 +170,7 @@ describe("a caller that does not read", () => {
     await caller.waitForClose();
   });
 
-  test("quickly, but finishes within the timeout, gets the complete answer", async () => {
+  test("the gRPC server sends the complete answer to a caller that reads slowly but finishes within sendTimeoutMs", async () => {
     const address = await startServer(muchOrEcho, { sendTimeoutMs: 20_000 });
     const call = new Http2Caller(address).begin().end();
     call.stream.on("readable", () => {
@@ -192,20 +193,23 @@ describe("a caller that does not speak gRPC", () => {
     "HTTP/2 that turns into nonsense": `PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n${"nonsense".repeat(64)}`,
   };
 
-  test.each(Object.entries(NONSENSE))("but sends %s is disconnected", async (_, bytes) => {
-    const address = await startServer(echo);
-    const caller = await RawCaller.connect(address);
-    caller.socket.write(bytes);
-    await caller.waitForClose();
-    await expectServing(address);
-  });
+  test.each(Object.entries(NONSENSE))(
+    "the gRPC server disconnects a caller that sends %s, and keeps serving",
+    async (_, bytes) => {
+      const address = await startServer(echo);
+      const caller = await RawCaller.connect(address);
+      caller.socket.write(bytes);
+      await caller.waitForClose();
+      await expectServing(address);
+    },
+  );
 
   test.each([
-    ["a content type that is not gRPC's", { "content-type": "text/html" }, "no status, but 0"],
-    ["a method that is not served", { ":path": "/no/such" }, "12 The server does not implement"],
-    ["a deadline that is none", { "grpc-timeout": "soon" }, '13 Invalid grpc-timeout value "soon"'],
+    ["a content type other than gRPC's", { "content-type": "text/html" }, "no status, but 0"],
+    ["an unknown method", { ":path": "/no/such" }, "12 The server does not implement"],
+    ["a malformed deadline", { "grpc-timeout": "soon" }, '13 Invalid grpc-timeout value "soon"'],
     ["a deadline that has passed", { "grpc-timeout": "0m" }, "4 Deadline exceeded"],
-  ])("but sends %s gets an error", async (_, headers, status) => {
+  ])("the gRPC server fails a call with %s, and keeps serving", async (_, headers, status) => {
     const address = await startServer(echo);
     const call = new Http2Caller(address).begin(headers).read();
     expect(await call.status()).toContain(status);
@@ -217,10 +221,10 @@ describe("idle connections at the gRPC server", () => {
   const MINUTE_MS = 60_000;
 
   test.each<[string, (address: string) => Promise<RawCaller>]>([
-    ["has never said a word", (address) => RawCaller.connect(address)],
-    ["has only begun to speak HTTP/2", (address) => RawCaller.start(address)],
+    ["has never sent anything", (address) => RawCaller.connect(address)],
+    ["has sent only the start of the HTTP/2 handshake", (address) => RawCaller.start(address)],
     [
-      "has begun to speak HTTP/2, and then nonsense",
+      "has sent the start of the HTTP/2 handshake and then nonsense",
       async (address) => {
         const caller = await RawCaller.start(address);
         await eventually(() => expect(caller.framesOf(FRAME.settings, 0)).not.toEqual([]));
@@ -228,18 +232,21 @@ describe("idle connections at the gRPC server", () => {
         return caller;
       },
     ],
-  ])("a connection that %s is closed, even if the client keeps its side open", async (_, open) => {
-    useFakeTimers();
-    const address = await startServer(echo);
-    const caller = await open(address);
-    const other = new Http2Caller(address);
-    expect(await other.begin().read().end().status()).toBe("0 OK");
-    await vi.advanceTimersByTimeAsync(2 * MINUTE_MS);
-    await caller.waitForClose();
-    expect(other).toMatchObject({ hasGoaway: false, isClosed: false });
-  });
+  ])(
+    "the gRPC server closes a connection that %s, even if the client keeps its side open",
+    async (_, open) => {
+      useFakeTimers();
+      const address = await startServer(echo);
+      const caller = await open(address);
+      const other = new Http2Caller(address);
+      expect(await other.begin().read().end().status()).toBe("0 OK");
+      await vi.advanceTimersByTimeAsync(2 * MINUTE_MS);
+      await caller.waitForClose();
+      expect(other).toMatchObject({ hasGoaway: false, isClosed: false });
+    },
+  );
 
-  test("a connection that has made calls is closed after an hour without a call", async () => {
+  test("the gRPC server closes a connection that has made calls after an hour without a call", async () => {
     useFakeTimers();
     const address = await startServer(echo, { sendTimeoutMs: 30_000 });
     const [idle, other] = [new Http2Caller(address), new Http2Caller(address)];
@@ -255,7 +262,7 @@ describe("idle connections at the gRPC server", () => {
     expect(other).toMatchObject({ hasGoaway: false, isClosed: false });
   });
 
-  test("a connection with a pending call does not count as idle, and gets no keepalive pings", async () => {
+  test("the gRPC server does not treat a connection with a pending call as idle, and sends it no keepalive pings", async () => {
     useFakeTimers();
     const responds: (() => void)[] = [];
     const address = await startServer((_, respond) => responds.push(() => respond([])));
@@ -270,7 +277,7 @@ describe("idle connections at the gRPC server", () => {
 });
 
 describe("limits on callers", () => {
-  test("a connection beyond maxInboundConnections is closed if all others have calls", async () => {
+  test("the gRPC server closes a new connection beyond maxInboundConnections if all existing connections have calls", async () => {
     const answers: (() => void)[] = [];
     const address = await startServer((_, respond) => answers.push(() => respond([])), {
       maxInboundConnections: 2,
@@ -289,7 +296,7 @@ describe("limits on callers", () => {
     expect(await next.status()).toBe("0 OK");
   });
 
-  test("at maxInboundConnections, connections without a call are evicted to admit new callers", async () => {
+  test("at maxInboundConnections, the gRPC server evicts connections without a call to admit new callers", async () => {
     const address = await startServer(echo, { maxInboundConnections: 3 });
     const silent: RawCaller[] = [];
     for (let count = 0; count < 5; count += 1) silent.push(await RawCaller.connect(address));
@@ -297,7 +304,7 @@ describe("limits on callers", () => {
     await expectServing(address);
   });
 
-  test("with many open connections, a silent connection gets no HTTP/2 session, and a real caller is still served", async () => {
+  test("with many open connections, the gRPC server starts no HTTP/2 session for a silent connection, and still serves a real caller", async () => {
     const address = await startServer(echo);
     for (let count = 0; count < EAGER_SESSIONS; count += 1) await RawCaller.connect(address);
     const silent = await RawCaller.connect(address);
@@ -305,7 +312,7 @@ describe("limits on callers", () => {
     expect(silent.framesOf(FRAME.settings, 0)).toEqual([]);
   });
 
-  test("a call beyond maxCallsPerConnection is refused without affecting the other calls", async () => {
+  test("the gRPC server refuses a call beyond maxCallsPerConnection without affecting the connection's other calls", async () => {
     const responds: (() => void)[] = [];
     const address = await startServer((_, respond) => responds.push(() => respond([])), {
       maxCallsPerConnection: 2,
@@ -324,7 +331,7 @@ describe("limits on callers", () => {
     });
   });
 
-  test("a burst of maxCallsPerSecond calls is answered, and one more closes the connection", async () => {
+  test("the gRPC server answers a burst of maxCallsPerSecond calls, and closes a connection that sends one call more", async () => {
     const cut: string[] = [];
     const options = { maxCallsPerSecond: 3, onTooFast: (from: string) => cut.push(from) };
     const address = await startServer(echo, options);
@@ -350,7 +357,7 @@ describe("limits on callers", () => {
     await expectServing(address);
   });
 
-  test("a connection may reset a burst of 200 calls, and is closed at the next reset", async () => {
+  test("the gRPC server lets a connection reset a burst of 200 calls, and closes it at the next reset", async () => {
     const clock = vi.spyOn(platformTimers, "monotonicMs").mockReturnValue(5_000);
     onTestFinished(() => clock.mockRestore());
     const cut: string[] = [];
@@ -371,7 +378,7 @@ describe("limits on callers", () => {
     await expectServing(address);
   });
 
-  test("a message above maxMessageBytes fails its call, and no other", async () => {
+  test("the gRPC server fails a call with a message above maxMessageBytes, without affecting other calls", async () => {
     const responds: (() => void)[] = [];
     const address = await startServer(
       (call, respond) => {
@@ -396,7 +403,7 @@ describe("limits on callers", () => {
     await expectServing(address);
   });
 
-  test("a compressed message counts against maxMessageBytes with its decompressed size", async () => {
+  test("the gRPC server counts a compressed message against maxMessageBytes with its decompressed size", async () => {
     const address = await startServer(echo, { maxMessageBytes: 1_000 });
     const caller = new Http2Caller(address);
     const gzip = { "grpc-encoding": "gzip" };
@@ -413,14 +420,14 @@ describe("limits on callers", () => {
 });
 
 describe("listening", () => {
-  test("on an address of another machine fails with LISTEN_FAILED", async () => {
+  test("listening on an IP address of another machine fails with LISTEN_FAILED", async () => {
     await expect(startServer(echo, { address: "192.0.2.1:0" })).rejects.toMatchObject({
       code: "LISTEN_FAILED",
       message: expect.stringContaining("192.0.2.1:0 (EADDRNOTAVAIL)"),
     });
   });
 
-  test("on a host name that cannot be resolved fails with LISTEN_FAILED, and can be retried", async () => {
+  test("listening on a host name that cannot be resolved fails with LISTEN_FAILED, and the transport can then listen elsewhere", async () => {
     const transport = newTransport();
     const address = "no-such-host.invalid:0";
     await expect(listenWith(transport, echo, { address })).rejects.toMatchObject({
@@ -429,7 +436,7 @@ describe("listening", () => {
     await expectServing(await listenWith(transport, echo));
   });
 
-  test("fails with STOPPED if the transport closes before the host name is resolved", async () => {
+  test("listening fails with STOPPED if the transport closes before the host name is resolved", async () => {
     const transport = newTransport();
     const listening = listenWith(transport, echo, { address: "localhost:0" });
     const expectation = expect(listening).rejects.toMatchObject({ code: "STOPPED" });
@@ -438,7 +445,7 @@ describe("listening", () => {
   });
 });
 
-test("a caller that resets its connection at any stage of a call does not affect other callers", async () => {
+test("the gRPC server keeps serving after callers reset their connections at different stages of a call", async () => {
   const address = await startServer(echo);
   const moments: ((caller: RawCaller) => void)[] = [
     () => {},

@@ -59,7 +59,7 @@ function describeCalls(newTransport: () => Transport): void {
   }
 
   test.each([UNARY, STREAM])(
-    "of %s delivers its message, and returns the answer",
+    "a transport call of %s delivers its message, and returns the answer",
     async (method) => {
       const calls: IncomingCall[] = [];
       const listener = newTransport();
@@ -79,21 +79,24 @@ function describeCalls(newTransport: () => Transport): void {
     },
   );
 
-  test.each([0, 1, 5, 10_000])("carries %i messages in each direction, in order", async (count) => {
-    const [caller, address] = await callerAndEcho();
-    const messages = messagesOf(count);
-    const outcome = await callBy(caller, { address, messages });
-    expect(textsOf(outcome)).toEqual(toTexts(messages));
-    expect(outcome).toHaveProperty("dropped", 0);
-  });
+  test.each([0, 1, 5, 10_000])(
+    "a transport call carries %i messages in each direction, in order",
+    async (count) => {
+      const [caller, address] = await callerAndEcho();
+      const messages = messagesOf(count);
+      const outcome = await callBy(caller, { address, messages });
+      expect(textsOf(outcome)).toEqual(toTexts(messages));
+      expect(outcome).toHaveProperty("dropped", 0);
+    },
+  );
 
-  test("carries empty messages without dropping them", async () => {
+  test("a transport call carries empty messages without dropping them", async () => {
     const [caller, address] = await callerAndEcho();
     const messages = [message(""), message("between"), message("")];
     expect(textsOf(await callBy(caller, { address, messages }))).toEqual(["", "between", ""]);
   });
 
-  test("carries a message of a megabyte each way", async () => {
+  test("a transport call carries a message of a megabyte in each direction", async () => {
     const [caller, address] = await callerAndEcho();
     const big = new Uint8Array(1_048_576).map((_, index) => index % 251);
     const outcome = await callBy(caller, { address, messages: [big] });
@@ -102,7 +105,7 @@ function describeCalls(newTransport: () => Transport): void {
     expect(Buffer.compare(outcome.messages[0] ?? message(""), big)).toBe(0);
   });
 
-  test("gets its own answer among 300 concurrent calls", async () => {
+  test("each of 300 concurrent transport calls gets its own answer", async () => {
     const [caller, address] = await callerAndEcho();
     const texts = Array.from({ length: 300 }, (_, index) => `call ${index}`);
     const outcomes = await Promise.all(
@@ -111,7 +114,7 @@ function describeCalls(newTransport: () => Transport): void {
     expect(outcomes.map(textsOf)).toEqual(texts.map((text) => [text, "end"]));
   });
 
-  test("can be answered before an earlier call", async () => {
+  test("a transport call can be answered before an earlier call", async () => {
     const responds: Respond[] = [];
     const listener = newTransport();
     const address = await listenWith(listener, (_, respond) => responds.push(respond));
@@ -128,7 +131,7 @@ function describeCalls(newTransport: () => Transport): void {
     expect(textsOf(await first)).toEqual(["to the first"]);
   });
 
-  test("uses only the first answer if the handler responds twice", async () => {
+  test("a transport call uses only the first answer if the handler responds twice", async () => {
     const listener = newTransport();
     const address = await listenWith(listener, (_, respond) => {
       respond([message("first")]);
@@ -141,7 +144,7 @@ function describeCalls(newTransport: () => Transport): void {
 }
 
 function describeFailures(newTransport: () => Transport): void {
-  test("because its method is not served gives CALL_UNSUPPORTED, and does not affect other calls", async () => {
+  test("a transport call of a method that the server does not serve fails with CALL_UNSUPPORTED, and does not affect other calls", async () => {
     const address = await listenWith(newTransport(), echo);
     const caller = newTransport();
     const [unknown, known] = await Promise.all([
@@ -157,7 +160,7 @@ function describeFailures(newTransport: () => Transport): void {
   });
 
   test.each(["", "nonsense", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:99999", "a b:1", "host:1\n"])(
-    "because %j is not a host:port gives CALL_UNREACHABLE",
+    "a transport call to %j, which is not a valid host:port, fails with CALL_UNREACHABLE",
     async (address) => {
       const caller = newTransport();
       const outcome = await callBy(caller, { address, timeoutMs: 600_000 });
@@ -165,7 +168,7 @@ function describeFailures(newTransport: () => Transport): void {
     },
   );
 
-  test("because the handler does not answer gives CALL_TIMEOUT, and a late answer does not affect the next call", async () => {
+  test("a transport call that the handler does not answer fails with CALL_TIMEOUT, and a late answer does not affect the next call", async () => {
     const responds: Respond[] = [];
     const listener = newTransport();
     const address = await listenWith(listener, (_, respond) => responds.push(respond));
@@ -184,7 +187,7 @@ function describeFailures(newTransport: () => Transport): void {
     expect(textsOf(await next)).toEqual(["in time"]);
   });
 
-  test("because the server closes before it answers gives CALL_UNREACHABLE immediately", async () => {
+  test("a transport call fails with CALL_UNREACHABLE if the server closes before it answers", async () => {
     const listener = newTransport();
     const responds: Respond[] = [];
     const address = await listenWith(listener, (_, respond) => responds.push(respond));
@@ -197,7 +200,7 @@ function describeFailures(newTransport: () => Transport): void {
     expect(errorOf(await call).code).toBe("CALL_UNREACHABLE");
   });
 
-  test("reports its outcome exactly once, and never synchronously", async () => {
+  test("a transport call reports its outcome exactly once, and never synchronously", async () => {
     const listener = newTransport();
     const address = await listenWith(listener, echo);
     const mute = await listenWith(newTransport(), neverRespond);
@@ -253,7 +256,7 @@ function describeFailures(newTransport: () => Transport): void {
 }
 
 function describeLimits(newTransport: () => Transport): void {
-  test("request messages beyond the listener's maxMessages are dropped and counted", async () => {
+  test("a transport drops and counts request messages beyond the listener's maxMessages", async () => {
     const calls: IncomingCall[] = [];
     const listener = newTransport();
     const address = await listenWith(
@@ -278,7 +281,7 @@ function describeLimits(newTransport: () => Transport): void {
     expect(calls.map(({ messages }) => toTexts(messages))).toEqual([kept, kept, kept]);
   });
 
-  test("reply messages beyond the caller's maxMessages are dropped and counted", async () => {
+  test("a transport drops and counts reply messages beyond the caller's maxMessages", async () => {
     const address = await listenWith(newTransport(), echo);
     const caller = newTransport();
     for (const [count, dropped] of [
@@ -295,7 +298,7 @@ function describeLimits(newTransport: () => Transport): void {
 }
 
 function describeListening(newTransport: () => Transport): void {
-  test("on an address that is in use fails with ADDRESS_IN_USE, and succeeds after the address is released", async () => {
+  test("transport.listen() on an address that is in use fails with ADDRESS_IN_USE, and succeeds after the address is released", async () => {
     const first = newTransport();
     const held = await listenWith(first, echo);
     const second = newTransport();
@@ -308,7 +311,7 @@ function describeListening(newTransport: () => Transport): void {
   });
 
   test.each(["", "nonsense", "127.0.0.1", "127.0.0.1:port", "::1:7946", "127.0.0.1:99999"])(
-    "on %j is refused with INVALID_ADDRESS",
+    "transport.listen() rejects the address %j with INVALID_ADDRESS",
     async (address) => {
       const transport = newTransport();
       await expect(listenWith(transport, echo, { address })).rejects.toMatchObject({
@@ -317,7 +320,7 @@ function describeListening(newTransport: () => Transport): void {
     },
   );
 
-  test("a second time on the same transport fails with LISTEN_FAILED, and keeps the first listener", async () => {
+  test("a second transport.listen() fails with LISTEN_FAILED, and the first listener keeps serving", async () => {
     const transport = newTransport();
     const address = await listenWith(transport, echo);
     await expect(listenWith(transport, echo)).rejects.toMatchObject({ code: "LISTEN_FAILED" });
@@ -325,7 +328,7 @@ function describeListening(newTransport: () => Transport): void {
     expect(textsOf(outcome)).toEqual(["still here"]);
   });
 
-  test("on a closed transport fails with STOPPED", async () => {
+  test("transport.listen() on a closed transport fails with STOPPED", async () => {
     const transport = newTransport();
     await transport.close();
     await expect(listenWith(transport, echo)).rejects.toMatchObject({ code: "STOPPED" });
@@ -333,7 +336,7 @@ function describeListening(newTransport: () => Transport): void {
 }
 
 function describeClosing(newTransport: () => Transport): void {
-  test("fails pending calls with STOPPED before it resolves", async () => {
+  test("transport.close() fails pending calls with STOPPED before it resolves", async () => {
     const mute = await listenWith(newTransport(), neverRespond);
     const addresses = [mute, (await startSilentHost()).address, await unusedAddress()];
     const caller = newTransport();
@@ -346,7 +349,7 @@ function describeClosing(newTransport: () => Transport): void {
     expect(codes).toEqual(["STOPPED", "STOPPED", "STOPPED"]);
   });
 
-  test("stops listening, and ends inbound connections", async () => {
+  test("after transport.close() at a server, a previously connected caller's next call fails with CALL_UNREACHABLE", async () => {
     const listener = newTransport();
     const address = await listenWith(listener, echo);
     const caller = newTransport();
@@ -355,7 +358,7 @@ function describeClosing(newTransport: () => Transport): void {
     expect(errorOf(await callBy(caller, { address })).code).toBe("CALL_UNREACHABLE");
   });
 
-  test("works twice, concurrently, and on an unused transport", async () => {
+  test("transport.close() can be called repeatedly, concurrently, and on an unused transport", async () => {
     const transport = newTransport();
     await listenWith(transport, echo);
     await Promise.all([transport.close(), transport.close()]);
@@ -365,7 +368,7 @@ function describeClosing(newTransport: () => Transport): void {
     await unused.close();
   });
 
-  test("from a call's callback still reports each call's outcome exactly once", async () => {
+  test("calling transport.close() from a call's callback still reports each call's outcome exactly once", async () => {
     const silent = (await startSilentHost()).address;
     const caller = newTransport();
     const codes: string[] = [];
@@ -382,7 +385,7 @@ function describeClosing(newTransport: () => Transport): void {
     expect(codes).toHaveLength(4);
   });
 
-  test("works from a handler, and from a call's callback", async () => {
+  test("transport.close() can be called from a handler, and from a call's callback", async () => {
     const listener = newTransport();
     let closing: Promise<void> | undefined;
     const address = await listenWith(listener, (_, respond) => {

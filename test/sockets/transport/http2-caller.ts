@@ -11,7 +11,7 @@ import { expect, onTestFinished } from "vitest";
 import { eventually } from "../../support/eventually.js";
 import { STREAM } from "./calling.js";
 
-/** One HTTP/2 connection to a server. */
+/** A test client with one raw HTTP/2 connection to a server. It records the server's pings, GOAWAY and close. */
 export class Http2Caller {
   readonly session: ClientHttp2Session;
   pings = 0;

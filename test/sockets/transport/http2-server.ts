@@ -77,12 +77,12 @@ export class TestHttp2Server {
     return server;
   }
 
-  /** Cuts all connections. */
+  /** Destroys the sockets of all connections. The server keeps listening. */
   cut(): void {
     for (const socket of this.sockets) socket.destroy();
   }
 
-  /** Cuts all connections with a TCP reset. */
+  /** Closes all connections with a TCP reset. The server keeps listening. */
   reset(): void {
     for (const socket of this.sockets) socket.resetAndDestroy();
   }

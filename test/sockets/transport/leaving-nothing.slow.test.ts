@@ -38,7 +38,7 @@ async function run(task: Task, onListening: (address: string) => Promise<void>):
   return reports.at(-1) ?? expect.fail("no report");
 }
 
-test("a closed gRPC transport leaves nothing behind", async () => {
+test("a closed gRPC transport leaves no timer, socket or pending call behind", async () => {
   const address = await listenWith(newTransport(), echo);
   const mute = await listenWith(newTransport(), neverRespond);
   const silent = await startSilentHost();
@@ -59,7 +59,7 @@ test("a closed gRPC transport leaves nothing behind", async () => {
   });
 }, 60_000);
 
-test("a closed gRPC transport over TLS leaves nothing behind", async () => {
+test("a closed gRPC transport with TLS leaves no timer, socket or pending call behind", async () => {
   const material = await (await TestAuthority.make()).issue();
   const secure = () => {
     return closedAtEnd(new GrpcTransport(DEFAULT_LIMITS, { tls: new TransportTls(material) }));

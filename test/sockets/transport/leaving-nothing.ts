@@ -18,12 +18,12 @@ export interface Task {
 
 /** A message from this process to its parent. */
 export type Report =
-  /** Asks the parent to connect to `address` as a caller, and to send a message when it has. */
+  /** Asks the parent process to connect to `address` as a caller, and to send a message once it is connected. */
   | { readonly type: "listening"; readonly address: string }
   | {
       readonly type: "done";
       readonly rounds: number;
-      /** For each round that leaked, its name and the active resources after and before it. */
+      /** For each leak check that failed: its name, and the active resources after and before it. */
       readonly leftovers: readonly string[];
       /** The number of calls whose callback never ran. */
       readonly pendingCalls: number;
@@ -88,8 +88,8 @@ async function listen(transport: Transport, handler: CallHandler): Promise<strin
 }
 
 /**
- * Runs a round, and records the resources that it leaked. Checks immediately, so that no later event-loop iteration can
- * clean up.
+ * Runs the scenario `round`, and records any resources that it leaked. Checks immediately afterwards, so that no later
+ * event-loop iteration can clean up.
  */
 async function checkForLeaks(name: string, round: () => Promise<void>): Promise<void> {
   const before = resources();
@@ -100,8 +100,8 @@ async function checkForLeaks(name: string, round: () => Promise<void>): Promise<
 }
 
 /**
- * Lists the active resources except for file operations, because this program's own files are still being closed when
- * it starts.
+ * Lists the active Node.js resources, except for file operations. Those are left out because this program's own source
+ * files are still being closed when it starts.
  */
 function resources(): string {
   const kinds = process.getActiveResourcesInfo().filter((kind) => !/^(FS|File|Close)/.test(kind));
@@ -112,7 +112,10 @@ async function turns(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn += 1) await nextTurn();
 }
 
-/** Calls the addresses, and closes the caller while the calls are in progress. */
+/**
+ * Calls the addresses, and closes the calling transport while the calls are in progress. Checks for leaks after each
+ * close.
+ */
 async function runCaller(create: () => Transport, addresses: readonly string[]): Promise<void> {
   for (const count of TURNS) {
     await checkForLeaks(`caller after ${count} turns`, async () => {
@@ -124,7 +127,10 @@ async function runCaller(create: () => Transport, addresses: readonly string[]):
   }
 }
 
-/** Makes one transport call two others, and closes them all, with the caller first or last. */
+/**
+ * Makes one transport call two others, then closes all three and checks for leaks. Tries closing the caller both first
+ * and last.
+ */
 async function runPair(create: () => Transport): Promise<void> {
   for (const count of TURNS) {
     for (const isListenerFirst of [true, false]) {
@@ -142,7 +148,7 @@ async function runPair(create: () => Transport): Promise<void> {
   }
 }
 
-/** Closes a link at different stages, while both transports stay open. */
+/** Closes a link at different stages while both transports stay open, and checks for leaks. */
 async function runLink(create: () => Transport): Promise<void> {
   const [caller, listener] = [create(), create()];
   const address = await listen(listener, () => {});
@@ -159,7 +165,7 @@ async function runLink(create: () => Transport): Promise<void> {
   await Promise.all([caller.close(), listener.close()]);
 }
 
-/** Closes a listener while the parent process has connections to it. */
+/** Closes a listening transport while the parent process has connections to it, and checks for leaks. */
 async function runListener(create: () => Transport): Promise<void> {
   await checkForLeaks("listener with callers", async () => {
     const listener = create();
@@ -170,7 +176,7 @@ async function runListener(create: () => Transport): Promise<void> {
   });
 }
 
-/** Runs all rounds. */
+/** Runs all leak checks. */
 async function run({ addresses, tls: material }: Task): Promise<void> {
   const tls = material === undefined ? undefined : new TransportTls(material);
   const create = (): Transport => new GrpcTransport(DEFAULT_LIMITS, { tls });

@@ -34,13 +34,13 @@ async function someTurns(): Promise<void> {
   for (let turn = 0; turn < 100; turn += 1) await nextTurn();
 }
 
-/** Returns the error code of a link's end. Fails the test if the end has no error. */
+/** Returns the error code with which a link ended. Fails the test if it ended without an error. */
 function codeOf(end: LinkEnd): string {
   return "error" in end ? end.error.code : expect.fail(`no error in ${end.type}`);
 }
 
 export function describeLinks(newTransport: () => Transport): void {
-  test("accepts frames before it has connected, and never calls its listener synchronously", async () => {
+  test("a link accepts frames before it has connected, and never invokes its callbacks synchronously", async () => {
     const host = await hostLinks(newTransport(), (link) => {
       link.react = (frame) => link.link.send(frame);
     });
@@ -51,7 +51,7 @@ export function describeLinks(newTransport: () => Transport): void {
     await eventually(() => expect(near.link.unsentBytes).toBe(0));
   });
 
-  test("carries 10,000 frames in both directions at the same time, in order", async () => {
+  test("a link carries 10,000 frames in both directions at the same time, in order", async () => {
     const frames = messagesOf(10_000);
     const host = await hostLinks(newTransport(), (link) => {
       for (const frame of frames) link.link.send(frame);
@@ -70,7 +70,7 @@ export function describeLinks(newTransport: () => Transport): void {
     });
   });
 
-  test("carries a frame of a megabyte each way", async () => {
+  test("a link carries a frame of a megabyte in each direction", async () => {
     const { near, far } = await linked(newTransport);
     const big = new Uint8Array(1_048_576).map((_, index) => index % 251);
     near.link.send(big);
@@ -81,7 +81,7 @@ export function describeLinks(newTransport: () => Transport): void {
     }
   });
 
-  test("has its own connection, separate from other links and from calls", async () => {
+  test("each link has its own connection, and calls to the same address still work", async () => {
     const { caller, host, near } = await linked(newTransport);
     expect(caller.connectionCount).toBe(1);
     const second = TestLink.open(caller, { address: host.address });
@@ -95,7 +95,7 @@ export function describeLinks(newTransport: () => Transport): void {
 }
 
 export function describeLinkEnds(newTransport: () => Transport): void {
-  test("by the dialler's close delivers all earlier frames", async () => {
+  test("a link that the dialling side closes still delivers all earlier frames", async () => {
     const { caller, near, far } = await linked(newTransport);
     near.send("the last");
     near.link.close();
@@ -110,7 +110,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(near.link.unsentBytes).toBe(0);
   });
 
-  test("by the listener's close delivers all earlier frames", async () => {
+  test("a link that the accepting side closes still delivers all earlier frames", async () => {
     const { caller, near, far } = await linked(newTransport);
     far.send("the last");
     far.link.close();
@@ -124,7 +124,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect([near.ends, far.ends]).toEqual([[{ type: "closed" }], []]);
   });
 
-  test("because both sides close it at the same time is reported to neither side", async () => {
+  test("if both sides close a link at the same time, neither side's onEnd is called", async () => {
     const { caller, near, far } = await linked(newTransport);
     near.link.close();
     far.link.close();
@@ -133,7 +133,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect([near.ends, far.ends]).toEqual([[], []]);
   });
 
-  test("because it is closed before it has connected still delivers its frames and its close to the other side", async () => {
+  test("a link that is closed before it has connected still delivers its frames and its close to the other side", async () => {
     const host = await hostLinks(newTransport());
     const near = TestLink.open(newTransport(), { address: host.address });
     near.send("hello and good-bye");
@@ -145,7 +145,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
   });
 
   test.each(["wrong cluster", "100 % not ü \ud83d\ude00 that\nway"])(
-    "because the listener refuses it reports the reason %j to the dialler",
+    "a link that the accepting side refuses reports the reason %j to the dialling side",
     async (reason) => {
       const host = await hostLinks(newTransport(), (link) => link.link.refuse(reason));
       const caller = newTransport();
@@ -164,7 +164,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     },
   );
 
-  test("because the listener refuses it after its first frame also reports the reason", async () => {
+  test("a link that the accepting side refuses after its first frame reports the reason to the dialling side", async () => {
     const host = await hostLinks(newTransport(), (link) => {
       link.react = () => link.link.refuse("not with that");
     });
@@ -176,7 +176,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(far.ends).toEqual([]);
   });
 
-  test("is reported as unserved if the listener accepts no links at that path", async () => {
+  test('a link ends as "unserved" if the server accepts no links at that method path', async () => {
     const without = await listenWith(newTransport(), echo);
     const host = await hostLinks(newTransport());
     const caller = newTransport();
@@ -189,7 +189,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(caller.connectionCount).toBe(0);
   });
 
-  test("because the listener's transport closes is reported to the dialler as broken", async () => {
+  test("a link is reported as broken to the dialling side when the accepting transport closes", async () => {
     const { caller, listener, near, far } = await linked(newTransport);
     await listener.close();
     const end = await near.ended();
@@ -201,7 +201,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(far.ends).toEqual([]);
   });
 
-  test("because the dialler's transport closes is reported to the listener as broken", async () => {
+  test("a link is reported as broken to the accepting side when the dialling transport closes", async () => {
     const { caller, near, far } = await linked(newTransport);
     await caller.close();
     expect(caller.connectionCount).toBe(0);
@@ -212,7 +212,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(far.link.unsentBytes).toBe(0);
   });
 
-  test("because nothing listens at the address is reported as broken, without waiting for its timeout", async () => {
+  test("a link to an invalid address or a closed port is reported as broken, not as timed out", async () => {
     const caller = newTransport();
     for (const address of [await unusedAddress(), "nonsense", "", "host:1\n"]) {
       const near = TestLink.open(caller, { address });
@@ -225,7 +225,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(caller.connectionCount).toBe(0);
   });
 
-  test("because the other side stays silent is reported as timed out", async () => {
+  test("a link is reported as timed out if the other side stays silent", async () => {
     const mute = await hostLinks(newTransport());
     const caller = newTransport();
     for (const address of [(await startSilentHost()).address, mute.address]) {
@@ -240,7 +240,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect((await (await mute.first()).ended()).type).toBe("broken");
   });
 
-  test("by timing out is first reported as overdue, if it has graceMs and its connection was accepted", async () => {
+  test("a link with graceMs whose TCP connection is accepted but silent is first reported as overdue, and then as timed out", async () => {
     const { address } = await startSilentHost();
     const events: string[] = [];
     newTransport().openLink(
@@ -255,7 +255,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     await eventually(() => expect(events).toEqual(["overdue", "timed-out"]));
   });
 
-  test("because its own transport closes reports nothing, and the closed transport opens no further link", async () => {
+  test("closing a transport invokes no callbacks of its own links, and the closed transport opens no further link", async () => {
     const host = await hostLinks(newTransport(), (link) => link.send("welcome"));
     const caller = newTransport();
     const addresses = [host.address, (await startSilentHost()).address, "nonsense"];
@@ -274,7 +274,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(caller.connectionCount).toBe(0);
   });
 
-  test("can be closed from its own callbacks, as can its transport", async () => {
+  test("a link and its transport can be closed from the link's own callbacks", async () => {
     const listener = newTransport();
     const host = await hostLinks(listener, (link) => {
       link.send("one", "two");

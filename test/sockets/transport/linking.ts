@@ -16,7 +16,7 @@ import { echo, listenWith, toTexts } from "./calling.js";
 /** The gRPC method at which the tests' listeners accept links. */
 export const LINK = "/test.Echo/Link";
 
-/** One side of a link, which records the frames and ends that it receives. */
+/** One side of a link in a test. It records the frames that it receives, and how the link ended. */
 export class TestLink implements LinkListener {
   readonly frames: Uint8Array[] = [];
   readonly ends: LinkEnd[] = [];
@@ -79,7 +79,7 @@ export class TestLink implements LinkListener {
   }
 }
 
-/** A listener that accepts links. */
+/** A listening test server that accepts links. */
 export interface LinkHost {
   readonly address: string;
   /** The accepted links, in order of arrival. */

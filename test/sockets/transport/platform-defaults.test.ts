@@ -1,5 +1,5 @@
-// Tests the defaults of Node, HTTP/2 and the operating system that are overridden because they are too low for a peer's
-// timeouts and limits.
+// Checks that the transport overrides those defaults of Node, HTTP/2 and the operating system that are too low for a
+// peer's timeouts and limits.
 
 import type { ServerHttp2Session } from "node:http2";
 import { Server, Socket } from "node:net";
@@ -23,7 +23,7 @@ function newTransport(): GrpcTransport {
   return closedAtEnd(new GrpcTransport(DEFAULT_LIMITS));
 }
 
-/** The flow-control windows that the other side of the session has granted. */
+/** Returns the flow-control windows that the other side of the session has granted. */
 function windowsOf(session: Pick<ServerHttp2Session, "remoteSettings" | "state">) {
   return {
     stream: session.remoteSettings.initialWindowSize,
@@ -35,12 +35,12 @@ function windowsOf(session: Pick<ServerHttp2Session, "remoteSettings" | "state">
 describe("HTTP/2 flow-control windows", () => {
   const wide = { stream: WINDOW_BYTES, connection: WINDOW_BYTES };
 
-  test("the server grants a caller a window of one mebibyte, per stream and per connection", async () => {
+  test("the gRPC server grants a caller an HTTP/2 flow-control window of 1 MiB, per stream and per connection", async () => {
     const { session } = new Http2Caller(await listenWith(newTransport(), echo));
     await eventually(() => expect(windowsOf(session)).toEqual(wide));
   });
 
-  test("the caller grants a server a window of one mebibyte, for links and for calls", async () => {
+  test("the gRPC client grants a server an HTTP/2 flow-control window of 1 MiB, for links and for calls", async () => {
     const linked = await TestHttp2Server.start(() => {});
     const called = await TestHttp2Server.start(answering(message("ok")));
     TestLink.open(newTransport(), { address: linked.address });
@@ -51,7 +51,7 @@ describe("HTTP/2 flow-control windows", () => {
   });
 });
 
-test("the listen backlog equals maxInboundConnections", async () => {
+test("the transport listens with a TCP backlog equal to maxInboundConnections", async () => {
   const listen = vi.spyOn(Server.prototype, "listen");
   await listenWith(newTransport(), echo);
   const [options] = listen.mock.calls[0] ?? [];
@@ -64,7 +64,7 @@ test("Nagle's algorithm is off at both ends of a link", async () => {
   const near = TestLink.open(newTransport(), { address: host.address });
   near.link.send(message("hello"));
   await host.first();
-  // One socket for each end. HTTP/2 sets the option a second time.
+  // Expect one socket for each end. Count distinct sockets, because HTTP/2 calls `setNoDelay` on them a second time.
   const sockets = new Set(delays.mock.contexts);
   expect(sockets.size).toBe(2);
   expect(delays.mock.calls.every(([noDelay]) => noDelay !== false)).toBe(true);
