@@ -16,12 +16,15 @@ import type { Mesh } from "./mesh.js";
 export type LeaveStage = "handOver" | "finish" | "flush";
 
 /**
- * A feature's step for each stage. A step calls `onDone` when it has completed, or immediately if it has nothing to do.
- * Each step enforces its own deadline.
+ * A feature's callback for each stage of the peer's leave. A callback calls `onDone` when it has completed, or
+ * immediately if it has nothing to do. Each callback enforces its own deadline.
  */
 export type LeaveSteps = { readonly [Stage in LeaveStage]?: (onDone: () => void) => void };
 
-/** A feature, as its peer manages it. A feature starts when it is constructed. */
+/**
+ * The life-cycle hooks and statistics through which a peer manages one feature, such as topics or stores. A feature
+ * starts when it is constructed.
+ */
 export interface Feature {
   readonly leave?: LeaveSteps;
   /** The feature's part of `peer.stats()`. */

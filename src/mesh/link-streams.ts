@@ -17,13 +17,13 @@ import type { MessageCodec } from "./message-codec.js";
 import { MessageInbox, MessageOutbox } from "./message-stream.js";
 
 /**
- * The limit on message bytes per frame, and on unsent bytes before the next frame is queued. It lets probes be
- * interleaved with messages.
+ * The maximum bytes of messages in one frame. Also, no further frame is written to a link while it has this many unsent
+ * bytes. Both limits let membership probes be interleaved with messages.
  */
 const WINDOW_BYTES = LONG_FRAME_BYTES;
 /**
- * A link with a higher throughput than this gets long frames, which are cheaper. On a slow link, a long frame would
- * take so long that the link would appear silent.
+ * A link with a higher throughput than this uses frames of up to `LONG_FRAME_BYTES`, which cost less per byte. On a
+ * slow link, such a frame would take so long that the link would appear silent.
  */
 const FAST_BYTES_PER_SECOND = 4 * 1_024 * 1_024;
 /** The overhead of a frame, excluding its chunk of the stream. */
@@ -33,11 +33,14 @@ const FRAME_HEAD_BYTES = 16;
  * frames.
  */
 const FRAMES_PART = 1 / 2;
-/** Maximum number of unreadable messages in one frame. They may be of kinds that this version does not know. */
+/**
+ * The maximum number of undecodable messages tolerated in one frame, before the link is closed. Some are tolerated
+ * because they may be of kinds that only a later release knows.
+ */
 const MAX_UNREAD = 64;
 /**
- * A chunk shorter than this must not end in the middle of a message, because every release splits messages only at the
- * end of far longer chunks.
+ * A received chunk shorter than this must not end in the middle of a message. Every release splits a message only at
+ * the end of a far longer chunk, so this would mean that the stream is corrupt.
  */
 const SHORT_PIECE_BYTES = 4_096;
 const OUT_OF_STEP = "The stream of messages is out of step.";
@@ -68,15 +71,15 @@ interface MessageStream {
   readonly inbox: MessageInbox;
   rate: RateLimit;
   /**
-   * A token bucket that measures throughput: it stays low while the link is fast. Undefined if the other end does not
-   * accept long frames.
+   * A token bucket that measures the link's throughput: sent bytes drain it, so it stays nearly empty while the link is
+   * fast. Undefined if the other end lacks the `longFrames` capability.
    */
   slowBytes: RateLimit | undefined;
   /** Whether messages have been queued since the last attempt to send. */
   isUnsent: boolean;
   /** Whether data is queued that the link cannot accept yet. */
   isFull: boolean;
-  /** The bytes that were last reported as held. */
+  /** The size of this stream's buffered messages, as last reported to the link through `onHeld`. */
   heldBytes: number;
   cancelTimer: (() => void) | undefined;
 }
@@ -85,7 +88,7 @@ interface MessageStream {
 export class LinkStreams {
   readonly #context: LinkStreamsContext;
   readonly #framesPerSecond: number;
-  /** Messages wait while more than this is unsent on the link. */
+  /** Messages stay queued while the link has at least this many unsent bytes. */
   readonly #windowBytes: number;
   readonly #streams = new Map<number, MessageStream>();
   /** The links with new messages to send. */

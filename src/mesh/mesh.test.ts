@@ -38,7 +38,7 @@ function meshOn(links, maxUnsentBytes = DEFAULT_LIMITS.maxUnsentBytes) {
   return { mesh, ask };
 }
 
-test("uses long frames only on a fast link to a peer that supports them", () => {
+test("the mesh sends messages in frames larger than FRAME_BYTES only on a fast link to a peer with the longFrames capability", () => {
   const longestFrame = (capabilities, frameMs) => {
     const lengths = [];
     using _ = vi.spyOn(ENVIRONMENT, "now").mockImplementation(() => lengths.length * frameMs);
@@ -56,7 +56,7 @@ test("uses long frames only on a fast link to a peer that supports them", () => 
   expect(longestFrame(OWN_CAPABILITIES - CAPABILITIES.longFrames, 1)).toBeLessThan(FRAME_BYTES);
 });
 
-test("a burst of messages keeps a link's unsent bytes below even the smallest maxUnsentBytes", () => {
+test("a burst of large messages leaves fewer unsent bytes on a link than a maxUnsentBytes of only 64 KiB", () => {
   let unsentBytes = 0;
   const send = (_linkId, { length }) => {
     unsentBytes += length;
@@ -68,7 +68,7 @@ test("a burst of messages keeps a link's unsent bytes below even the smallest ma
   expect(unsentBytes).toBeLessThan(65_536);
 });
 
-test("a member that requests a large answer a thousand times without reading is disconnected before memory use grows far beyond the limit", () => {
+test("a member that requests a large answer a thousand times without reading is disconnected before its queued answers reach four times maxUnsentBytes", () => {
   let mostBytes = 0;
   const { mesh } = meshOn({
     isOpen: () => mostBytes <= DEFAULT_LIMITS.maxUnsentBytes,
@@ -88,17 +88,17 @@ test("a member that requests a large answer a thousand times without reading is 
 });
 
 test.each([
-  ["bytes that are no protobuf", "03 ffffff", true],
-  ["a request that breaks off", "04 0a02 0880", true],
-  ["a short piece that ends within a message", "e807 0a01", true],
-  ["a message of a later release", "05 a21f020801", false],
-])("after receiving %s (%s), the link is closed: %s", (_, hex, isClosed) => {
+  ["bytes that are not valid protobuf", "03 ffffff", true],
+  ["a truncated request", "04 0a02 0880", true],
+  ["a short chunk that ends in the middle of a message", "e807 0a01", true],
+  ["a message of a kind that only a later release knows", "05 a21f020801", false],
+])("when a link's message stream receives %s (%s), the link is closed: %s", (_, hex, isClosed) => {
   const close = vi.fn();
   meshOn({ close }).mesh.onData(1, Buffer.from(hex.replaceAll(" ", ""), "hex"));
   expect(close).toHaveBeenCalledTimes(Number(isClosed));
 });
 
-test("a call that names its service updates other services only if they are due or affected", () => {
+test("mesh.run() for one service updates the other services only if their deadline is due or the call affects them", () => {
   const { mesh } = meshOn({});
   const named = { update: vi.fn() };
   const other = { update: vi.fn(), nextAtMs: vi.fn(() => Infinity) };
@@ -118,7 +118,7 @@ test("a call that names its service updates other services only if they are due 
   expect(updatedBy(() => {})).toEqual([named, other]);
 });
 
-test("the timeout of a service with timesOutAlone wakes no other service, unless that service is also due", () => {
+test("the timeout of a mesh service with timesOutAlone wakes no other service, unless that other service is also due", () => {
   const core = new MeshCore({ limits: DEFAULT_LIMITS });
   const alone = { timesOutAlone: true, nextAtMs: () => 5, onTimeout: vi.fn() };
   const other = { nextAtMs: () => 10, onTimeout: vi.fn() };
@@ -129,7 +129,7 @@ test("the timeout of a service with timesOutAlone wakes no other service, unless
   expect(other.onTimeout.mock.calls).toEqual([[10]]);
 });
 
-test("an overdue service is updated in the next step, before its timer fires", () => {
+test("a mesh service whose deadline has passed is updated when the mesh next runs, even before its timer fires", () => {
   const core = new MeshCore({ limits: DEFAULT_LIMITS });
   const alone = { timesOutAlone: true, nextAtMs: () => 5, update: vi.fn() };
   core.add(alone);
@@ -138,7 +138,7 @@ test("an overdue service is updated in the next step, before its timer fires", (
   expect(alone.update.mock.calls).toEqual([[5, true]]);
 });
 
-test("after the first update of all services in an event-loop iteration, further updates are coalesced unless an effect is pending", async () => {
+test("after the mesh has updated all services once in an event-loop iteration, it coalesces further updates unless an effect is pending", async () => {
   const environment = { ...ENVIRONMENT, now: () => 0, defer: queueMicrotask };
   const mesh = new Mesh(LEGACY_BASE, environment, DEFAULT_LIMITS);
   const service = { update: vi.fn() };

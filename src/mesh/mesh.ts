@@ -1,5 +1,6 @@
-// The single driver for all features. It reads the clock, runs the services and executes their effects. It uses no
-// promises, so that the simulator can run it step by step.
+// The mesh: the one I/O driver that all features, such as requests and topics, share. It reads the clock, runs each
+// feature's state machine (its service) and executes the resulting effects. It uses no promises, so that the simulator
+// can run it step by step.
 
 import { GossipError } from "../base/core/errors.js";
 import type { Limits } from "../base/core/limits.js";
@@ -21,8 +22,8 @@ import { MessageCodec } from "./message-codec.js";
 import { TUNNEL_CODEC } from "./tunnel-codec.js";
 
 /**
- * After this long, an event-loop iteration is assumed to have ended. Its end is never signalled if a test installs fake
- * timers during it.
+ * After this long, the mesh assumes that the current event-loop iteration has ended. The usual end-of-iteration
+ * callback never runs if a test installs fake timers during the iteration.
  */
 const LONGEST_TURN_MS = 200;
 
@@ -39,7 +40,10 @@ export interface MeshBase {
   readonly refusal?: string;
 }
 
-/** The mesh of one peer. */
+/**
+ * The message layer of one peer. It runs the services of all features, such as requests and topics, and carries their
+ * messages over membership's links.
+ */
 export class Mesh implements MessageSide {
   readonly context: ServiceContext;
   readonly #base: MeshBase;
@@ -52,9 +56,12 @@ export class Mesh implements MessageSide {
   #sent: { readonly onSent: () => void; cancel: () => void } | undefined;
   #isDraining = false;
   #isDrainDue = false;
-  /** A service was called during the current step, so another step must follow. */
+  /** True if a service was called while the services were being updated, so that they must be updated again. */
   #isStepDue = false;
-  /** Set from an update of all services until the end of that event-loop iteration. */
+  /**
+   * Used to coalesce updates. It is set when all services have been updated, and cleared at the end of that event-loop
+   * iteration. `hasWaitingStep` is true if a further update was postponed until then.
+   */
   #turn: { readonly endsByMs: number; hasWaitingStep: boolean } | undefined;
   #hasWokenReader = false;
   #isStopped = false;
@@ -108,7 +115,7 @@ export class Mesh implements MessageSide {
     this.#core.concern(service);
     if (this.#isDraining) this.#isStepDue = true;
     else if (!this.#isDrainDue && !this.#isStopped) {
-      // The machine may just have slept.
+      // Check for a clock jump first, because the machine may just have woken from sleep.
       this.#base.links.checkClock();
       this.#drainSoon();
     }
@@ -116,8 +123,8 @@ export class Mesh implements MessageSide {
   }
 
   /**
-   * Notes that an incoming frame has resolved a promise of the application. The next step then follows the pending
-   * promise callbacks, so that a subscriber gets its message before this peer relays it.
+   * Notes that an incoming frame has resolved a promise of the application. The services then run only after the
+   * pending promise callbacks, so that a subscriber gets its message before this peer relays it.
    */
   onReaderWoken(): void {
     this.#hasWokenReader = true;
@@ -185,12 +192,15 @@ export class Mesh implements MessageSide {
 
   drain(): void {
     this.#core.concern();
-    // Use an empty async context. A call such as `peer.update` leads here, but the step also does work for unrelated
-    // calls.
+    // Use an empty async context. An application call such as `peer.update` leads here, but running the services also
+    // does work for unrelated calls, which must not inherit this call's context.
     inEmptyContext(() => this.#settle());
   }
 
-  /** Defers the step, so that all frames of one socket read share a step and their replies share a frame. */
+  /**
+   * Runs the services after message data has arrived. The run is deferred, so that all frames of one socket read are
+   * handled together and their replies share a frame.
+   */
   drainData(): void {
     if (this.#environment.defer === undefined) this.#settle();
     else if (this.#hasWokenReader) queueMicrotask(() => this.#drainSoon());
@@ -232,11 +242,11 @@ export class Mesh implements MessageSide {
         const { effectCount } = this.#core;
         const effects = this.#core.step(this.#environment.now());
         for (const effect of effects) this.#carryOut(effect);
-        // Services read each other's state, so keep stepping until the updates produce no more effects. A callback that
-        // uses a service requests another step itself.
+        // Services read each other's state, so keep updating them until the updates produce no more effects. A callback
+        // that uses a service requests another update itself.
         const isUnsettled = this.#core.concernsAll && effects.length > effectCount;
         this.#isStepDue ||= isUnsettled || this.#core.effectCount > 0;
-        // Flushing into a tunnel produces new effects, and so may request another step.
+        // Flushing into a tunnel produces new effects, and so may set `#isStepDue` and cause another pass of this loop.
         if (!this.#isStepDue) this.#streams.flush();
       }
     } finally {
@@ -267,9 +277,9 @@ export class Mesh implements MessageSide {
   }
 
   /**
-   * Runs the deferred step. Updating all services is expensive, and a member with a backlog would do it for every
-   * frame. So after the first full update in an event-loop iteration, further updates are coalesced into one at the end
-   * of the iteration. Pending effects are never delayed by this.
+   * Runs the services after a deferral. Updating all services is expensive, and a member with a backlog would do it for
+   * every frame. So after the first full update in an event-loop iteration, further updates are coalesced into one
+   * update at the end of the iteration. Pending effects are never delayed by this.
    */
   readonly #drainNow = (): void => {
     const { concernsAll, effectCount } = this.#core;

@@ -18,11 +18,11 @@ export type MessageLimits = RecordLimits & Pick<Limits, "maxMembers">;
 export interface FrameCodec<Frame extends Message> {
   /** The tag of the field of `Message` that carries each type. Several types may share one. */
   readonly tags: Readonly<Record<Frame["type"], number>>;
-  /** Writes the content of that field. */
+  /** Writes a frame as the content of its field in the protobuf `Message`. */
   write(writer: ByteWriter, frame: Frame): void;
   /**
-   * Reads the field's content up to `end`. `type` is one of the frame types that use the field's tag. Throws if the
-   * content is malformed.
+   * Reads a frame from the content of its protobuf field, up to the offset `end`. `type` is one of the frame types that
+   * use the field's tag. Throws if the content is malformed.
    */
   read(
     reader: ByteReader,
@@ -30,11 +30,11 @@ export interface FrameCodec<Frame extends Message> {
     rejections: RejectionCounter,
     type: Frame["type"],
   ): Frame | undefined;
-  /** The bytes of values that an unencoded frame keeps in memory while it waits for a link. */
+  /** The size of the payload that a frame keeps in memory while it is queued, unencoded, for a link. */
   heldBytes?(frame: Frame): number;
 }
 
-/** The tags of a codec whose types all travel in one field. */
+/** Builds a codec's `tags` table for frame types that all travel in the same protobuf field. */
 export function sharedTag<Type extends string>(
   types: readonly (Type | undefined)[],
   tag: number,
@@ -92,7 +92,10 @@ export class MessageCodec {
     }
   }
 
-  /** As in any `oneof`, the last known field wins. */
+  /**
+   * Decodes a protobuf `Message` with the codec of its field. If several known fields are present, the last one wins,
+   * as in any `oneof`.
+   */
   #read(reader: ByteReader, rejections: RejectionCounter): Message | undefined {
     let field: Field | undefined;
     let start = 0;

@@ -6,7 +6,7 @@ import { MAX_MESSAGE_STREAM_BYTES, MessageInbox, MessageOutbox } from "./message
 const AS_BYTES = { write: (writer, bytes) => writer.fields(bytes), heldBytes: () => 0 };
 
 describe("messages over a link", () => {
-  test("arrive unchanged, however they are split", () => {
+  test("messages sent over a link arrive unchanged, whatever the size of the chunks that the stream is split into", () => {
     const messages = fc.array(fc.uint8Array({ minLength: 1, maxLength: 300 }), { maxLength: 20 });
     fc.assert(
       fc.property(messages, fc.integer({ min: 1, max: 400 }), (sent, pieceBytes) => {
@@ -25,25 +25,25 @@ describe("messages over a link", () => {
     );
   });
 
-  test("are batched into one chunk if they fit", () => {
+  test("small messages for one link are batched into one chunk if they fit", () => {
     const outbox = new MessageOutbox(AS_BYTES);
     for (let count = 0; count < 10; count += 1) outbox.add(new Uint8Array(9));
     expect(new MessageInbox().add(outbox.take(1_000))).toHaveLength(10);
   });
 
-  test("fill each chunk completely if they must be split anyway", () => {
+  test("messages that are larger than a chunk fill each chunk completely, except the last", () => {
     const outbox = new MessageOutbox(AS_BYTES);
     for (const size of [11, 11]) outbox.add(new Uint8Array(size));
     expect([1, 2, 3].map(() => outbox.take(10).length)).toEqual([10, 10, 4]);
   });
 
-  test("are dropped by the sender if they exceed the size that the receiver accepts", () => {
+  test("a message larger than MAX_MESSAGE_STREAM_BYTES is dropped by the sender, and the messages around it arrive", () => {
     const outbox = new MessageOutbox(AS_BYTES);
     for (const size of [1, MAX_MESSAGE_STREAM_BYTES + 1, 2]) outbox.add(new Uint8Array(size));
     expect(new MessageInbox().add(outbox.take(10)).map(({ length }) => length)).toEqual([1, 2]);
   });
 
-  test("are rejected on their length prefix alone if they are too long", () => {
+  test("the receiver of a message stream rejects an oversized message as soon as it reads the length prefix", () => {
     const prefix = new ByteWriter();
     prefix.varint(MAX_MESSAGE_STREAM_BYTES + 1);
     expect(() => new MessageInbox().add(prefix.kept())).toThrow("too long");
@@ -51,6 +51,6 @@ describe("messages over a link", () => {
   });
 });
 
-test("rejects an empty message, because a few bytes could encode a huge number of them", () => {
+test("the receiver of a message stream rejects an empty message, because a few bytes could encode a huge number of them", () => {
   expect(() => new MessageInbox().add(new Uint8Array(10))).toThrow("empty");
 });

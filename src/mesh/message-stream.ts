@@ -7,10 +7,13 @@ import { ByteWriter } from "../base/protobuf/byte-writer.js";
 /** The size limit of one message. It covers an application payload of up to 1 MiB plus its envelope. */
 export const MAX_MESSAGE_STREAM_BYTES = 2 * 1_024 * 1_024;
 
-/** A longer length prefix would exceed the message size limit. */
+/**
+ * The maximum bytes of a message's varint length prefix. A longer prefix would encode a size above the message size
+ * limit.
+ */
 const MAX_LENGTH_BYTES = 4;
 const NOTHING = new Uint8Array(0);
-/** The approximate memory of a queued message, excluding its values. */
+/** The approximate memory of a queued message, excluding its payload. */
 const MESSAGE_BYTES = 256;
 /**
  * The shared scratch buffer in which all chunks are assembled, because allocating a buffer costs more than filling it.
@@ -20,7 +23,7 @@ const PIECE = new ByteWriter(262_144);
 /** How an outbox encodes its messages. */
 export interface MessageWriter<Message> {
   write(writer: ByteWriter, message: Message): void;
-  /** The bytes of values that a message keeps in memory while it waits. */
+  /** The size of the payload that a message keeps in memory while it is queued. */
   heldBytes(message: Message): number;
 }
 
@@ -29,7 +32,10 @@ interface Waiting<Message> {
   readonly bytes: number;
 }
 
-/** The sending side. Messages are queued unencoded, so that a burst of answers is not held in memory twice. */
+/**
+ * The sending side of a link's message stream. Messages are queued unencoded, so that a burst of answers is not held in
+ * memory twice.
+ */
 export class MessageOutbox<Message> {
   /** The approximate memory of all queued data. */
   byteLength = 0;
@@ -103,7 +109,10 @@ export class MessageOutbox<Message> {
 
 /** The receiving side, which reassembles messages from chunks. */
 export class MessageInbox {
-  /** One contiguous buffer, however small the incoming chunks are. */
+  /**
+   * The bytes received so far of an incomplete message. They are kept in one contiguous buffer, however small the
+   * incoming chunks are.
+   */
   #memory = NOTHING;
   #byteLength = 0;
   /** The size of the incomplete message with its length prefix; 0 while that is unknown. */
@@ -142,7 +151,8 @@ export class MessageInbox {
     if (this.#byteLength === 0 && piece.length >= this.#wanted) return piece;
     const byteLength = this.#byteLength + piece.length;
     if (byteLength > this.#memory.length) {
-      // The announced size is trusted only up to eight times the bytes received.
+      // Grow the buffer towards the size in the message's length prefix, but to at most eight times the bytes received
+      // so far, because the sender may lie about the size.
       const size = Math.max(byteLength, Math.min(this.#wanted + piece.length, 8 * byteLength));
       const grown = new Uint8Array(size);
       grown.set(this.#memory.subarray(0, this.#byteLength));

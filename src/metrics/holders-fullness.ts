@@ -1,5 +1,5 @@
-// Measures how full the stores are that this peer uses but does not hold. Only the holders know that, so a scrape
-// queries them.
+// Measures how full each store is that this peer uses without holding any of its shards. Only the store's holders know
+// that, so a metrics scrape queries them.
 
 import * as v from "valibot";
 import { setTimer } from "../base/platform-timers.js";
@@ -7,7 +7,10 @@ import type { Peer } from "../peer/peer.js";
 import { STORES_QUESTION } from "../requests/core/message.js";
 import type { StoreStats } from "../store/peer-stores.js";
 
-/** A scrape waits this long for the holders. Later answers serve the next scrape. */
+/**
+ * A metrics scrape waits this long for the stores' holders to report their fullness. Answers that arrive later are used
+ * by the next scrape.
+ */
 const SCRAPE_WAIT_MS = 250;
 const TIMEOUT_MS = 5_000;
 /** The maximum number of holders to query, because each query opens a link. */

@@ -29,7 +29,7 @@ export interface MetricDefinition {
   readonly type: "counter" | "gauge";
   readonly help: string;
   readonly labels: readonly string[];
-  /** Whether the stores' holders must be queried before this metric is read. */
+  /** Whether the stores' holders must be asked how full they are before this metric is read. */
   readonly needsHolders?: boolean;
   read(peer: MeasuredPeer): readonly Sample[];
 }

@@ -4,10 +4,13 @@
 /** The maximum number of names that get their own series. */
 const MAX_LABELS = 100;
 
-/** The label that all further names share. */
+/** The label value shared by all topic, store or shard group names beyond the first `MAX_LABELS`. */
 export const OTHER_NAMES = "_other";
 
-/** Gives the first `MAX_LABELS` names their own label. A name never changes its label, so counters never decrease. */
+/**
+ * Limits the cardinality of a metric label: the first `MAX_LABELS` topic, store or shard group names become label
+ * values, and later names share `OTHER_NAMES`. A name never changes its label, so counters never decrease.
+ */
 export class NameLabels {
   readonly #named = new Set<string>();
 

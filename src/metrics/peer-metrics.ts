@@ -38,7 +38,10 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   return registry;
 }
 
-/** Many metrics read the same expensive statistics, so each scrape computes them only once. */
+/**
+ * Builds the view of the peer that metrics read. Many metrics read the same expensive statistics, so the view computes
+ * them only once per scrape.
+ */
 function measuredOnce(peer: Peer, holders: HoldersFullness, sources: MetricSources): MeasuredPeer {
   const { engine, eventLoop } = peer.runtime;
   const own = peer.detail(peer.address);

@@ -101,7 +101,10 @@ function ofHolder(name: string, help: string, key: keyof Fullness): MetricDefini
   return { ...definition, needsHolders: true };
 }
 
-/** Stores that share a label yield several samples, which the counter adds up. */
+/**
+ * Returns the failed store calls by store and reason. Stores beyond the label limit share one label value and yield
+ * several samples, which the counter adds up.
+ */
 function readFailedCalls(peer: MeasuredPeer): Sample[] {
   const samples: Sample[] = [[{ store: OTHER_NAMES, reason: "full" }, 0]];
   for (const { name: store, calls } of peer.storeStats()) {

@@ -22,8 +22,8 @@ export interface RegistryTable {
 /**
  * What adapters need from a peer beyond the methods of `Peer`.
  *
- * An adapter constructs its own host, because its peer may come from another copy or an earlier release of this
- * package. A host therefore has no state of its own, and any number of hosts may share a peer.
+ * Each adapter constructs its own `AdapterHost`, because its peer may come from another copy or an earlier release of
+ * this package. An `AdapterHost` therefore has no state of its own, and any number of them may share a peer.
  */
 export class AdapterHost {
   readonly #peer: Peer;
@@ -59,7 +59,10 @@ export class AdapterHost {
     return this.#runtime.isStopping;
   }
 
-  /** Callbacks that run just before `isClosing` becomes true, and again at a stop. Adapters flush deferred work in them. */
+  /**
+   * Callbacks that run just before `isClosing` becomes true, and again when the peer stops. Adapters flush their
+   * deferred work in them.
+   */
   get beforeClosing(): Pick<Set<() => void>, "add" | "delete"> {
     return this.#runtime.beforeEnd;
   }

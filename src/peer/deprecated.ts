@@ -1,5 +1,5 @@
-// Aliases for the names that earlier releases used for statistics and history steps. All other code uses only the
-// current names.
+// Aliases for the names that earlier releases used for statistics and for member history events. All other code uses
+// only the current names.
 
 import type { QueueFill } from "../base/core/limits.js";
 import type * as history from "../membership/core/table/history.js";
@@ -73,7 +73,7 @@ export function withDeprecatedStats(stats: CurrentStats): PeerStats {
   };
 }
 
-// The history steps that `explain` returns.
+// The types of the member history events that `peer.explain` returns.
 
 /** @deprecated Use {@link DeclaredFailed}. */
 export type Convicted = history.DeclaredFailed;
@@ -113,15 +113,17 @@ export type HistoryStep =
   | history.UpdateRejected
   | history.Refuted;
 
-/** A history step, together with the time at which it happened. */
+/** An event in this peer's history of a member, together with the time at which it happened. */
 export type TimedStep = HistoryStep & {
-  /** When the step happened, in milliseconds on the peer's own clock, which has an arbitrary origin. */
+  /** When the event happened, in milliseconds on the peer's own clock, which has an arbitrary origin. */
   readonly atMs: number;
 };
 
-/** A history step as {@link Peer.explain} returns it, with its wall-clock time. */
+/**
+ * An event in a member's history, such as a missed probe, as {@link Peer.explain} returns it, with its wall-clock time.
+ */
 export type ExplainedStep = TimedStep & {
-  /** When the step happened, in milliseconds since 1970 by the peer's wall clock. */
+  /** When the event happened, in milliseconds since 1970 by the peer's wall clock. */
   readonly at: number;
 };
 
@@ -131,7 +133,7 @@ const FINDINGS: Readonly<Record<ProbeResult, Finding>> = {
   refused: "refused",
 };
 
-/** Adds the deprecated fields of a step. */
+/** Adds the deprecated field aliases to an event of a member's history. */
 export function withDeprecatedFields<Times>(
   step: history.HistoryStep & Times,
 ): HistoryStep & Times {

@@ -1,31 +1,40 @@
-// Measures how long the application's thread is blocked, for the log, the metrics and the doctor.
+// Measures how long the application's event loop is blocked, for the log, the metrics and `gossip doctor`.
 //
-// An idle peer must not wake up more often for this, so blocks are detected from the lateness of timers that run
-// anyway. Those timers fire about once a second, so they miss the beginning of a block. A faster sampling timer also
-// runs for as long as somebody reads the delay.
+// An idle peer must not wake up more often for this, so blocked periods are detected from the lateness of timers that
+// run anyway. Those timers fire about once a second, so they miss the beginning of a blocked period. A faster sampling
+// timer also runs for as long as somebody reads the event loop delay.
 
 import type { KindLogger } from "../base/logger.js";
 import type { Clock } from "../base/time/clock.js";
 
-/** The sampling interval. Each sample wakes the process, and a 10 ms interval would be most of an idle agent's cost. */
+/**
+ * The interval between samples of the event loop delay. Each sample wakes the process, and a 10 ms interval would be
+ * most of an idle agent's CPU cost.
+ */
 const SAMPLE_MS = 50;
-/** The previous window and the current one together cover a minute. */
+/**
+ * The length of one window of event loop delay samples. The reported percentile uses the current and the previous
+ * window, which together cover up to a minute.
+ */
 const WINDOW_MS = 30_000;
-/** Sampling stops if the delay has not been read for this long. This is longer than a typical scrape interval. */
+/**
+ * Sampling of the event loop delay stops if nobody has read the delay for this long. This is longer than a typical
+ * metrics scrape interval.
+ */
 const UNREAD_MS = 300_000;
-/** A shorter delay does not count as a block. */
+/** The event loop counts as blocked only if a timer fires at least this late. */
 const MIN_BLOCK_MS = 200;
-/** A block of at least this length is logged immediately. */
+/** If the event loop is blocked for at least this long at a stretch, that is logged immediately. */
 const LONG_BLOCK_MS = 1_000;
 /**
- * Once shorter blocks add up to this total, they are logged and the doctor reports them. The metrics alert uses the
- * same threshold.
+ * When shorter periods with a blocked event loop add up to this total, they are logged and `gossip doctor` reports
+ * them. The metrics alert uses the same threshold.
  */
 export const NOTABLE_BLOCKS_MS = 2_000;
-/** How long a block counts as recent. */
+/** How long a period with a blocked event loop counts as recent. */
 export const RECENT_BLOCKS_MS = 600_000;
 
-/** A summary of several blocks. */
+/** A summary of several periods in which the event loop was blocked. */
 export interface Blocks {
   readonly count: number;
   readonly totalMs: number;
@@ -37,9 +46,9 @@ interface Block {
   readonly durationMs: number;
 }
 
-/** Tracks the blocks and the delay of one peer's event loop. */
+/** Tracks the delay of one peer's event loop, and the periods in which it was blocked. */
 export class EventLoopWatch {
-  /** The total duration of all blocks since the start. */
+  /** The total time for which the event loop has been blocked since the peer started. */
   blockedMs = 0;
   readonly #clock: Clock;
   readonly #logger: KindLogger;
@@ -75,7 +84,10 @@ export class EventLoopWatch {
     return this.#blocksAfter(this.#clock.now() - RECENT_BLOCKS_MS);
   }
 
-  /** Records that a timer fired `lateMs` late. Several timers may report the same block, which is counted only once. */
+  /**
+   * Records that a timer fired `lateMs` late, because the event loop was blocked. Several timers may report the same
+   * blocked period, which is counted only once.
+   */
   onLate(lateMs: number): void {
     const now = this.#clock.now();
     const dueAtMs = Math.min(now - lateMs, this.#sampleDueAtMs);

@@ -1,10 +1,14 @@
-// Provides the `JoinFacts` that the join logic reads from a peer's membership.
+// Builds the `JoinFacts`: the queries about members and seeds from which a peer's progress in joining its cluster is
+// derived.
 
 import type { JoinFacts } from "../mesh/core/join.js";
 import type { Mesh } from "../mesh/mesh.js";
 import type { HealthSources } from "./network/peer-health.js";
 
-/** `hasSeeds` returns false until all seeds in the options have been added. */
+/**
+ * Builds the queries that the join logic makes about a peer's members and seeds. `hasSeeds` must return false until all
+ * seeds in the options have been added.
+ */
 export function joinFactsOf(
   peer: HealthSources & { readonly mesh: Mesh },
   hasSeeds: () => boolean,

@@ -56,8 +56,8 @@ export interface MessageSide {
   onClockStep(stepMs: number): void;
   drain(): void;
   /**
-   * Like `drain`, but cheaper. Use it when only message data has arrived, and the member list and links have not
-   * changed.
+   * Like `drain`, for use when only message data has arrived and membership has not changed. The processing may be
+   * deferred, so that several frames are handled together.
    */
   drainData(): void;
 }

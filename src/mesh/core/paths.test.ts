@@ -24,7 +24,7 @@ function linked() {
   return { lone, hear, named };
 }
 
-test("a tunnel closes when a data chunk is missing, and delivers nothing after the gap", () => {
+test("a tunnel through other members closes when a data chunk is missing, and delivers no later chunk", () => {
   const { hear } = linked();
   const piece = (seq) => hear("tunnel-data", INBOUND, { seq, data: Uint8Array.of(seq) });
   expect(hear("tunnel-open", INBOUND)).toEqual(["ready"]);
@@ -33,7 +33,7 @@ test("a tunnel closes when a data chunk is missing, and delivers nothing after t
   expect(piece(2)).toEqual(["tunnel-close"]);
 });
 
-test("a tunnel closes when its probe is not acknowledged", () => {
+test("a tunnel through other members closes when its liveness probe is not acknowledged", () => {
   const { lone, hear, named } = linked();
   hear("tunnel-open", INBOUND);
   expect(named(lone.tell("onFact", { type: "link-wanted", address: OTHER }))).toEqual([
@@ -43,14 +43,14 @@ test("a tunnel closes when its probe is not acknowledged", () => {
 });
 
 test.each([
-  ["that did not come from the previous hop", "tunnel-open", [RELAY, OTHER, OWN]],
-  ["of a stranger", "tunnel-open", ["10.9.9.9:1", RELAY, OWN]],
-  ["that accepts what was not offered", "tunnel-accept", INBOUND],
-])("ignores a tunnel frame %s", (_, type, route) => {
+  ["that did not come from the previous hop of its route", "tunnel-open", [RELAY, OTHER, OWN]],
+  ["that originates at an unknown member", "tunnel-open", ["10.9.9.9:1", RELAY, OWN]],
+  ["that accepts a tunnel which the peer never offered", "tunnel-accept", INBOUND],
+])("a peer ignores a tunnel frame %s", (_, type, route) => {
   expect(linked().hear(type, route)).toEqual([]);
 });
 
-test("a relay closes a tunnel if it has no link to the next hop, or if the backlog for that link is too large", () => {
+test("a member that relays a tunnel closes it if the member has no link to the next hop, or if too much data is queued on that link", () => {
   const { lone, hear } = linked();
   const piece = () => hear("tunnel-data", [RELAY, OWN, OTHER], { data: new Uint8Array(400_000) });
   expect(piece()).toEqual(["tunnel-close"]);

@@ -10,13 +10,13 @@ import { Tunnel, type TunnelFrame } from "./tunnel.js";
 import { routesToTry, WAYS_TRIED_AT_ONCE } from "./ways.js";
 
 /**
- * Routes through other members are tried after this long without a link to a live member, and then retried at this
- * interval.
+ * After this long without a direct link to a live member, we try to open a tunnel to it through other members. The
+ * attempt is repeated at the same interval.
  */
 const SEARCH_AFTER_MS = 1_000;
 /**
- * The maximum bytes that a relay queues on a link that is already full. Beyond that it closes the tunnels, so that
- * their traffic cannot get the link itself closed.
+ * The maximum bytes of tunnel traffic that a relaying peer queues on a link whose send queue is already full. Beyond
+ * that it closes the tunnels, so that their traffic cannot get the link itself closed.
  */
 const MAX_RELAYED_BACKLOG_BYTES = 1_048_576;
 /** The approximate memory of a frame, excluding its data. */
@@ -32,7 +32,7 @@ interface TunnelListener {
 
 interface Search {
   dueAtMs: number;
-  /** The ids of the most recent tunnel offers that we sent. */
+  /** The ids of the latest `tunnel-offer` frames that we sent to the member, each over a different route. */
   offers: number[];
 }
 
@@ -106,15 +106,15 @@ export class Paths implements Service<TunnelFrame> {
     return this.#tunnels.get(linkId);
   }
 
-  /** Sends a chunk of the message stream, or a liveness probe if `data` is undefined. */
+  /** Sends a chunk of the message stream through a tunnel, or a liveness probe if `data` is undefined. */
   send(tunnel: Tunnel, data: Uint8Array | undefined, now: number): void {
     const seq = tunnel.onSent(data?.length ?? 0, now);
     this.#send(tunnel, { type: "tunnel-data", seq, ...(data && { data }) });
   }
 
   /**
-   * Records the bytes held for a tunnel. All tunnels share `limits.maxUnsentBytesOfAll`, and the tunnel that exceeds
-   * that limit is closed.
+   * Records how many bytes of messages are buffered for a tunnel. All tunnels share `limits.maxUnsentBytesOfAll`, and
+   * the tunnel whose bytes push the total over that limit is closed.
    */
   onHeld(tunnel: Tunnel, bytes: number): void {
     tunnel.heldBytes = bytes;
@@ -152,7 +152,8 @@ export class Paths implements Service<TunnelFrame> {
     search.dueAtMs = now + SEARCH_AFTER_MS;
     report({ type: "member-unreached", address }, now);
     if ((membership.capabilitiesOf(address) & CAPABILITIES.tunnels) === 0) return;
-    // Keep the previous round's offers, because their acceptance may still arrive over a slow connection.
+    // Keep the ids of the tunnel offers from the previous attempt, because their acceptance may still arrive over a
+    // slow connection.
     search.offers = search.offers.slice(-WAYS_TRIED_AT_ONCE);
     for (const [link, way] of routesToTry(this.#context, address, CAPABILITIES.tunnels)) {
       const id = Math.floor(random() * 2 ** 52);

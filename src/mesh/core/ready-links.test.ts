@@ -6,7 +6,8 @@ function link(linkId: number, address: string) {
 }
 
 /**
- * `usedBy` runs the timer at the given time, and returns the addresses whose links were requested since its last call.
+ * Builds a `ReadyLinks` and a helper, `usedBy`. The helper runs the timer at the given time, and returns the addresses
+ * to which links were requested since its last call.
  */
 function newLinks() {
   let used: string[] = [];
@@ -20,7 +21,7 @@ function newLinks() {
   return { links, usedBy };
 }
 
-test("a wanted link is requested until it is ready, and then kept alive", () => {
+test("a link that a service needs is requested repeatedly until it is ready, and is then marked as used periodically to keep it open", () => {
   const { links, usedBy } = newLinks();
   links.want("a", 0, "keeping");
   expect(usedBy(0)).toEqual(["a"]);
@@ -32,7 +33,7 @@ test("a wanted link is requested until it is ready, and then kept alive", () => 
   expect(usedBy(LINK_REFRESH_MS)).toEqual(["a"]);
 });
 
-test("stops requesting a link after its last user releases it", () => {
+test("the mesh stops requesting a link to a member after the last service that needed it releases it", () => {
   const { links, usedBy } = newLinks();
   links.want("a", 0);
   links.want("a", 0);
@@ -43,7 +44,7 @@ test("stops requesting a link after its last user releases it", () => {
   expect(links.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
 });
 
-test("opens at most MAX_LINKS_WANTED links at a time, and opens the next when one becomes ready", () => {
+test("the mesh requests at most MAX_LINKS_WANTED missing links at a time, and requests the next when one becomes ready", () => {
   const { links, usedBy } = newLinks();
   for (let index = 0; index <= MAX_LINKS_WANTED; index += 1) links.want(`${index}`, 0);
   expect(usedBy(0)).toHaveLength(MAX_LINKS_WANTED);
@@ -51,7 +52,7 @@ test("opens at most MAX_LINKS_WANTED links at a time, and opens the next when on
   expect(usedBy(1)).toEqual([`${MAX_LINKS_WANTED}`]);
 });
 
-test("uses the newer of two links to a member, and falls back to the older link when the newer one closes", () => {
+test("messages use the newer of two links to a member, and fall back to the older link when the newer one closes", () => {
   const { links } = newLinks();
   links.add(link(1, "a"), 0);
   links.add(link(2, "a"), 0);

@@ -17,11 +17,14 @@ export const FIRST_TUNNEL_ID = 2 ** 48;
 type UseLink = (address: string, isAwaited: boolean, now: number) => void;
 
 interface LinkDemand {
-  /** The number of callers that are waiting for the member. */
+  /** The number of services' requests for this link that are waiting for an answer from the member. */
   waiting: number;
-  /** The number of callers that only keep the link open as part of their overlay. */
+  /**
+   * The number of services' requests that only keep the link open, because the member is a neighbour in the service's
+   * own overlay.
+   */
   keeping: number;
-  /** When to request the link next. */
+  /** When to next ask membership to open this link or keep it open. */
   dueAtMs: number;
 }
 
@@ -62,9 +65,9 @@ export class ReadyLinks {
   }
 
   /**
-   * The link on which to answer a member: preferably the link that its latest request arrived on. The requester retries
-   * if that link ends. It may already have closed any other link before sending the request, and would then never
-   * notice that the answer was lost.
+   * Returns the link on which to answer a member: preferably the link on which the member's latest request arrived,
+   * because the member retries the request if that link ends. Any other link may already have been closed by the member
+   * before it sent the request. The member would then never notice that an answer on that link was lost.
    */
   replyLinkTo(address: string): ReadyLink | undefined {
     return this.#askedOver.get(address) ?? this.to(address);
@@ -86,7 +89,8 @@ export class ReadyLinks {
     this.#links.set(link.linkId, link);
     const others = this.#byAddress.get(link.address) ?? [];
     this.#byAddress.set(link.address, [...others, link]);
-    // Another wanted link may have been waiting for this one's slot.
+    // Only `MAX_LINKS_WANTED` links are opened at a time. This link is ready now, so the next missing link may be
+    // requested.
     if (this.#demands.size > 0) this.#dueAtMs = now;
   }
 
@@ -107,9 +111,9 @@ export class ReadyLinks {
   }
 
   /**
-   * Requests a path to a member. A `waiting` caller gets a link that is monitored for liveness, or else a tunnel. A
-   * `keeping` caller gets only a direct link, if one can be opened, without the cost of monitoring. Each call must be
-   * matched by a {@link release}.
+   * Requests a link to a member. With the role `waiting`, the link is monitored for liveness, and a tunnel through
+   * other members is used if no direct link can be opened. With the role `keeping`, only a direct link is tried, and it
+   * is not monitored, which is cheaper. Each call must be matched by a {@link release}.
    */
   want(address: string, now: number, role: "waiting" | "keeping" = "waiting"): void {
     const wish = this.#demands.get(address) ?? { waiting: 0, keeping: 0, dueAtMs: Infinity };
@@ -129,8 +133,8 @@ export class ReadyLinks {
   }
 
   /**
-   * The deadline is not recomputed when a request is released, because one spurious wake-up costs less than resetting a
-   * timer for each request.
+   * When `onTimeout` must next be called. The deadline is not recomputed by `release`, because one spurious wake-up
+   * costs less than resetting a timer for each request.
    */
   nextAtMs(): number {
     return this.#dueAtMs;

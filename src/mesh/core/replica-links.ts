@@ -1,21 +1,25 @@
-// Manages the links over which a service replicates its data: which links are in use, what is being fetched over each,
-// and the pacing of the pages that answer the other end's fetches.
+// Manages the links over which a service replicates its data. It tracks which links are in use and what is being
+// fetched over each link. It also paces the pages (batches of entries) that we send in answer to the other end's
+// fetches.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { ServiceContext, ServiceFacts } from "./service.js";
 import { TransferWindow } from "./transfer-window.js";
 
 /**
- * The bytes of pages that are sent on a link in one event-loop iteration. More follow once the link has flushed them,
- * so the network sets the pace and live traffic is interleaved.
+ * How many bytes of replicated data are sent on a link in one event-loop iteration. More data follows when the link has
+ * flushed these bytes, so the network sets the pace and live traffic is interleaved.
  */
 const WINDOW_BYTES = 128 * 1_024;
 const TURN_MS = 1;
-/** If a link delivers no page for this long, the same data may be fetched over another link. */
+/** If a link with a pending fetch delivers no data for this long, the same data may be fetched over another link. */
 const SILENCE_MS = 1_000;
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** One link in use. Fetches need no retries, because each is either answered or its link ends. */
+/**
+ * A link over which a service replicates its data, with the fetches in flight on it. Fetches need no retries, because
+ * each fetch is either answered or its link ends.
+ */
 export class ReplicaLink<Fetch = unknown> {
   readonly linkId: number;
   readonly address: string;
@@ -39,8 +43,8 @@ export class ReplicaLink<Fetch = unknown> {
   }
 
   /**
-   * Sends one more page for each acknowledged page, so that a transfer also advances over a link whose send queue is
-   * never empty.
+   * Called when the other end acknowledges a page (a batch of replicated entries). Sends one more page even if the send
+   * window is full, so that a transfer also advances over a link whose send queue is never empty.
    */
   onPageTaken(now: number): void {
     this.window.startNext(now);
@@ -50,8 +54,8 @@ export class ReplicaLink<Fetch = unknown> {
 /** The callbacks that `ReplicaLinks` needs from its service. */
 export interface LinksOwner<Link> {
   /**
-   * Starts using a link. The service begins by sending all its heads (latest versions), so that a change that was lost
-   * with an earlier link is detected.
+   * Starts replicating over a link. The service begins by sending the latest version numbers of all its data, so that
+   * the other end detects any change that was lost with an earlier link.
    */
   open(link: ReadyLink, now: number): Link;
   /** Called when a link has opened or closed, or the neighbours have changed. */
@@ -117,7 +121,9 @@ export class ReplicaLinks<Link extends ReplicaLink> {
     }
   }
 
-  /** The next time at which more pages may be sent, or a link with a pending fetch counts as silent. */
+  /**
+   * The next time at which more replicated data may be sent, or at which a link with a pending fetch counts as silent.
+   */
   nextAtMs(): number {
     let atMs = NEVER;
     for (const { linkId, window, fetches, silentAtMs } of this.used.values()) {

@@ -1,5 +1,5 @@
-// The interface that a feature's core implements for the mesh. Like a membership `Module`, it handles frames and facts,
-// and has a deadline.
+// Defines a service: the state machine of one feature, such as requests or topics, as the mesh (the message layer) runs
+// it. Like a membership `Module`, a service handles frames and internal events (facts), and has a timer deadline.
 
 import type { Limits } from "../../base/core/limits.js";
 import type { Random } from "../../base/core/random.js";
@@ -13,22 +13,23 @@ export interface Message {
   readonly type: string;
 }
 
-/** What the mesh reports to every service. */
+/** The internal events, such as a link opening or a member dying, that the mesh delivers to every service. */
 export type MeshFact =
   | { readonly type: "link-ready"; readonly link: ReadyLink }
   /** A link's send queue was full, and has capacity again. */
   | { readonly type: "link-room"; readonly link: ReadyLink }
   | { readonly type: "link-over"; readonly link: ReadyLink }
   /**
-   * A service is waiting for a member to which there is no direct link. This fact repeats until a direct link exists.
+   * A service is waiting for a member to which there is no direct link. This event repeats until a direct link exists.
    */
   | { readonly type: "link-wanted"; readonly address: string }
   /**
-   * Dialling the member has not succeeded, so it is time to try routes through other members. This fact also repeats.
+   * Dialling the member has not succeeded, so it is time to try routes through other members. This event repeats for as
+   * long as the member is needed and has no link.
    */
   | { readonly type: "member-unreached"; readonly address: string }
   | { readonly type: "member-dead"; readonly address: string; readonly status: "failed" | "left" }
-  /** {@link ServiceContext.blocked} has changed. */
+  /** The set of members whose application thread is blocked, {@link ServiceContext.blocked}, has changed. */
   | { readonly type: "member-blocked" }
   /** The wall clock jumped by `byMs` relative to the monotonic clock, because it was set or the machine slept. */
   | { readonly type: "clock-stepped"; readonly byMs: number };
@@ -42,22 +43,25 @@ export type ServiceFrames<Frame extends Message> = {
   ) => void;
 };
 
-/** Handlers by type of fact. */
+/** A service's handlers for the mesh's internal events, by type. */
 export type ServiceFacts = {
   readonly [Each in MeshFact as Each["type"]]?: (fact: Each, now: number) => void;
 };
 
 /** A feature's state machine, as the mesh runs it. */
 export interface Service<Frame extends Message = never> {
-  /** One of `CAPABILITIES`. The service receives no frames or facts for links to peers that lack this capability. */
+  /**
+   * The `CAPABILITIES` flag that a peer must announce to take part in this service. The service receives no frames or
+   * events for links to peers that lack it.
+   */
   readonly capability?: number;
   /** Set if the service's deadlines are frequent and affect no other service, so that they wake only this service. */
   readonly timesOutAlone?: boolean;
   readonly frames?: ServiceFrames<Frame>;
   readonly facts?: ServiceFacts;
   /**
-   * Called after each input, except for the frames and calls of other services. The member list may have changed,
-   * unless `hadOnlyOwnInput` is true.
+   * Lets the service react to state changes. It is called after each input to the mesh, unless that input was a frame
+   * or call for another service. The member list may have changed, unless `hadOnlyOwnInput` is true.
    */
   update?(now: number, hadOnlyOwnInput: boolean): void;
   /** When {@link onTimeout} or {@link update} must next be called, or Infinity if nothing is scheduled. */
@@ -79,12 +83,15 @@ export interface ServiceContext {
   /** Whether a link's send queue has capacity for more messages. */
   hasRoom(linkId: number): boolean;
   send<Frame extends Message>(linkId: number, frame: Frame): void;
-  /** Delivers a fact to all services synchronously. */
+  /** Delivers an internal event to all services synchronously. */
   report(fact: MeshFact, now: number): void;
   /** Counts and logs input that the service has dropped. */
   reject(reason: RejectionReason, example: string, count?: number): void;
   /** Schedules an update of all services. Call it after changing state that other services read. */
   updateAll(): void;
-  /** Runs `call` after the current step, when it is safe for the callback to re-enter the service. */
+  /**
+   * Runs `call` after the mesh has finished updating its services, when it is safe for the callback to re-enter the
+   * service.
+   */
   later(call: () => void): void;
 }

@@ -3,12 +3,15 @@
 
 import { LinkedQueue } from "../../base/core/collections/linked-queue.js";
 
-/** Sends or requests one piece, and returns how many bytes of the window it occupies. */
+/**
+ * A callback that sends or requests one chunk of a bulk transfer, and returns how many bytes of the flow-control window
+ * the chunk occupies.
+ */
 type Piece<Input> = (input: Input) => number;
 
 /**
- * Queues the pieces for one member. Transfers that have already started go first, so that few transfers are incomplete
- * at any time.
+ * A flow-control window for bulk transfers with one member. It queues chunks while too many bytes are in flight. Chunks
+ * of transfers that have already started go first, so that few transfers are incomplete at any time.
  */
 export class TransferWindow<Input = void> {
   readonly #maxBytes: number;
@@ -30,8 +33,8 @@ export class TransferWindow<Input = void> {
   }
 
   /**
-   * Reserves window space for a piece, so that it can be sent without queueing. Returns false if the piece must be
-   * queued.
+   * Reserves `bytes` of the flow-control window for a chunk, so that the chunk can be sent without queueing. Returns
+   * false if the chunk must be queued.
    */
   tryTake(bytes: number): boolean {
     if (this.hasWaiting || this.#bytes >= this.#maxBytes) return false;
@@ -39,27 +42,30 @@ export class TransferWindow<Input = void> {
     return true;
   }
 
-  /** Queues the first piece of a transfer. An urgent transfer starts before other new transfers. */
+  /** Queues the first chunk of a transfer. An urgent transfer starts before other new transfers. */
   begin(piece: Piece<Input>, isUrgent = false): void {
     (isUrgent ? this.#urgent : this.#first).push(piece);
   }
 
-  /** Queues a further piece of a transfer that has already started. */
+  /** Queues a further chunk of a transfer that has already started. */
   proceed(piece: Piece<Input>): void {
     this.#further.push(piece);
   }
 
-  /** Frees a part of the window, or all of it. */
+  /** Frees `bytes` of the flow-control window, or the whole window if no size is given. */
   release(bytes = this.#bytes): void {
     this.#bytes -= bytes;
   }
 
-  /** Starts pieces until the window is full. Each is given `input`, such as the time. */
+  /**
+   * Starts queued chunks until the flow-control window is full. Each chunk's callback receives `input`, such as the
+   * current time.
+   */
   startWaiting(input: Input): void {
     while (this.hasWaiting && this.#bytes < this.#maxBytes) this.startNext(input);
   }
 
-  /** Starts one piece, even if the window is full. */
+  /** Starts the next queued chunk, even if the flow-control window is full. */
   startNext(input: Input): void {
     const bytes =
       (this.#further.shift() ?? this.#urgent.shift() ?? this.#first.shift())?.(input) ?? 0;

@@ -1,4 +1,4 @@
-// Finds routes ("ways") to a member through other members, along the links of the overlay.
+// Finds routes (the `Way` type) to a member through other members, along the links of the overlay.
 
 import { randomIndex } from "../../base/core/random.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";

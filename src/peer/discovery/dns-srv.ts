@@ -71,8 +71,9 @@ export function dnsSrv(name: string, options: DnsSrvOptions = {}): SeedSource {
 }
 
 /**
- * Resolves the targets through the given name servers. A target is kept as a name if those servers do not know it, or
- * if the peer's own resolver finds the same address, because certificate validation may need the name.
+ * Resolves the target hosts of SRV records to IP addresses through the given name servers. A target is kept as a host
+ * name if those servers do not know it. It is also kept as a name if the peer's own resolver finds the same address,
+ * because certificate validation may need the name.
  */
 async function resolvedAt(
   servers: readonly string[],

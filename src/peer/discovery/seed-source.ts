@@ -5,7 +5,10 @@ import { thrownText } from "../../base/core/thrown.js";
 import { typedAddress } from "../../base/input/typed-text.js";
 import type { Environment } from "../../transport/host/environment.js";
 
-/** The source that lists a project's processes for an agent in development. */
+/**
+ * The name of the seed source with which an agent in development mode finds the running processes of the project that
+ * it observes.
+ */
 export const OBSERVED_PROJECT_SOURCE = "dev://observed-project";
 
 /**
@@ -31,7 +34,7 @@ export interface SourceState {
   readonly error: string | undefined;
 }
 
-/** The outcome of one poll. A partly valid answer has both fields. */
+/** The outcome of one poll of a seed source. If only some of the returned addresses are valid, both fields are set. */
 export interface SourceAnswer {
   readonly addresses?: readonly string[];
   readonly error?: string;

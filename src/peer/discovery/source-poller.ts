@@ -13,14 +13,15 @@ import {
 
 const TIMEOUT_MS = 10_000;
 /**
- * The backoff between polls while the peer is alone, and for the first polls, when other members may be starting too.
+ * The backoff between polls of a seed source while the peer is alone. It also applies to the first `FREQUENT_POLLS`
+ * polls, when other members may be starting too.
  */
 const FREQUENT = { baseMs: 500, maxMs: 5_000 };
 const FREQUENT_POLLS = 10;
 const SETTLED = { baseMs: 500, maxMs: 30_000 };
 /**
- * The backoff for an agent that observes a project in development. It polls often, because the project's processes
- * restart on new ports at each save, and do not dial the agent.
+ * The interval between polls for an agent that observes a project in development. It is short, because the project's
+ * processes restart on new ports whenever a source file is saved, and they do not dial the agent.
  */
 const OBSERVING = { baseMs: 500, maxMs: 500 };
 
@@ -104,7 +105,8 @@ export class SourcePoller {
     const ranked = addresses
       .map((address) => ({ address, rank: Number(isKnown(address)) + environment.random() }))
       .sort((a, b) => a.rank - b.rank);
-    // An empty answer means that this peer is the first.
+    // If the source returned no address, this peer is the first member. Suggesting its own address lets it conclude
+    // that.
     suggest(
       ranked.length === 0 ? [own] : ranked.slice(0, maxAddresses).map((each) => each.address),
     );

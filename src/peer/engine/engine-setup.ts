@@ -1,4 +1,4 @@
-// The settings and callbacks of an engine.
+// The settings and callbacks of an engine, the part of a peer that runs the membership protocol.
 
 import type { CallerAccounts } from "../../base/core/throttling/caller-accounts.js";
 import type { SharedPeers } from "../../legacy/core/shared-peers.js";
@@ -21,14 +21,14 @@ export interface EngineSetup {
   readonly nativeCodec: NativeCodec;
   /** Whether a member may have this address. */
   readonly isAllowed?: ((address: string) => boolean) | undefined;
-  /** Limits the resources that each caller uses. */
+  /** Limits each remote caller's share of this peer's resources, such as links, requests and buffered bytes. */
   readonly accounts: CallerAccounts;
   /** Initial members of either protocol, so that a simulated cluster can start joined. */
   readonly base?: SharedPeers | undefined;
   readonly nativeBase?: SharedMembers | undefined;
   readonly listener: EngineListener;
   readonly beginning: InitialState;
-  /** Observes each step of the peer. The simulator's checkers use it. */
+  /** Observes the peer's internal state changes. The simulator's checkers use it. */
   readonly observer?: PeerObserver | undefined;
 }
 
@@ -38,5 +38,8 @@ export type EngineOrder = Pick<
   "address" | "options" | "environment" | "listener" | "beginning"
 >;
 
-/** Builds the mesh on the links of the native protocol. A legacy engine has no links, and never calls it. */
+/**
+ * Builds the mesh (the application message layer) on the links of the native protocol. An engine for the legacy
+ * protocol has no links, and never calls this function.
+ */
 export type NewMesh = (base: MeshBase) => MessageSide;

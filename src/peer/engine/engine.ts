@@ -27,10 +27,10 @@ import type { ExplainedStep } from "./explained-step.js";
 import { type EngineStats, queuesOf } from "./stats.js";
 
 /**
- * How the proxy for a worker thread performs an operation:
+ * How the main thread's proxy performs an engine operation when the engine runs in a worker thread:
  * - `read` queries the worker each time;
  * - `cached` reuses the answer until the worker reports a change;
- * - `write` is a no-op after the engine has stopped.
+ * - `write` is sent to the worker, and is a no-op after the engine has stopped.
  *
  * Reads still work after the stop, from a copy of the final state. A read must therefore take either no argument or a
  * member's address. `fallback` is the result when the copy has no value, or a write is skipped.
@@ -71,8 +71,8 @@ export const OPERATIONS = {
 export type OperationName = keyof typeof OPERATIONS;
 
 /**
- * The part of the engine that the rest of a peer may use: the operations in `OPERATIONS`, and those that each thread
- * answers locally.
+ * The part of the engine that the rest of a peer may use. It consists of the operations in `OPERATIONS`, which can be
+ * proxied to a worker thread, and a few that the main thread answers without the worker.
  */
 export type EngineApi = Pick<
   Engine,
@@ -124,7 +124,7 @@ export abstract class Engine {
   abstract updateInfo(info: PeerInfo): void;
   /** Counts and logs rejected input. */
   abstract reject(reason: RejectionReason, from: string): void;
-  /** Recovers from a lost timer. Call it whenever the application reads. */
+  /** Recovers from a wake-up timer that never fired. Call it whenever the application reads the peer's state. */
   abstract checkWake(): void;
   abstract stop(): void;
   protected abstract announceLeave(now: number): void;
@@ -138,8 +138,8 @@ export abstract class Engine {
   }
 
   /**
-   * Whether our list has matched another member's since we last added a member. After the first such match it stays
-   * true. It is also true if there is no native member to compare with.
+   * Whether our member list has matched another member's in an exchange since we last added a member. After the first
+   * such match it stays true. It is also true if there is no member of the native protocol to compare with.
    */
   get isListComplete(): boolean {
     return true;
@@ -160,7 +160,10 @@ export abstract class Engine {
     return this.native?.healthScore ?? 0;
   }
 
-  /** In a native cluster, legacy peers and members that do not support requests own no keys. */
+  /**
+   * Whether the member may be chosen as the owner of keys. If this peer runs the native protocol, legacy peers and
+   * members that do not support requests may not.
+   */
   mayOwn(address: string): boolean {
     return address === this.address || this.native?.capabilities.mayOwn(address) !== false;
   }
@@ -171,7 +174,10 @@ export abstract class Engine {
     return new Set(addresses.filter((address) => !this.mayOwn(address)));
   }
 
-  /** A sum of `CAPABILITIES`; 0 for an address that is not a live native member. */
+  /**
+   * The optional protocol features that a member supports, as a sum of `CAPABILITIES` flags. Returns 0 for an address
+   * that is not a live member of the native protocol.
+   */
   capabilitiesOf(address: string): number {
     return this.native?.capabilities.of(address) ?? 0;
   }
@@ -243,5 +249,5 @@ export abstract class Engine {
   }
 }
 
-/** The native protocol's share of the statistics. */
+/** The part of the peer's statistics that the native protocol provides. */
 export type NativeStats = ReturnType<Engine["nativeStats"]>;

@@ -69,7 +69,7 @@ export class LegacyEngine extends Engine {
     return this.core.remembers(address);
   }
 
-  /** Every member watches every other. */
+  /** Returns the addresses of a member's watchers. In the legacy protocol, every live member watches every other. */
   watchersOf(address: string) {
     const live = this.members().map((member) => member.address);
     return live.includes(address) ? live.filter((watcher) => watcher !== address).sort() : [];

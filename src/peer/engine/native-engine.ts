@@ -23,7 +23,10 @@ export class NativeEngine extends Engine {
   readonly onCall: CallHandler = (call, respond) => this.bridge.driver.onCall(call, respond);
   protected readonly bridge: LegacyBridge;
   protected readonly driver: NativeDriver;
-  /** The number of exchanges that had found equal lists at the time the latest member joined. */
+  /**
+   * How many exchanges had found identical member lists by the time the latest member joined. A higher count means that
+   * a list has matched ours since that join.
+   */
   #matchesBefore = 0;
   #hasMatched = false;
 
@@ -47,7 +50,7 @@ export class NativeEngine extends Engine {
   }
 
   get listSize() {
-    // Both cores count this peer.
+    // The native and the legacy core both count this peer, so subtract one.
     return this.native.liveCount + this.bridge.core.liveCount - 1;
   }
 
@@ -86,7 +89,8 @@ export class NativeEngine extends Engine {
 
   stats() {
     const stats = withLegacyStats(this.bridge.driver, this.nativeStats());
-    // Each protocol has its own dead members and connections.
+    // The native and the legacy protocol each have their own dead members and connections, so the reported limits are
+    // the sums for both.
     const { maxDeadMembers, maxConnections, maxLinks } = this.setup.options.limits;
     const deadMembers = { length: stats.deadMembers, limit: 2 * maxDeadMembers };
     const connections = { length: stats.connections, limit: maxConnections + maxLinks };
@@ -130,7 +134,7 @@ export class NativeEngine extends Engine {
     this.bridge.driver.stop();
   }
 
-  /** Both protocols announce the leave concurrently, so that each gets the full timeout. */
+  /** Announces the leave in the native and the legacy protocol concurrently, so that each gets the full timeout. */
   protected announceLeave(now: number): void {
     this.bridge.core.leave(now);
     this.native.leave(now);

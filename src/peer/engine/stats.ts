@@ -18,7 +18,7 @@ import type { TopicQueue } from "../../topics/peer-topics.js";
 import type { TlsFigures } from "../security/handshake-log.js";
 import type { SnapshotFigures } from "../storage/snapshot-saving.js";
 
-/** The name of a bounded queue or store. */
+/** The name of a bounded queue or table whose fill level `peer.stats()` reports. */
 export type QueueName =
   | SharedResource
   | EngineQueue
@@ -99,9 +99,11 @@ export interface PeerStats
     TlsFigures {
   /** How full each bounded queue is. */
   readonly queues: Readonly<Record<QueueName, QueueFill>>;
-  /** How often a caller was throttled for exceeding its share, by resource. */
+  /** How often a remote caller was throttled for exceeding its share of one of this peer's resources, by resource. */
   readonly heldBack: Readonly<Record<SharedResource, number>>;
-  /** Calls that {@link Peer.report} has counted, by outcome. */
+  /**
+   * The number of calls to other members whose outcome the application has passed to {@link Peer.report}, by outcome.
+   */
   readonly callsReported: Readonly<Record<CallOutcome, number>>;
   /** Events dropped because a reader of `events()` was too slow. */
   readonly eventsDropped: number;

@@ -1,11 +1,12 @@
-// Coalesces changes for a slow reader: keeps the first unseen state and the newest state of each item.
+// Coalesces changes for a slow reader. For each watched key, such as a member's address, it keeps only the value that
+// the reader last saw and the newest value.
 
 import type { AsyncItems } from "../../base/async-items.js";
-/** How one item changed since the reader last saw it. */
+/** How the value of one watched key, such as a member, changed since the reader last saw it. */
 export interface Change<Value> {
-  /** The state that the reader knows; undefined if the item is new to it. */
+  /** The value that the reader last saw; undefined if the key is new to the reader. */
   readonly before: Value | undefined;
-  /** The current state; undefined if the item is gone. */
+  /** The current value; undefined if the key has been removed. */
   readonly after: Value | undefined;
 }
 
@@ -14,7 +15,10 @@ interface Reading<Item> {
   reject(fault: unknown): void;
 }
 
-/** One reader of changes, by key. It never queues more than one change per item. */
+/**
+ * An async iterator over the changes of a keyed collection, for one reader. It never queues more than one change per
+ * key.
+ */
 export class CoalescedChanges<Value, Item> implements AsyncItems<Item> {
   readonly #itemOf: (key: string, change: Change<Value>) => Item;
   readonly #onEnd: () => void;
@@ -36,7 +40,8 @@ export class CoalescedChanges<Value, Item> implements AsyncItems<Item> {
   }
 
   /**
-   * Records how the `present` state of all items differs from `known`, which defaults to the state of the last update.
+   * Queues a change for each key whose value in `present` differs from its value in `known`. `known` defaults to the
+   * `present` of the previous call.
    */
   update(present: ReadonlyMap<string, Value>, known = this.#known): void {
     if (this.#isOver) return;

@@ -25,7 +25,7 @@ function newQueue(maxQueued = 3): { queue: EventQueue; closed: EventQueue[] } {
   return { queue, closed };
 }
 
-test("pending reads are served in order", async () => {
+test("concurrent reads of an empty event queue receive the next events in order", async () => {
   const { queue } = newQueue();
   const reads = Promise.all([queue.next(), queue.next()]);
   queue.push(eventNo(1));
@@ -33,7 +33,7 @@ test("pending reads are served in order", async () => {
   expect(await reads).toEqual([given(1), given(2)]);
 });
 
-test("a full queue drops its oldest events, and reports their count before the remaining ones", async () => {
+test("a full event queue drops its oldest events, and reports their count before it yields the remaining events", async () => {
   const { queue } = newQueue(2);
   const counts = [1, 2, 3, 4, 5].map((index) => queue.push(eventNo(index)));
   expect(counts).toEqual([0, 0, 1, 1, 1]);
@@ -47,7 +47,7 @@ test("a full queue drops its oldest events, and reports their count before the r
   expect(await queue.next()).toEqual(given(7));
 });
 
-test("after close, queued events can still be read, and then every read reports done", async () => {
+test("after an event queue is closed, its queued events can still be read, and then every read reports done", async () => {
   const { queue, closed } = newQueue(1);
   queue.push(eventNo(1));
   queue.push(eventNo(2));
@@ -61,14 +61,14 @@ test("after close, queued events can still be read, and then every read reports 
   expect(await queue.next()).toEqual(END);
 });
 
-test("close ends all pending reads", async () => {
+test("closing an event queue ends all pending reads", async () => {
   const { queue } = newQueue();
   const reads = Promise.all([queue.next(), queue.next()]);
   queue.close();
   expect(await reads).toEqual([END, END]);
 });
 
-test("breaking out of the loop discards the queued events", async () => {
+test("breaking out of a for-await loop over an event queue closes the queue and discards its events", async () => {
   const { queue, closed } = newQueue();
   queue.push(eventNo(1));
   queue.push(eventNo(2));

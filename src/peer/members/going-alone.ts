@@ -28,7 +28,10 @@ interface Context {
 export class GoingAlone {
   readonly #context: Context;
   readonly #timer: WakeUpTimer;
-  /** The time since which no seed has answered. Undefined unless the join is in the `seeking` stage. */
+  /**
+   * The time since which no seed has answered. Undefined unless the peer is still waiting for its seeds to lead to a
+   * first member.
+   */
   #absentSinceMs: number | undefined;
   #wrongKeyCount = 0;
   #isStopped = false;
@@ -44,7 +47,10 @@ export class GoingAlone {
     });
   }
 
-  /** Checks whether to continue alone. Call it whenever the join may have entered the `seeking` stage. */
+  /**
+   * Checks whether the seeds have been silent for `aloneAfterMs`, and if so lets the peer continue alone. Call it
+   * whenever the peer may have started waiting for its seeds.
+   */
   look(): void {
     const { options, environment, join, seeds } = this.#context;
     const { aloneAfterMs, minMembers, logger } = options;

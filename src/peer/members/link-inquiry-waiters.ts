@@ -14,7 +14,10 @@ const MAX_ASK_LINKS_TIMEOUT_MS = 600_000;
 
 /** Options of {@link Peer.askLinks}. */
 export interface AskLinksOptions {
-  /** How long the answer may take, including the wait in the queue. Default 5,000; 1 to 600,000. */
+  /**
+   * How long the member's answer may take, in milliseconds, including the time that the request is queued behind other
+   * `askLinks` calls. Default 5,000; 1 to 600,000.
+   */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -25,7 +28,9 @@ interface LinkAsker {
   reject(error: GossipError): void;
 }
 
-/** The pending link inquiries, by id. */
+/**
+ * Tracks the pending `askLinks` calls, which ask another member for a list of its links, and settles their promises.
+ */
 export class LinkInquiryWaiters {
   readonly #engine: Pick<EngineApi, "askLinks" | "linkDetails">;
   readonly #members: MemberList;
@@ -64,7 +69,7 @@ export class LinkInquiryWaiters {
     asker.reject(new GossipError("CALL_UNREACHABLE", message));
   }
 
-  /** Rejects all pending inquiries. */
+  /** Rejects all pending `askLinks` calls with STOPPED. */
   stop(): void {
     if (this.#askers.size === 0) return;
     const error = new GossipError("STOPPED", "the peer stopped before the answer arrived");

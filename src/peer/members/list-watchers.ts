@@ -1,4 +1,5 @@
-// Notifies everything that waits on the member list: readers of members, readers of key owners, and conditions.
+// Notifies everything that waits on the member list: the iterators of `peer.watch()` and `peer.moves()`, and callers
+// that wait for the list to meet a condition.
 
 import { isMap } from "node:util/types";
 import { onAbort } from "../../base/abort-listeners.js";
@@ -61,7 +62,7 @@ interface Watcher {
   end(): void;
 }
 
-/** All watchers of one peer's member list. */
+/** Holds all iterators and pending waits that observe one peer's member list. */
 export class ListWatchers {
   readonly #context: WatchersContext;
   readonly #watchers = new Set<Watcher>();
@@ -75,8 +76,8 @@ export class ListWatchers {
   }
 
   /**
-   * Schedules a check of all watchers after a member has changed. The check runs in a microtask, after the current
-   * step.
+   * Called after a member has changed. Schedules a microtask that updates all iterators over the member list and checks
+   * all pending waits.
    */
   onChanged(): void {
     if (this.#isCheckScheduled || this.#watchers.size + this.#waits.size === 0) return;
@@ -114,8 +115,8 @@ export class ListWatchers {
       const present = ownership.setOf(where);
       if (present.epoch === previous.epoch) return;
       const watched = readKeys();
-      // Compute both owners from the current keys, so that a key that was added since the last change is also reported
-      // with its previous owner.
+      // Compute both the previous and the present owner for the keys as they are now, so that a key that was added
+      // since the last change is also reported with its previous owner.
       changes.update(ownersOf(watched, present), ownersOf(watched, previous));
       previous = present;
     });
@@ -136,8 +137,8 @@ export class ListWatchers {
   }
 
   /**
-   * Ends all watchers because the peer has stopped. Readers still receive their pending changes before their iteration
-   * ends.
+   * Ends all iterators and waits on the member list, because the peer has stopped. Readers still receive their pending
+   * changes before their iteration ends.
    */
   stop(): void {
     this.#isOver = true;

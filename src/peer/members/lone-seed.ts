@@ -4,23 +4,27 @@
 import type { SeedFinding } from "../../membership/core/discovery/seed-failures.js";
 
 /**
- * How long a seed must resolve only to this peer before it counts as lone, because other replicas may be starting too.
+ * How long a seed must resolve only to this peer before this peer may become the first member. The wait allows for
+ * other replicas that are starting too.
  */
 const SOLE_REPLICA_MS = 3_000;
 /**
- * If the seed has other addresses, how long they must refuse connections before it counts as lone. In a first rollout,
- * the old pods run no peer and so refuse connections.
+ * If a seed resolves to this peer and to other addresses, how long the other addresses must refuse connections before
+ * this peer may become the first member. In a first rollout, the old pods run no peer and so refuse connections.
  */
 const FIRST_ROLLOUT_MS = 10_000;
 /** `localhost` resolves to both loopback addresses, but a peer listens on only one of them. */
 const LOOPBACK = /^(127\.0\.0\.1|\[::1\]):/;
 
-/** Tracks the dial results at one seed's addresses over time. */
+/**
+ * Tracks the dial results at one seed's addresses over time, to decide whether the seed leads to no peer except this
+ * one.
+ */
 export class LoneSeed {
   isLone = false;
   /**
-   * The latest finding at each address. Findings are kept across attempts, because a long address list is dialled in
-   * samples.
+   * The result of the latest dial to each of the seed's addresses. Results are kept across attempts, because each
+   * attempt dials only a sample of a long address list.
    */
   findings: ReadonlyMap<string, SeedFinding> = new Map();
   readonly #hasMemory: boolean;
@@ -33,7 +37,10 @@ export class LoneSeed {
     this.#soleReplicaMs = isDev ? 0 : SOLE_REPLICA_MS;
   }
 
-  /** Whether the seed is lone, or will become lone unless its findings change. */
+  /**
+   * Whether the latest dials suggest that the seed leads to no peer except this one. `isLone` becomes true when that
+   * has lasted long enough.
+   */
   get seemsLone(): boolean {
     return this.#sinceMs !== undefined;
   }
@@ -44,7 +51,10 @@ export class LoneSeed {
     return finding === "self" || finding === "closed";
   }
 
-  /** Updates the findings after an attempt. For a seed source, `listed` holds all addresses that it returned. */
+  /**
+   * Updates the dial results after an attempt to reach the seed. For a seed source, `listed` holds all addresses that
+   * it returned.
+   */
   onAttempt(found: ReadonlyMap<string, SeedFinding>, listed: readonly string[], now: number): void {
     const addresses = listed.length > found.size ? listed : [...found.keys()];
     const findingAt = (address: string) => found.get(address) ?? this.findings.get(address);

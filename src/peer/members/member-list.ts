@@ -15,17 +15,23 @@ export class MemberList {
   readonly #callReports: CallReports;
   readonly #checkWake: () => void;
   #live: MemberMap | undefined;
-  /** The state of the other members. Undefined until this peer has known another member. */
+  /**
+   * Whether other members are present, or else whether the last of them left or failed. Undefined until this peer has
+   * known another member.
+   */
   #others: "present" | "left" | "failed" | undefined;
 
-  /** `checkWake` is called on every read. */
+  /** `checkWake` recovers from a wake-up timer that never fired. It is called on every read of the list. */
   constructor(engine: EngineApi, callReports: CallReports, checkWake: () => void) {
     this.#callReports = callReports;
     this.#engine = engine;
     this.#checkWake = checkWake;
   }
 
-  /** The state of the other members. Failed members that have been forgotten count as left. */
+  /**
+   * `present` if another member is live, and `none` if this peer has never known another member. Otherwise, whether the
+   * last other member `failed` or `left`. Failed members that have been forgotten count as left.
+   */
   get others(): "none" | "present" | "failed" | "left" {
     if (this.#engine.listSize > 1) return "present";
     if (this.#others === "failed" && !this.#remembersFailed) return "left";

@@ -4,7 +4,7 @@ import { Seeds } from "./seeds.js";
 
 const [SEED, OTHER] = ["10.0.0.5:7946", "b:1"];
 
-test("reports the outcome of the latest attempt at each seed, in the order in which the seeds were added", () => {
+test("a peer reports the outcome of its latest attempt to reach each seed, in the order in which the seeds were added", () => {
   let now = 1_000;
   const seeds = new Seeds({ address: "a:1", addSeed: () => true }, 2, {
     wallClockMs: () => now,

@@ -102,7 +102,10 @@ export class Seeds {
     );
   }
 
-  /** Whether this peer is about to become the first member, as in a first rollout. */
+  /**
+   * Whether every seed appears to lead to no peer except this one, so that this peer is about to become the first
+   * member, as in a first rollout.
+   */
   get seemLone(): boolean {
     return [...this.#ends.keys()].every((seed) => this.#lone.get(seed)?.seemsLone);
   }
@@ -118,7 +121,7 @@ export class Seeds {
     );
   }
 
-  /** What the dials of a seed have found, by address. */
+  /** The result of the latest dial to each of a seed's addresses. */
   findingsAt(seed: string): ReadonlyMap<string, SeedFinding> {
     return this.#lone.get(seed)?.findings ?? new Map();
   }

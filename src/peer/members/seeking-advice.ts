@@ -18,7 +18,8 @@ const HEALTHY_ONLY =
 export function seekingAdvice(seeds: Seeds, options: ResolvedOptions): string {
   if (seeds.haveAnswer) return REFUSED;
   const ipv6 = ipv6Advice(seeds, options);
-  // Do not suggest `aloneAfterMs` here: every replica would go on alone, each with its own separate sessions.
+  // Do not suggest `aloneAfterMs` here: every replica has the same problem, so each would continue as a separate
+  // cluster with its own data, such as sessions.
   if (ipv6 !== undefined) return `${ipv6}. Also ${UNREACHED}`;
   const mayHideReplicas = seeds.latest.some((attempt) => mayListOnlyHealthy(attempt, seeds));
   return [UNREACHED, ...(mayHideReplicas ? [HEALTHY_ONLY] : []), aloneAdvice(options)].join(". ");

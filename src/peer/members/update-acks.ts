@@ -33,8 +33,8 @@ const CONCURRENCY = 1_024;
 /** Maximum number of waiting confirmation requests from a single sender. */
 const MAX_WAITING_PER_MEMBER = 64;
 /**
- * The failure reasons that mean a member may not have the update. Any other reason means that the member is dead or
- * cannot acknowledge updates, so the call does not wait for it.
+ * The reasons for a failed confirmation request that mean the member may not have the update. Any other reason means
+ * that the member is dead or cannot acknowledge updates, so `peer.update` does not wait for it.
  */
 const UNCONFIRMED_REASONS: ReadonlySet<string> = new Set([
   "timed-out",
@@ -46,7 +46,8 @@ const UNCONFIRMED_REASONS: ReadonlySet<string> = new Set([
 export class UpdateAcks {
   readonly #context: UpdateAcksContext;
   /**
-   * Pending waits of two kinds: other members' requests wait for an update to arrive, and `seen` waits for the join.
+   * The pending waits, of two kinds. Other members' confirmation requests wait for their update to arrive here. Our own
+   * `seen` calls wait for this peer to find its cluster.
    */
   readonly #waits: Waits;
 

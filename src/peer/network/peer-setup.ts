@@ -27,11 +27,14 @@ export interface PeerSetup {
   /** Releases the ports reserved for a worker of node:cluster or PM2, or for a process in development mode. */
   readonly workerPorts?: { release(): void } | undefined;
   readonly network: PeerNetwork;
-  /** The initial state, as saved by an earlier run of the process. By default it is derived from the clock. */
+  /**
+   * The peer's initial generation, version and former members, as saved by an earlier run of the process. By default
+   * the state is derived from the clock.
+   */
   readonly beginning?: InitialState | undefined;
   /** Saves snapshots that the peer reads after a restart. */
   readonly keeper?: SnapshotKeeper | undefined;
-  /** Stores the cordon across restarts. */
+  /** Persists whether the peer is cordoned across restarts. */
   readonly cordonFile?: CordonFile | undefined;
   readonly mapFile?: MapFile | undefined;
   readonly storeFolder?: StoreFolder | undefined;
@@ -42,7 +45,7 @@ export interface PeerSetup {
    * Whether NODE_ENV is "production". It is passed in so that simulations do not depend on the environment variable.
    */
   readonly isProduction?: boolean | undefined;
-  /** Is notified of each step that the peer takes, for the simulator's checkers. */
+  /** Is notified of the peer's internal state changes, for the simulator's checkers. */
   readonly observer?: PeerObserver | undefined;
 }
 
@@ -69,8 +72,8 @@ export interface NetworkFigures
 }
 
 /**
- * The setup of a peer that does not listen itself, because a host such as the simulator delivers its inbound calls.
- * Such a peer has no `FaultBarrier`.
+ * The setup of a peer that does not listen on a port itself, because a host such as the simulator delivers its inbound
+ * calls. Such a peer has no `FaultBarrier` to catch internal errors.
  */
 export type HostedSetup = Omit<PeerSetup, "network"> &
   Pick<EngineSetup, "codec" | "nativeCodec" | "base" | "nativeBase">;

@@ -20,7 +20,10 @@ function printReplacement(fields: object, message: string): void {
   if ("replaced" in fields) print(fields, message);
 }
 
-/** Prints warnings and errors, and a notice whenever a hot reload replaces a registration. */
+/**
+ * The default logger in development mode. It prints warnings and errors, and an info line whenever a hot reload
+ * replaces a registration, such as a request handler.
+ */
 export const DEV_LOGGER: Logger = {
   ...SILENT_LOGGER,
   info: printReplacement,

@@ -20,44 +20,44 @@ function expectRefused(info: unknown, message: string, limits: Partial<Limits> =
   );
 }
 
-test("validating an info returns a copy without unknown fields", () => {
+test("validating a peer's info returns a copy without unknown fields", () => {
   expect(check({ name: "mine", password: "secret" })).toEqual({ name: "mine" });
   expect(check({ name: "mine", metadata: undefined })).toEqual({ name: "mine" });
 });
 
 test.each([undefined, null, {}, { name: 5 }, { metadata: {} }])(
-  "rejects the info %j, which has no string name",
+  "validation rejects the peer info %j, which has no string name",
   (info) => {
     expectRefused(info, "info.name");
   },
 );
 
-test("rejects an update with an unknown field, and suggests moving the field into the metadata", () => {
+test("an update of a peer's info with an unknown field is rejected, with advice to move the field into the metadata", () => {
   const change = { zone: "a" } as InfoChange;
   expect(() => changedInfo({ name: "mine" }, change)).toThrow('{ metadata: { "zone": "..." } }');
 });
 
-test("the length limit of a name counts UTF-8 bytes", () => {
+test("the length limit of a peer's name counts UTF-8 bytes", () => {
   const limits = { maxNameBytes: 4 };
   expect(check({ name: "é".repeat(2) }, limits)).toEqual({ name: "éé" });
   expectRefused({ name: "é".repeat(3) }, "6 bytes", limits);
 });
 
-test("a name with a lone surrogate is refused", () => {
+test("a peer name with a lone surrogate is refused", () => {
   expectRefused({ name: HALF_A_PAIR }, "info.name");
 });
 
-describe("metadata", () => {
-  test("accepts strings and byte arrays as values", () => {
+describe("a peer's metadata", () => {
+  test("a peer's metadata accepts strings and byte arrays as values", () => {
     const metadata = { role: "db", zone: "", "key with spaces": "é😀", id: Uint8Array.of(0, 255) };
     expect(check({ name: "", metadata })).toEqual({ name: "", metadata });
   });
 
-  test("may be empty", () => {
+  test("a peer's metadata may be empty", () => {
     expect(check({ name: "", metadata: {} })).toEqual({ name: "", metadata: {} });
   });
 
-  test("is copied, including its bytes", () => {
+  test("validation copies a peer's metadata, including byte arrays, so that later changes by the caller do not affect it", () => {
     const bytes = Uint8Array.of(1, 2, 3);
     const metadata: Record<string, string | Uint8Array> = { role: "db", bytes };
     const { metadata: copied } = check({ name: "", metadata });
@@ -67,33 +67,39 @@ describe("metadata", () => {
     expect(copied).toEqual({ role: "db", bytes: Uint8Array.of(1, 2, 3) });
   });
 
-  test("copies only the bytes of a subarray, not the whole underlying buffer", () => {
+  test("a metadata value that is a subarray is copied without the rest of its underlying buffer", () => {
     const part = Buffer.from("0123456789").subarray(2, 5);
     const { metadata } = check({ name: "", metadata: { part } });
     expect(metadata?.["part"]).toEqual(Uint8Array.from(Buffer.from("234")));
   });
 
-  test.each([null, 5, "text", ["a"]])("cannot be %j", (metadata) => {
-    expectRefused({ name: "", metadata }, "info.metadata must be an object");
-  });
+  test.each([null, 5, "text", ["a"]])(
+    "a peer's metadata cannot be %j, because it must be an object",
+    (metadata) => {
+      expectRefused({ name: "", metadata }, "info.metadata must be an object");
+    },
+  );
 
-  test.each([5, null, undefined, true, {}, [1]])("cannot have the value %j", (value) => {
-    expectRefused({ name: "", metadata: { key: value } }, "info.metadata.key");
-  });
+  test.each([5, null, undefined, true, {}, [1]])(
+    "a metadata key cannot have the value %j",
+    (value) => {
+      expectRefused({ name: "", metadata: { key: value } }, "info.metadata.key");
+    },
+  );
 
-  test("cannot contain a lone surrogate", () => {
+  test("a metadata key or value cannot contain a lone surrogate", () => {
     expectRefused({ name: "", metadata: { key: HALF_A_PAIR } }, "info.metadata.key");
     expectRefused({ name: "", metadata: { [HALF_A_PAIR]: "" } }, "keys are well-formed");
   });
 
-  test("rejects keys that are empty or longer than maxMetadataKeyBytes", () => {
+  test("metadata keys that are empty or longer than maxMetadataKeyBytes are rejected", () => {
     const limits = { maxMetadataKeyBytes: 4 };
     expect(check({ name: "", metadata: { éé: "" } }, limits).metadata).toEqual({ éé: "" });
     expectRefused({ name: "", metadata: { ééé: "" } }, "1 to 4 bytes", limits);
     expectRefused({ name: "", metadata: { "": "" } }, "1 to 4 bytes", limits);
   });
 
-  test("rejects more keys than maxMetadataKeys", () => {
+  test("metadata with more keys than maxMetadataKeys is rejected", () => {
     const limits = { maxMetadataKeys: 2 };
     expect(check({ name: "", metadata: { a: "", b: "" } }, limits).metadata).toEqual({
       a: "",
@@ -102,7 +108,7 @@ describe("metadata", () => {
     expectRefused({ name: "", metadata: { a: "", b: "", c: "" } }, "3 keys", limits);
   });
 
-  test("rejects keys and values whose total size exceeds maxMetadataBytes", () => {
+  test("metadata whose keys and values together exceed maxMetadataBytes is rejected", () => {
     const limits = { maxMetadataBytes: 10 };
     const metadata = { ab: "éé", cd: Uint8Array.of(1, 2) };
     expect(check({ name: "", metadata }, limits).metadata).toEqual(metadata);

@@ -10,7 +10,7 @@ import { checkDialAddress, type PeerOptions, resolveOptions } from "./options.js
 
 const ADDRESS = "127.0.0.1:0";
 
-test("only the address is required, and every other option has a default", () => {
+test("a peer needs only the address option, and its other options have defaults", () => {
   expect(resolveOptions({ address: ADDRESS })).toEqual({
     address: ADDRESS,
     advertiseAddress: undefined,
@@ -33,7 +33,7 @@ test("only the address is required, and every other option has a default", () =>
   });
 });
 
-test("a given option replaces its default, and nothing else changes", () => {
+test("peer options that are given replace their defaults, and the other timings and limits keep theirs", () => {
   const options: PeerOptions = {
     address: ADDRESS,
     pingPeriodMs: 100,
@@ -66,7 +66,7 @@ test("a given option replaces its default, and nothing else changes", () => {
   });
 });
 
-test("an option set to undefined gets its default", () => {
+test("a peer option set to undefined gets its default", () => {
   const options: PeerOptions = {
     address: ADDRESS,
     advertiseAddress: undefined,
@@ -96,13 +96,13 @@ test.each([
   },
 );
 
-test("a given option overrides the profile", () => {
+test("explicit pingPeriodMs and probeTimeoutMs options override those of the profile", () => {
   const given = { pingPeriodMs: 300, probeTimeoutMs: 40 };
   const options = resolveOptions({ address: ADDRESS, profile: "wan", ...given });
   expect(options).toMatchObject({ timing: { pingPeriodMs: 300 }, probeTimeoutMs: 40 });
 });
 
-test("rejects a maxConnections below the number of concurrent calls that a peer may make", () => {
+test("option validation rejects a maxConnections below the number of concurrent calls that a peer may make", () => {
   const limits = { maxExchanges: 2, maxDials: 3 };
   const withConnections = (maxConnections: number) => {
     return resolveOptions({ address: ADDRESS, limits: { ...limits, maxConnections } });
@@ -133,14 +133,14 @@ describe("the advertised address", () => {
     ["[::]:0", "[fd00::5]:0", 5_000, "[fd00::5]:5000"],
     ["127.0.0.1:0", "name.example:0", 5_000, "name.example:5000"],
   ])(
-    "for the listen address %s, advertiseAddress %s and bound port %d, is %s",
+    "a peer with the listen address %s, advertiseAddress %s and bound port %d advertises %s",
     (address, advertise, port, expected) => {
       const options = resolveOptions({ address, advertiseAddress: advertise });
       expect(advertisedAddress(options, port)).toBe(expected);
     },
   );
 
-  test("may be an IPv6 address only if the peer can accept IPv6", () => {
+  test("advertiseAddress may be an IPv6 address only if the peer's listen address accepts IPv6", () => {
     const resolve = (address: string, advertiseAddress: string) => () =>
       resolveOptions({ address, advertiseAddress });
     for (const address of ["0.0.0.0:7946", "10.0.0.5:7946"])
@@ -151,7 +151,7 @@ describe("the advertised address", () => {
   });
 
   test.each(["0.0.0.0", "[::]", "[::0]", "[0::]", "[0:0:0:0:0:0:0:0]"])(
-    "is left to be detected at start when listening on the wildcard %s, and cannot be set to that wildcard",
+    "a peer that listens on the wildcard %s leaves its advertised address to be detected at start, and advertiseAddress cannot be that wildcard",
     (host) => {
       const address = `${host}:7946`;
       expect(resolveOptions({ address }).advertiseAddress).toBeUndefined();
@@ -163,14 +163,17 @@ describe("the advertised address", () => {
 });
 
 test.each(["10.0.0.5:7946", "name:1", "a.b-c.example.:65535", "[::1]:7946", "[fe80::1%eth0]:1"])(
-  "accepts %s as an address to dial",
+  "checkDialAddress accepts %s as an address to dial",
   (address) => {
     expect(() => checkDialAddress(address)).not.toThrow();
   },
 );
 
-test.each([undefined, null, 7946, {}])("rejects %s as an address to dial", (address) => {
-  expect(() => checkDialAddress(address as unknown as string)).toThrow(
-    expect.objectContaining({ code: "INVALID_ADDRESS" }),
-  );
-});
+test.each([undefined, null, 7946, {}])(
+  "checkDialAddress rejects %s, which is not a string, with INVALID_ADDRESS",
+  (address) => {
+    expect(() => checkDialAddress(address as unknown as string)).toThrow(
+      expect.objectContaining({ code: "INVALID_ADDRESS" }),
+    );
+  },
+);

@@ -244,7 +244,7 @@ export interface ResolvedOptions {
   readonly probeTimeoutMs: number;
   readonly failureDetection: FailureDetection;
   readonly detector: "main" | "worker";
-  /** An absolute path. */
+  /** The data directory, as an absolute path. */
   readonly dataDir: string | undefined;
   readonly ready: ReadyMode | undefined;
   readonly health: HealthCheckOptions | undefined;
@@ -329,8 +329,9 @@ function isGuarded({ cluster = "", tls, keys, keysFile }: PeerOptions): boolean 
 
 function sourcesOf(options: PeerOptions): SeedSource[] {
   const sources = options.seeds?.filter((seed) => typeof seed === "function") ?? [];
-  // The project source needs no such protection. It lists only processes that currently hold the lock of their data
-  // folder, so none of its addresses is stale.
+  // A seed source normally requires a cluster name, keys or TLS, because a stale address could merge two clusters. The
+  // source that lists a project's processes in development is exempt. It lists only processes that currently hold the
+  // lock of their data folder, so none of its addresses is stale.
   const areCurrent = sources.every(({ name }) => name === OBSERVED_PROJECT_SOURCE);
   if (areCurrent || isGuarded(options)) return sources;
   const message =

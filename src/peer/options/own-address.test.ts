@@ -8,17 +8,42 @@ function choose(ips: string[], routes: (string | undefined)[] = []) {
 
 test.each([
   ["the only private address", ["203.0.113.5", "10.0.0.5"], [], "10.0.0.5"],
-  ["the route to the seeds", ["172.17.0.1", "10.0.0.5"], ["10.0.0.5", undefined], "10.0.0.5"],
-  ["a public route", ["203.0.113.5", "10.0.0.5"], ["203.0.113.5"], "203.0.113.5"],
-  ["an outside address although a seed is local", ["10.0.0.5"], ["127.0.0.1"], "10.0.0.5"],
-  ["IPv4 of two families", ["fd00::5", "10.0.0.5"], [], "10.0.0.5"],
-  ["IPv6 if the seeds have it", ["fd00::5", "10.0.0.5"], ["fd00::5"], "fd00::5"],
+  [
+    "the local address of the route to the seeds",
+    ["172.17.0.1", "10.0.0.5"],
+    ["10.0.0.5", undefined],
+    "10.0.0.5",
+  ],
+  [
+    "a public address if the route to the seeds uses it",
+    ["203.0.113.5", "10.0.0.5"],
+    ["203.0.113.5"],
+    "203.0.113.5",
+  ],
+  [
+    "a non-loopback address although a seed is on loopback",
+    ["10.0.0.5"],
+    ["127.0.0.1"],
+    "10.0.0.5",
+  ],
+  [
+    "the IPv4 address if the machine has both IPv4 and IPv6",
+    ["fd00::5", "10.0.0.5"],
+    [],
+    "10.0.0.5",
+  ],
+  [
+    "the IPv6 address if the route to the seeds uses it",
+    ["fd00::5", "10.0.0.5"],
+    ["fd00::5"],
+    "fd00::5",
+  ],
   ["loopback on a machine without a network", [], ["127.0.0.1"], "127.0.0.1"],
-])("address detection chooses %s", (_, ips, routes, chosen) => {
+])("when a peer detects which address to advertise, it chooses %s", (_, ips, routes, chosen) => {
   expect(choose(ips, routes)).toBe(chosen);
 });
 
-test("address detection fails when there is no single suitable address, and the error lists the candidates", () => {
+test("detecting the address to advertise fails when there is no single suitable address, and the error lists the machine's addresses", () => {
   const ips = ["10.0.0.5", "172.17.0.1"];
   for (const routes of [[], ips])
     expect(() => choose(ips, routes)).toThrow("10.0.0.5 (eth0), 172.17.0.1 (eth1)");
