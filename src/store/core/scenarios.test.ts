@@ -12,11 +12,11 @@ import {
 scenario("a write", [
   increment,
   "client -> holder: calls",
-  // The backup receives the new value, and a receipt that contains the answer.
+  // The backup receives the new value, and the call's result, which it stores to deduplicate retries.
   "holder -> backup: writes",
   copiesAre({ holder: 1, backup: 2 }),
   clientWaits,
-  // The holder commits and answers only after the backup has acknowledged both.
+  // The holder commits and answers only after the backup has acknowledged the value and the call's result.
   "backup -> holder: ack",
   "holder -> client: answers",
 ]);
@@ -29,7 +29,8 @@ scenario("a repeated call", [
   // The answer is lost with its link, so the client sends the call again.
   ({ net, client }) => net.relink(client),
   "client -> holder: calls",
-  // The holder finds the receipt, and does not increment again. It only makes sure that the backup has the write.
+  // The holder finds the call's stored result, and does not increment again. It only makes sure that the backup has the
+  // write.
   "holder -> backup: writes",
   "backup -> holder: ack",
   "holder -> client: answers",
@@ -37,7 +38,8 @@ scenario("a repeated call", [
 
 scenario("a replaced backup", [
   ({ backup }) => backup.setWeight(0),
-  // An adoption binds a copy to one holder. The summary describes the copy's contents, which are empty here.
+  // The `adopt` frame puts the spare's copy under this holder's control. The `summary` reply describes that copy, which
+  // is empty here.
   "holder -> spare: adopt",
   "spare -> holder: summary",
   // While the new copy is sent, the old backup stays, and a write goes to both.
@@ -46,7 +48,7 @@ scenario("a replaced backup", [
   "holder -> backup: writes",
   "backup -> holder: ack",
   copiesAre({ holder: 1, backup: 2 }),
-  // The first page carries the records, and the last page carries the receipts.
+  // The first resync frame carries the records, and the last one carries the stored write results.
   "holder -> spare: resync",
   "holder -> spare: resync",
   "holder -> spare: writes",
@@ -87,7 +89,7 @@ scenario(
     "client -> spare: calls",
     "spare -> backup: adopt",
     "backup -> spare: summary",
-    // The copies differ, so the new holder pulls the backup's copy.
+    // The copies differ, so the new holder fetches the backup's copy.
     "spare -> backup: pull",
     "backup -> spare: page",
     clientWaits,
@@ -96,7 +98,7 @@ scenario(
     "spare -> backup: ack",
     "spare -> backup: same",
     "backup -> spare: ack",
-    // The receipt arrived with the copy, so the increment is not applied twice.
+    // The call's stored result arrived with the copy, so the increment is not applied twice.
     "spare -> backup: writes",
     "backup -> spare: ack",
     "spare -> client: answers",

@@ -13,7 +13,10 @@ import type { Silence } from "./silence.js";
 import type { StampClock } from "./stamp-clock.js";
 import type { StoreDirectory } from "./store-directory.js";
 
-/** The options of a store at this member. An heir has the defaults, until its application opens the store. */
+/**
+ * The options of a store at this member. A member that only keeps a departed holder's copies uses the defaults, until
+ * its application opens the store.
+ */
 export interface StoreRules {
   readonly maxBytes: number;
   readonly whenFull: "refuse" | "evict";
@@ -47,8 +50,8 @@ export interface StoreHost {
   /** Like `isPaused`, but for all shards. */
   isStalled(now: number): boolean;
   /**
-   * Calls `onDone` when all members that are neither excluded nor skipped have received this member's claims. Returns a
-   * function that cancels the wait.
+   * Calls `onDone` when all members have received this member's claims, except blocked members and those for which
+   * `skips` returns true. Returns a function that cancels the wait.
    */
   confirm(
     onDone: (now: number) => void,
@@ -61,13 +64,13 @@ export interface StoreHost {
   checkCrash(address: string, now: number): boolean;
   /** The time of day. Unlike the monotonic `now`, it keeps advancing while the machine sleeps. */
   wallClockMs(): number;
-  /** Requests an update of the core from outside a step. */
+  /** Schedules a run of the store's `update`, so that work queued outside a frame or timer handler is carried out. */
   wake(): void;
   /** Whether a write may be acknowledged without a backup, if no other holder exists. */
   mayWriteAlone(): boolean;
   /** Whether this peer has seeds but has not yet found any other member. */
   isSeeking(): boolean;
-  /** Whether this member would act as an heir, and keep copies that no holder takes. */
+  /** Whether this member would keep a leaving member's copies when no holder remains to take them. */
   mayInherit(): boolean;
   /**
    * Whether a non-evicting store of this peer is moving copies. Evicting stores (caches) then yield the links'
@@ -79,16 +82,25 @@ export interface StoreHost {
   report(code: GossipErrorCode, message: string): void;
 }
 
-/** Whether a shard may open. `unsure` means that the wait has timed out while journals are still absent. */
+/**
+ * Whether a shard may open, or must wait for absent members' journals. `unsure` means that the wait has timed out, so
+ * the shard opens but may lack writes.
+ */
 export type Verdict = "open" | "wait" | "unsure";
 
 /** Decides whether a shard must wait for members to return with their journals. */
 export interface Gate {
-  /** `wasCurrent` is true if `copy` has merged a current copy from a running process. */
+  /**
+   * Decides whether the shard of `copy` may open. `wasCurrent` is true if an up-to-date replica from a running process
+   * has been merged into `copy`.
+   */
   verdictOn(copy: Copy, wasCurrent: boolean, now: number): Verdict;
 }
 
-/** The host's services, plus the state that the store's core adds. Each component picks the fields that it needs. */
+/**
+ * The peer's services for a store, plus the state that the store's components share. Each component picks the fields
+ * that it needs.
+ */
 export interface StoreContext extends StoreHost {
   readonly timers: Timers;
   readonly silence: Silence;
@@ -106,7 +118,7 @@ export function newId({ mesh }: Pick<StoreHost, "mesh">): number {
   return 1 + Math.floor(mesh.random() * 2 ** 48);
 }
 
-/** The time of day as a stamp. */
+/** Returns the wall-clock time as a store timestamp, in microseconds. */
 export function stampAt({ mesh }: Pick<StoreHost, "mesh">, now: number): number {
   return Math.max(0, Math.floor(mesh.membership.wallMs(now)) * 1_000);
 }

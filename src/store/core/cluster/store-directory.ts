@@ -14,23 +14,28 @@ import type { Exclusion } from "./exclusion.js";
 import { NO_EXCLUSION } from "./exclusion.js";
 
 /**
- * One entry for each member that holds a store and is not leaving. The key is the store's name, and the value is the
- * member's options for it.
+ * The registry table with one entry for each member that holds a store and is not leaving. The key is the store's name,
+ * and the value is the member's options for it.
  */
 export const HOLDERS_TABLE = "store-holders";
-/** One entry for each copy. The key is the same as the key of the shard's claim. */
+/** The registry table with one entry for each copy of a shard. The key is the same as the key of the shard's claim. */
 export const COPIES_TABLE = "store-copies";
 /**
- * One entry for each member that has loaded its journal, or is waiting for other journals. The key is the store's name.
+ * The registry table with one entry for each member that has loaded its journal, or is waiting for other members'
+ * journals. The key is the store's name.
  */
 export const JOURNALS_TABLE = "store-journals";
-/** One entry for each member that is low on memory. The key is the store's name. */
+/** The registry table with one entry for each member that is low on memory. The key is the store's name. */
 export const SHORTAGES_TABLE = "store-shortages";
 /**
- * One entry for each member whose call timeout is too short to wait for a lease to expire. The key is the store's name.
+ * The registry table with one entry for each member whose call timeout is too short to wait for a lease to expire. The
+ * key is the store's name.
  */
 export const SHORT_TIMEOUTS_TABLE = "store-hurried";
-/** One entry for each holder that publishes a {@link HolderNotice}. The key is the store's name. */
+/**
+ * The registry table in which each holder publishes its status, such as its capacity and its shard moves (see
+ * {@link HolderNotice}). The key is the store's name.
+ */
 export const NOTICES_TABLE = "store-moves";
 
 /** The restrictions that a member with low memory asks the holders to observe. */
@@ -48,23 +53,29 @@ export const NO_SHORTAGE: Shortage = {
 };
 
 /**
- * The states of a listed copy:
+ * The states in which the registry lists a copy:
  * - `partial`: the copy has only some of the records;
  * - `whole`: it had all records at some time, but may be out of date;
- * - `current`: it has all records of its epoch.
+ * - `current`: it is in sync with the holder that controls it.
  */
 const COPY_STATES = ["partial", "whole", "current"] as const;
 
-/** The size of the cache of decoded listings. It is enough for the copies of all shards during a move. */
+/**
+ * The size of the cache of decoded registry entries that describe copies. It is enough for the copies of all shards
+ * during a move.
+ */
 const MAX_DECODED_LISTINGS = 512;
 
-/** What a member announces about one of its copies. */
+/** The registry entry in which a member describes its copy of one shard. */
 export interface Listing {
   /**
-   * Identifies the holder that adopted the copy last. An epoch lasts as long as the shard stays open at that holder.
+   * Identifies the holder that last took control of the copy. A holder picks a new number each time it opens the shard.
    */
   readonly holderEpoch: number;
-  /** The number of the adoption, which increases within an epoch. Undefined if no other member has adopted the copy. */
+  /**
+   * The sequence number of the `adopt` frame with which the holder took control of the copy. It increases within one
+   * `holderEpoch`. Undefined if no other member controls the copy.
+   */
   readonly round: number | undefined;
   readonly state: (typeof COPY_STATES)[number];
 }
@@ -80,7 +91,7 @@ export function storeNameIn(group = ""): string {
   return group.startsWith("store/") ? group.slice("store/".length) : "";
 }
 
-/** Whether the listing describes a holder's own copy after that holder has started to serve. */
+/** Whether the registry entry describes a holder's own copy after that holder has started to serve. */
 export function isServed(listing: Listing | undefined): boolean {
   return listing?.state === "current" && listing.round === undefined;
 }
@@ -92,7 +103,8 @@ export function encodeListing({ holderEpoch, state, round }: Listing): Uint8Arra
 function decodeListing(text: string): Listing {
   const [holderEpoch, state, round] = fieldsIn(text);
   return {
-    // Clamp the epoch, because the next epoch is derived from it and must still fit into a frame.
+    // Clamp `holderEpoch`, because the next holder derives its own number from this value, and that number must still
+    // fit into a frame.
     holderEpoch:
       typeof holderEpoch === "number" ? Math.abs(Math.trunc(holderEpoch)) % 2 ** 52 || 0 : 0,
     round: typeof round === "number" && round !== 0 ? round : undefined,
@@ -124,12 +136,15 @@ export class StoreDirectory {
   readonly name: string;
   readonly group: GroupId;
   readonly #sources: DirectorySources;
-  /** By address. */
+  /** The status that each holder has published, such as its capacity and its shard moves, by address. */
   readonly #notices = new Map<string, HolderNotice>();
-  /** A cache of decoded listings, keyed by their encoded text. */
+  /** A cache of decoded registry entries that describe copies, keyed by their encoded text. */
   readonly #listings = new Map<string, Listing>();
   #takers: ReadonlySet<string> = new Set();
-  /** A fingerprint of the inputs from which `#takers` was computed. */
+  /**
+   * The weights, holders and excluded members from which `#takers` was last computed, joined into a string to detect
+   * changes.
+   */
   #weights = "";
   #areTakersStale = true;
   /** The shard at which {@link hasAllCopies} last failed. The next check starts there. */
@@ -169,9 +184,9 @@ export class StoreDirectory {
   }
 
   /**
-   * The members that would claim a shard. Members in their quiet period are included only if there are no others. The
-   * getter returns a new set whenever a holder, a weight or the exclusion has changed, so callers can compare it by
-   * identity.
+   * The members that would claim a shard. Members that only have a `reserveWeight`, because they are still joining or
+   * their application keeps failing, are included only if there are no others. The getter returns a new set whenever a
+   * holder, a weight or the set of blocked holders has changed, so callers can compare it by identity.
    */
   get takers(): ReadonlySet<string> {
     if (!this.#areTakersStale) return this.#takers;
@@ -205,8 +220,8 @@ export class StoreDirectory {
   }
 
   /**
-   * Call this whenever a holder or a candidacy has changed. Returns true if the excluded members or the dialect have
-   * changed.
+   * Sets which blocked holders are excluded from holding shards. Call it whenever a holder or a holder's weight has
+   * changed. Returns true if the excluded members, or the protocol features that all holders support, have changed.
    */
   setExclusion(exclusion: Exclusion): boolean {
     const { dialect, excluded } = this.#exclusion;
@@ -234,8 +249,8 @@ export class StoreDirectory {
   }
 
   /**
-   * Reloads the shortages from the registry. Returns true if the set of members that refuse copies has changed, which
-   * may move a shard or a backup.
+   * Reloads the members' memory shortages from the registry. Returns true if the set of members that refuse copies has
+   * changed, which may move a shard or a backup.
    */
   onShortagesChanged(): boolean {
     const refusing = (): string =>
@@ -259,8 +274,8 @@ export class StoreDirectory {
   }
 
   /**
-   * The members that still have the shard open although another holder took it over. They are recognised by a different
-   * claim origin, which a hand-over would have preserved.
+   * The members that still have the shard open although another holder took it over. Their claims have a different
+   * `origin` from the holder's claim, whereas a voluntary hand-over preserves the `origin`.
    */
   replacedHoldersOf(shard: number): string[] {
     const claims = this.claimsOf(shard);
@@ -300,8 +315,8 @@ export class StoreDirectory {
   }
 
   /**
-   * Returns the shard's replication state. `unbacked` means that the holder has merged all copies, but no other member
-   * has a complete, current copy.
+   * Returns the shard's replication state. `unbacked` means that the holder serves the shard, but no other member has a
+   * complete copy that is in sync.
    */
   stateOf(shard: number): "closed" | "unbacked" | "backed" {
     const copies = this.copiesOf(shard);
@@ -312,8 +327,8 @@ export class StoreDirectory {
     const { silent } = this.noticeOf(holder);
     let currentCount = 0;
     for (const [address, { holderEpoch, state }] of copies) {
-      // A third copy that is still being transferred does not affect the existing backup. An older release, however,
-      // has already dropped that backup by then.
+      // A third copy that is still being transferred does not affect the existing backup. But a holder with an older
+      // library version (without `movesByCopy`) has already dropped that backup by then.
       const isArriving = state === "partial" && this.dialect.movesByCopy;
       if (holderEpoch !== own.holderEpoch || (state !== "current" && !isArriving))
         return "unbacked";
@@ -346,7 +361,10 @@ export class StoreDirectory {
     return { zone: metadataOf(address, "zone"), machine };
   }
 
-  /** The member's weight, or 0 if it takes no work. A member in its quiet period keeps its weight. */
+  /**
+   * The member's placement weight, or 0 if it takes no work. For a member that is still joining or whose application
+   * keeps failing, this is its `reserveWeight`.
+   */
   weightOf(address: string): number {
     const candidacy = this.candidates.get(address);
     return candidacy?.weight || candidacy?.reserveWeight || 0;

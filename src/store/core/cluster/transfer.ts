@@ -1,5 +1,6 @@
-// Sends a copy in pages. For records that the receiver has already seen, a resync sends only short names (hashes and
-// expiry). If the receiver lacks a named record, the resync starts again with all records.
+// Sends a shard's copy to another member in batches (pages). For records that the receiver has already seen, a resync
+// sends only hashes and the expiry time, called the record's name. If the receiver lacks such a record, the resync
+// starts again with all records in full.
 //
 // Invariant: the set of keys is fixed when the first page is sent, and each page contains its records as they are when
 // that page is sent.
@@ -17,8 +18,9 @@ import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
 import type { Channel } from "./channel.js";
 
 /**
- * The minimum share of the window for each record or name. The receiver may handle a full window in one event-loop
- * iteration, and small records take nearly as long as large records.
+ * The minimum bytes of the flow-control window that are charged for each record, and for each hash (`name`) sent in
+ * place of a record. The receiver may handle a full window in one event-loop iteration, and small records take nearly
+ * as long as large records.
  */
 const WINDOW_BYTES_OF = { record: 1_400, name: 50 };
 const NAME_BYTES = 15;
@@ -30,7 +32,10 @@ export interface Transfer {
   readonly kind: PageFrame["kind"];
   readonly round?: number | undefined;
   readonly copy: Copy;
-  /** The summary that the receiver sent when it was adopted. Set only for the first attempt of a resync. */
+  /**
+   * The digest and version vector that the receiver has reported for its own copy. Set only for the first attempt of a
+   * resync.
+   */
   readonly theirs?: Summary | undefined;
   summary(): Summary;
   isWanted(): boolean;
@@ -40,12 +45,15 @@ export interface Transfer {
 type Source = Pick<Transfer, "kind" | "copy" | "summary" | "theirs">;
 type Content = Partial<Pick<Page, "names" | "packed" | "records">>;
 
-/** The current time. The sender updates it before it takes each page. */
+/** The current time on the store's clock. The sender updates it before it generates each batch of records. */
 interface Clock {
   readonly ms: number;
 }
 
-/** Yields the pages of a copy. By default they use only the format that every release can read. */
+/**
+ * Splits a copy into batches (pages) for sending. By default they use only the format that every version of the library
+ * can read.
+ */
 export function* pagesOf(
   source: Source,
   clock: Clock,
@@ -72,8 +80,8 @@ export function* pagesOf(
 }
 
 /**
- * Keeps only the marks that a backup needs before the last page: those that show which writes of the open term the
- * holder had committed.
+ * Strips the version vector down to the entries that a backup needs before the resync's last frame: those that show
+ * which of its own current writes the holder had committed.
  */
 function withOpenMarks(summary: Summary): Summary {
   const marks = summary.marks?.filter(({ term }) => term === summary.openTerm || term === NO_TERM);
@@ -86,7 +94,8 @@ function plainContents({ kind, copy }: Source, clock: Clock): Iterable<Content> 
 
 function* compactContents({ copy, theirs }: Source, clock: Clock): Iterable<Content> {
   const seenBy = theirs?.isComplete === true ? VersionVector.from(theirs) : undefined;
-  // A value that expires soon is sent in full, because the receiver may have dropped it before its name arrives.
+  // A value that expires soon is sent in full instead of as a hash, because the receiver may have dropped the value
+  // before the hash arrives.
   const snapshot = copy.records.snapshot(seenBy, clock.ms + EXPIRY_LAG_MS);
   const names = [...snapshot.names.values()];
   for (let next = 0; next < names.length; next += MAX_NAMES)
@@ -118,7 +127,8 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
     else sendCopy(channel, { ...transfer, theirs: undefined }, now);
   };
   const sendPage = (sentAtMs: number): number => {
-    // Stop if the copy was released. The receiver would treat its missing records as deleted.
+    // Stop if the copy has been discarded or the transfer is cancelled. The receiver would treat the records that a
+    // discarded copy lacks as deleted.
     if (!isWanted() || transfer.copy.state === "discarded") return 0;
     clock.ms = clockAt(sentAtMs);
     const page = pages.next().value as Page;
@@ -135,12 +145,13 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
     if (!page.isLast) channel.pages.proceed(sendPage);
     return windowBytes;
   };
-  // A pull takes priority, because calls wait for a pull but not for a resync.
+  // A transfer that a new holder has requested (kind `page`) takes priority, because calls wait for it. They do not
+  // wait for a backup's resync.
   channel.pages.begin(sendPage, kind === "page");
   channel.pages.startWaiting(now);
 }
 
-/** The cost of processing a page, expressed in bytes of the window. */
+/** The receiver's cost of processing one batch of a copy, expressed in bytes of the flow-control window. */
 function workOf({ names = [], packed, records }: Page): number {
   const recordCount = records.length + (packed?.count ?? 0);
   return names.length * WINDOW_BYTES_OF.name + recordCount * WINDOW_BYTES_OF.record;

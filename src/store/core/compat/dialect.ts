@@ -1,5 +1,5 @@
-// Describes which store protocol features a member's release supports. The rest of the store checks a dialect's flags
-// instead of comparing release numbers.
+// Describes which store protocol features a member's library version supports. The rest of the store checks the flags
+// of a `Dialect` instead of comparing version numbers.
 
 import { CAPABILITIES, OWN_CAPABILITIES } from "../../../base/core/capabilities.js";
 import type { Membership } from "../../../mesh/core/member-lookup.js";
@@ -9,34 +9,43 @@ import type { FrameBody } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { TOMBSTONE_MS } from "../model/store-record.js";
 
-/** The store protocol features that one release supports. */
+/** The store protocol features that one version of the library supports. */
 export interface Dialect {
-  /** Whether it issues leases, and grants entries to near caches. */
+  /** Whether the member issues leases, and allows near caches to keep its answers. */
   readonly hasLeases: boolean;
-  /** Whether it accepts reports of which keys were read. */
+  /** Whether the member accepts reports of which keys were read, which it uses for its eviction order. */
   readonly takesUses: boolean;
-  /** Whether, as a backup, it accepts a touch without the value. */
+  /** Whether the member, as a backup, accepts a replicated `touch` that omits the key's value. */
   readonly takesBareTouches: boolean;
   readonly answersPings: boolean;
-  /** Whether it can act as an heir, keeping the last copies of a store that it has not opened. */
+  /** Whether the member can keep a leaving holder's last copies of a store that it has not opened itself. */
   readonly canInherit: boolean;
-  /** Whether it understands that a holder may decline a shard, or be excluded. */
+  /** Whether the member understands that a holder may decline a shard, or be excluded because it is blocked. */
   readonly heedsPlacement: boolean;
-  /** Whether it announces in the registry that its calls have a short timeout. */
+  /** Whether the member announces in the registry that its calls have a short timeout. */
   readonly announcesShortTimeout: boolean;
-  /** Whether it moves a shard by first copying it to the next holder. Earlier releases choose each holder by a hash. */
+  /**
+   * Whether the member moves a shard by first copying it to the next holder. Earlier library versions choose each
+   * holder by a hash.
+   */
   readonly movesByCopy: boolean;
   /**
-   * Whether it answers reads from non-holders only under a lease. Its successor then need not wait for those members'
-   * confirmations.
+   * Whether the member, as a holder, answers reads from non-holders only while it has a lease. A holder that replaces
+   * it then need not wait for the non-holders to confirm the take-over.
    */
   readonly guardsCallers: boolean;
-  /** Whether it accepts the age of transferred receipts, and keeps them only for their remaining time. */
+  /**
+   * Whether the member accepts an age with each transferred write result (receipt), and keeps the result only for the
+   * rest of its lifetime.
+   */
   readonly takesReceiptAges: boolean;
-  /** Whether it keeps one copy of each shard away from the outgoing holders of a deploy. */
+  /**
+   * Whether the member keeps one copy of each shard away from the older holders that a rolling deploy may be about to
+   * kill together.
+   */
   readonly protectsDeploys: boolean;
   knows(operation: OperationName): boolean;
-  /** Converts a frame to the form that this release needs. */
+  /** Converts a frame to the form that the member's library version needs. */
   adapt<Body extends FrameBody>(body: Body, clockMs: number): Body;
 }
 
@@ -56,28 +65,32 @@ export const OWN_DIALECT: Dialect = {
   adapt: (body) => body,
 };
 
-/** Release 0.6.0. */
+/** The store protocol features of library version 0.6.0. */
 const LEASING_DIALECT: Dialect = { ...OWN_DIALECT, protectsDeploys: false };
 
-/** Release 0.5.0. */
+/** The store protocol features of library version 0.5.0. */
 const MOVING_DIALECT: Dialect = {
   ...LEASING_DIALECT,
   guardsCallers: false,
   takesReceiptAges: false,
 };
 
-/** Release 0.4.0. */
+/** The store protocol features of library version 0.4.0. */
 const HASHING_DIALECT: Dialect = { ...MOVING_DIALECT, movesByCopy: false };
 
-/** Release 0.3.0 rejects a frame if a receipt in it has a longer value than this. */
+/** Library version 0.3.0 rejects a frame if a stored write result (receipt) in it has a longer value than this. */
 const MAX_RECEIPT_VALUE_BYTES = 32;
 /**
- * The maximum size of the receipts in one frame. Release 0.3.0 reads only the receipts of the last page, so the limit
- * is as high as a frame allows while leaving space for one large receipt.
+ * The maximum total size of the stored write results (receipts) in one frame. Library version 0.3.0 reads only the
+ * receipts in a transfer's last frame, so the limit is as high as a frame allows while leaving space for one large
+ * receipt.
  */
 export const RECEIPT_FRAME_BYTES = 1_000_000;
 
-/** Release 0.3.0. It skips the fields that it does not know, such as terms. */
+/**
+ * The store protocol features of library version 0.3.0. That version skips the fields that it does not know, such as
+ * version vectors.
+ */
 export const OLDEST_DIALECT: Dialect = {
   hasLeases: false,
   takesUses: false,
@@ -113,8 +126,8 @@ function forOldestRelease<Body extends FrameBody>(body: Body, clockMs: number): 
     ({ answer }) => (answer.value?.length ?? 0) <= MAX_RECEIPT_VALUE_BYTES,
   );
   if (!("isLast" in body)) return { ...body, receipts };
-  // Renew the tombstones' lifetime. If release 0.3.0 forgets a tombstone during a transfer, it drops the older records
-  // that arrive afterwards.
+  // Renew the tombstones' lifetime. If library version 0.3.0 purges a tombstone during a transfer, it treats the older
+  // records that arrive afterwards as deleted.
   const renewed = (record: StoreRecord): StoreRecord =>
     record.kind === "value" ? record : { ...record, expiresAtMs: clockMs + TOMBSTONE_MS };
   return { ...body, receipts, records: body.records.map(renewed) };

@@ -9,38 +9,65 @@ const directoryWith = (notices) => ({
 });
 
 test.each([
-  ["is new, as are all on other machines", [NEW, {}, FAR], [], "declines"],
   [
-    "is new, as are all in other zones",
+    "a new member declines shards if all members on other machines are new too",
+    [NEW, {}, FAR],
+    [],
+    "declines",
+  ],
+  [
+    "a new member declines shards if all members in other zones are new too",
     [NEW, { machine: "far" }, { ...NEW, zone: "b" }],
     [],
     "declines",
   ],
-  ["has an old member as far away", [NEW, {}, { machine: "far" }, FAR], [], undefined],
-  ["has only an idle member far away", [NEW, {}, { ...FAR, status: "idle" }], [], undefined],
-  ["knows no old member", [NEW, FAR], [], undefined],
-  ["is old and has room", [{}, {}, FAR], ["declines"], undefined],
-  ["lacks room while another declines", [SMALL], ["too-large", "declines"], "too-large"],
-  ["lacks room while none declines", [SMALL], ["too-large"], undefined],
-])(
-  "announces the expected probation notice for a member that %s",
-  (_, traits, notices, expected) => {
-    const sites = traits.map((own) => ({
-      status: "working",
-      room: { inMaxBytes: Infinity },
-      ...own,
-    }));
-    const written = [];
-    const registry = {
-      set: (_table, _key, bytes) => written.push(...JSON.parse(Buffer.from(bytes).toString())),
-      delete: () => written.push(undefined),
-    };
-    announceProbation({ registry, directory: directoryWith(notices) }, { own: sites[0], sites }, 0);
-    expect(written).toEqual([expected]);
-  },
-);
+  [
+    "a new member accepts shards if an older member runs on another machine",
+    [NEW, {}, { machine: "far" }, FAR],
+    [],
+    undefined,
+  ],
+  [
+    "a new member accepts shards if the only new member on another machine takes no work",
+    [NEW, {}, { ...FAR, status: "idle" }],
+    [],
+    undefined,
+  ],
+  ["a new member accepts shards if it knows no older member", [NEW, FAR], [], undefined],
+  [
+    "an older member with enough capacity announces nothing",
+    [{}, {}, FAR],
+    ["declines"],
+    undefined,
+  ],
+  [
+    "a member that cannot fit the whole store objects when another member declines shards",
+    [SMALL],
+    ["too-large", "declines"],
+    "too-large",
+  ],
+  [
+    "a member that cannot fit the whole store announces nothing while no member declines shards",
+    [SMALL],
+    ["too-large"],
+    undefined,
+  ],
+])("in a cluster with version 0.4.0, %s", (_, traits, notices, expected) => {
+  const sites = traits.map((own) => ({
+    status: "working",
+    room: { inMaxBytes: Infinity },
+    ...own,
+  }));
+  const written = [];
+  const registry = {
+    set: (_table, _key, bytes) => written.push(...JSON.parse(Buffer.from(bytes).toString())),
+    delete: () => written.push(undefined),
+  };
+  announceProbation({ registry, directory: directoryWith(notices) }, { own: sites[0], sites }, 0);
+  expect(written).toEqual([expected]);
+});
 
-test("a member on probation declines shards only while no holder reports the store as too large", () => {
+test("a new member's announcement that it declines shards counts only while no holder reports the store as too large for one member", () => {
   const directories = [[], ["declines"], ["declines", "too-large"]].map(directoryWith);
   expect(directories.map((each) => declinesOnProbation(each, 0))).toEqual([false, true, false]);
 });

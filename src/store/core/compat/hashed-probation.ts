@@ -1,5 +1,6 @@
-// Probation in a cluster with release 0.4.0, where a hash chooses the holders. A new member declines to hold shards if
-// spreading over zones or machines would put their backups on other new members.
+// Protects rolling deploys in a cluster with library version 0.4.0, where a hash chooses the holders. A new member (one
+// on probation) declines to hold shards if spreading over zones or machines would put their backups on other new
+// members.
 
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
 import type { Registry } from "../../../registry/core/registry.js";
@@ -8,8 +9,8 @@ import type { HolderNotice } from "../model/holder-notice.js";
 import type { Site } from "../model/site.js";
 
 /**
- * One entry for each holder that declines shards, or objects to other holders declining them. The key is the store's
- * name.
+ * The registry table with one entry for each new holder that declines shards, and for each holder that objects to that.
+ * The key is the store's name.
  */
 export const PROBATION_TABLE = "store-probation";
 
@@ -18,12 +19,15 @@ interface Directory {
   readonly probations: Owners;
 }
 
-/** `declines` has no effect while any holder announces that the store is `too-large` for one member. */
+/**
+ * `declines`: a new holder declines to hold shards. This has no effect while any holder announces that the store is
+ * `too-large` for one member.
+ */
 type ProbationNotice = "declines" | "too-large";
 
 /**
- * Estimates the notice of a 0.4.0 member. That release announces neither its age nor its capacity, so it is assumed to
- * have this member's `maxBytes`.
+ * Estimates the status of a holder that runs library version 0.4.0. That version announces neither its age nor its
+ * capacity, so it is assumed to have this member's `maxBytes`.
  */
 export function guessedNotice(
   notice: HolderNotice,
@@ -37,7 +41,10 @@ export function declinesOnProbation(directory: Directory, address: string): bool
   return directory.probations.has(address) && !hasNotice(directory, "too-large");
 }
 
-/** Publishes this member's probation notice. If `survey` is undefined, the notice is withdrawn. */
+/**
+ * Publishes in the registry whether this member declines shards because it is new, or objects to other members
+ * declining them. If `survey` is undefined, the entry is withdrawn.
+ */
 export function announceProbation(
   { registry, directory }: { registry: Pick<Registry, "set" | "delete">; directory: Directory },
   survey: { own: Site; sites: ReadonlyMap<string, Site> } | undefined,

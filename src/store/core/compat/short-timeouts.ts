@@ -1,4 +1,5 @@
-// Callers of release 0.3.0 do not announce a short timeout, so a holder detects it from their calls.
+// Members that run library version 0.3.0 do not announce that their call timeout is short, so a holder detects it from
+// their calls.
 
 import type { Call } from "../model/store-frames.js";
 import { SHORT_TIMEOUT_MS } from "../model/store-frames.js";

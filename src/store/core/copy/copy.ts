@@ -1,6 +1,7 @@
-// One member's copy of one shard: its records, its receipts and its version vector.
+// One member's copy of one shard: its records, its receipts (write results stored to deduplicate retries) and its
+// version vector.
 //
-// Invariant: `highestStamp` is at least the stamp of every change that the copy has or has seen. Every change goes
+// Invariant: `highestStamp` is at least the timestamp of every change that the copy has or has seen. Every change goes
 // through this class, which reports it to the journal.
 
 import { assert, isAsserting } from "../../../base/core/assert.js";
@@ -103,7 +104,8 @@ export class Copy {
   }
 
   /**
-   * Whether the version vector covers every record, or did so before old terms were dropped. This scans all records.
+   * Whether the version vector covers every record, or did so before its oldest entries were pruned. This scans all
+   * records.
    */
   isAllSeen(): boolean {
     const { records, versions } = this;
@@ -150,8 +152,8 @@ export class Copy {
   }
 
   /**
-   * Stores the packed values whose keys are certainly new, and returns the remaining values as records. No value's
-   * stamp may exceed `highestStamp`.
+   * Stores the values that arrived as raw bytes (`packed`) and whose keys are certainly new, and returns the remaining
+   * values as records. No value's timestamp may exceed `highestStamp`.
    */
   addPacked(packed: PackedValues, highestStamp: number): StoreRecord[] {
     assert(this.state !== "discarded", "a discarded copy takes no record");
@@ -161,8 +163,8 @@ export class Copy {
   }
 
   /**
-   * Stores the next change of a term, and marks it as seen. The copy must already have seen all earlier changes of that
-   * term.
+   * Stores a holder's next change, and advances the version vector to it. The copy must already have seen all earlier
+   * changes with the same `term`, which identifies that holder's run of writes.
    */
   commit(record: StoreRecord): void {
     this.#store(record);
@@ -184,15 +186,18 @@ export class Copy {
     this.log?.add({ type: "forget", record: kind === "value" ? forgotten(record) : record });
   }
 
-  /** Marks a receipt as committed, and journals it. The receipt must already have been added to this copy. */
+  /**
+   * Marks a stored write result (receipt) as committed, and journals it. The receipt must already have been added to
+   * this copy.
+   */
   commitReceipt(receipt: Receipt): void {
     if (receipt.isPending) receipt.isPending = false;
     this.log?.add({ type: "receipt", receipt });
   }
 
   /**
-   * Merges another copy's summary into this copy. Call it only after all of that copy's records and receipts have been
-   * merged.
+   * Merges another copy's version vector and flags into this copy. Call it only after all of that copy's records and
+   * stored write results have been merged.
    */
   absorb(summary: Summary): void {
     const isOnlySource = !this.versions.isComplete;

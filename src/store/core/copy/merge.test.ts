@@ -61,32 +61,32 @@ function expectEitherWay(a: Side, b: Side, expected: StoreRecord[], losses = {})
 describe("merging a record that one copy lacks", () => {
   const records = [record(10)];
 
-  test("keeps the record if the copy that lacks it has never seen it", () => {
+  test("a merge keeps a record that one copy lacks and has never seen", () => {
     expectEitherWay({ records, marks: [mark(1, 10)] }, { marks: [mark(1, 9)] }, records);
   });
 
-  test("counts the record as revived if an old copy adds it to a copy that opened empty later", () => {
+  test("a merge counts a record as revived if an outdated copy adds it to a copy that opened empty later", () => {
     expectEitherWay({ records, isOld: true }, { since: 15 }, records, { revived: 1 });
   });
 
-  test("drops the record if the copy that lacks it has seen it", () => {
+  test("a merge drops a record that one copy has seen but no longer has", () => {
     expectEitherWay({ records }, { marks: [mark(1, 10)] }, []);
   });
 
-  test("drops the record and counts it as doubted if a missed, forgotten delete may have been for its key", () => {
+  test("a merge drops a record and counts a possible loss if the record's copy has missed a later delete whose tombstone is already purged", () => {
     expectEitherWay({ records }, { marks: [mark(2, 20, 10)] }, [], { doubted: 1 });
   });
 
-  test("keeps the record if it is newer than the missed, forgotten delete", () => {
+  test("a merge keeps a record that is newer than a missed delete whose tombstone is already purged", () => {
     expectEitherWay({ records }, { marks: [mark(2, 20, 9)] }, records);
   });
 
-  test("keeps a tombstone despite a missed, forgotten delete", () => {
+  test("a merge keeps a tombstone even if its copy has missed a later delete whose tombstone is already purged", () => {
     const tombstones = [record(10, { kind: "deleted" })];
     expectEitherWay({ records: tombstones }, { marks: [mark(2, 20, 20)] }, tombstones);
   });
 
-  test("stores an expired value as a tombstone", () => {
+  test("a merge stores an expired value as a tombstone", () => {
     const expired = record(10, { expiresAtMs: clockAt(0) });
     expect(merged({}, { records: [expired] }).records).toMatchObject([{ kind: "expired" }]);
   });
@@ -97,104 +97,130 @@ describe("merging two versions of a key", () => {
   const marks = [mark(1, 10), mark(2, 20)];
   const guess = { ...late, guessedSince: 5 };
 
-  test("changes nothing if the versions are equal", () => {
+  test("a merge changes nothing if both copies have the same version of a key", () => {
     expectEitherWay({ records: [early], marks }, { records: [early], marks }, [early]);
   });
 
   test.each([
     ["neither", []],
     ["each", marks],
-  ])("the later version wins if %s copy has seen the other copy's version", (_, seen) => {
-    expectEitherWay({ records: [early], marks: seen }, { records: [late], marks: seen }, [late]);
-  });
+  ])(
+    "in a merge, the later version of a key wins if %s copy has seen the other copy's version",
+    (_, seen) => {
+      expectEitherWay({ records: [early], marks: seen }, { records: [late], marks: seen }, [late]);
+    },
+  );
 
-  test("a version that has replaced the other version wins, even with an earlier stamp", () => {
+  test("in a merge, a version of a key that has replaced the other version wins, even with an earlier timestamp", () => {
     expectEitherWay({ records: [early], marks }, { records: [late] }, [early]);
   });
 
-  test("a touch wins over the write that it touched, but not over a delete", () => {
+  test("in a merge, a touch wins over the write that it touched, but not over a delete", () => {
     const touched = record(10, { touched: 30 });
     const deleted = record(20, { kind: "deleted" });
     expectEitherWay({ records: [touched] }, { records: [early] }, [touched]);
     expectEitherWay({ records: [touched] }, { records: [deleted] }, [deleted]);
   });
 
-  test("a value from a copy that opened earlier wins over a write that assumed the key was absent", () => {
+  test("in a merge, a value from the copy that opened earlier wins over a write that assumed the key was absent", () => {
     expectEitherWay({ records: [early], since: 4 }, { records: [guess], since: 5 }, [early], {
       undone: 1,
     });
   });
 
   test.each([
-    ["a value from a copy of the same age", { records: [early], since: 5 }, 0],
+    ["a value from a copy that opened at the same time", { records: [early], since: 5 }, 0],
     ["a tombstone", { records: [record(10, { kind: "deleted" })] }, 0],
-    ["a value from an old copy", { records: [early], isOld: true }, 0],
-    ["a younger copy's guess", { records: [record(30, { guessedSince: 6 })] }, 1],
-  ])("a write that assumed the key was absent wins over %s", (_, other, undone) => {
+    ["a value from an outdated copy", { records: [early], isOld: true }, 0],
+    [
+      "a write that assumed the same in a copy that opened later",
+      { records: [record(30, { guessedSince: 6 })] },
+      1,
+    ],
+  ])("in a merge, a write that assumed its key was absent wins over %s", (_, other, undone) => {
     expectEitherWay(other, { records: [guess], since: 5 }, [guess], { undone });
   });
 });
 
-describe("a write based on a stale value, in a copy that forked at stamp 11", () => {
+describe("a write based on a stale value, in an outdated copy that began to serve at timestamp 11", () => {
   const fork = mark(11, 11);
   const guess = record(50, { term: 3, guessedSince: 11 });
   const forked = { records: [guess], marks: [mark(1, 10), fork] };
 
   test.each([
-    ["a missed write", { records: [record(20)] }],
-    ["a missed delete", { records: [record(20, { kind: "deleted" })] }],
-    ["a later fork", { records: [record(30, { guessedSince: 21 })], marks: [mark(21, 21)] }],
-  ])("loses to %s", (_, other) => {
+    ["a write that the outdated copy missed", { records: [record(20)] }],
+    ["a delete that the outdated copy missed", { records: [record(20, { kind: "deleted" })] }],
+    [
+      "a write from another outdated copy that had newer data",
+      { records: [record(30, { guessedSince: 21 })], marks: [mark(21, 21)] },
+    ],
+  ])("in a merge, a write based on a stale value in an outdated copy loses to %s", (_, other) => {
     expectEitherWay(forked, other, other.records, { undone: 1 });
   });
 
-  describe("made ten minutes after the fork first served", () => {
+  describe("made ten minutes after the outdated copy first served", () => {
     const SERVED_AT = 5e9;
     const marks = [...forked.marks, mark(SERVED_AT, 11)];
     const late = { ...guess, stamp: SERVED_AT + 6e8 };
     const missed = { records: [record(20)] };
 
     test.each([
-      ["an old value", 11],
+      ["a stale value", 11],
       ["the key's absence", summary().since],
-    ])("wins over a missed write, even if it relies on %s", (_, guessedSince) => {
-      const records = [{ ...late, guessedSince }];
-      const earlier = [{ ...late, guessedSince, stamp: late.stamp - 1 }];
-      expectEitherWay({ records, marks }, missed, records);
-      expectEitherWay({ records: earlier, marks }, missed, missed.records, { undone: 1 });
-    });
+    ])(
+      "in a merge, a write made ten minutes after an outdated copy began to serve wins over a write that the copy missed, even if it relies on %s",
+      (_, guessedSince) => {
+        const records = [{ ...late, guessedSince }];
+        const earlier = [{ ...late, guessedSince, stamp: late.stamp - 1 }];
+        expectEitherWay({ records, marks }, missed, records);
+        expectEitherWay({ records: earlier, marks }, missed, missed.records, { undone: 1 });
+      },
+    );
 
-    test("still loses to a missed delete", () => {
+    test("in a merge, a write made ten minutes after an outdated copy began to serve still loses to a delete that the copy missed", () => {
       const records = [record(20, { kind: "deleted" })];
       expectEitherWay({ records: [late], marks }, { records }, records, { undone: 1 });
     });
 
-    test("wins over a missed write if the fork is from release 0.5.0, which does not record when it first served", () => {
+    test("in a merge, an outdated copy's late write wins over a missed write if the copy ran version 0.5.0, which does not record when it began to serve", () => {
       expectEitherWay({ ...forked, records: [late] }, missed, [late]);
     });
   });
 
-  test("loses to a missed delete whose tombstone has been forgotten", () => {
+  test("in a merge, a write based on a stale value loses to a missed delete whose tombstone is already purged", () => {
     expectEitherWay(forked, { marks: [mark(1, 20, 20)] }, [], { doubted: 1 });
   });
 
   test.each([
-    ["a missed touch", { records: [record(10, { touched: 20 })] }],
+    ["a touch that the outdated copy missed", { records: [record(10, { touched: 20 })] }],
     ["a missed write that has expired", { records: [record(20, { kind: "expired" })] }],
-    ["a write of the same fork", { records: [record(20)], marks: [fork] }],
-    ["a write of a copy that opened empty", { records: [record(20)], since: 15 }],
-  ])("wins over %s", (_, other) => {
+    [
+      "an earlier write that descends from the same outdated copy",
+      { records: [record(20)], marks: [fork] },
+    ],
+    ["a write from a copy that opened empty", { records: [record(20)], since: 15 }],
+  ])("in a merge, a write based on a stale value in an outdated copy wins over %s", (_, other) => {
     expectEitherWay(forked, other, [guess]);
   });
 });
 
 test.each([
-  ["goes if it comes from a disk", { isRecovered: true }, {}, 1],
-  ["goes if it precedes its copy's fork", { marks: [mark(11, 11)] }, {}, 1],
-  ["stays if its copy has kept running", {}, {}, 0],
-  ["stays if the shard was lost since", { isRecovered: true }, { since: 15 }, 0],
+  ["is dropped if it comes from a disk", { isRecovered: true }, {}, 1],
+  [
+    "is dropped if it was written before its own outdated copy began to serve",
+    { marks: [mark(11, 11)] },
+    {},
+    1,
+  ],
+  ["is kept if its own copy has stayed in a running process", {}, {}, 0],
+  [
+    "is kept if the other copy opened empty after the value was written",
+    { isRecovered: true },
+    { since: 15 },
+    0,
+  ],
 ])(
-  "a value from a term that the other copy may have dropped from its version vector %s",
+  "in a merge, a value that is older than the pruned part of the other copy's version vector %s",
   (_, own, other, tooOld) => {
     const records = [record(10)];
     const expected = tooOld > 0 ? [] : records;
@@ -202,13 +228,13 @@ test.each([
   },
 );
 
-test("a value from a dropped term is removed without counting as a loss if the copies share a later term", () => {
+test("a merge drops a value older than the pruned part of the other copy's version vector without counting a loss, if both vectors share a later entry", () => {
   const marks = [mark(2, 30)];
   const returning = { records: [record(10)], isRecovered: true, marks };
   expectEitherWay(returning, { foldedUntil: 20, marks }, []);
 });
 
-test("a loaded copy counts as fully seen despite a tombstone from a dropped term, so a holder need not pull it", () => {
+test("a loaded copy's version vector counts as covering all its records, even a tombstone whose vector entry has been pruned", () => {
   const copy = copyOf({ records: [record(10, { kind: "deleted" })], foldedUntil: 20 });
   copy.onLoaded();
   expect(copy.isAllSeen()).toBe(true);
@@ -217,19 +243,19 @@ test("a loaded copy counts as fully seen despite a tombstone from a dropped term
 describe("merging a clear", () => {
   const clear = record(20, { kind: "deleted", key: keyOfPrefix("k"), term: 2 });
 
-  test("removes only the other copy's earlier values that have the cleared prefix", () => {
+  test("merging a clear(prefix) removes only the other copy's earlier values that have the prefix", () => {
     const spared = [record(10, { key: "other" }), record(30, { key: "k2" })];
     expectEitherWay({ records: [clear] }, { records: [record(11), ...spared] }, [clear, ...spared]);
   });
 
-  test("also removes a value that both copies have, and keeps keys outside the prefix", () => {
+  test("merging a clear(prefix) also removes a value that both copies have, and keeps keys outside the prefix", () => {
     const spared = record(11, { key: "other" });
     const shared = [record(10), spared];
     const other = { records: [clear, ...shared], marks: [mark(1, 11)] };
     expect(merged({ records: shared }, other).records).toEqual([clear, spared]);
   });
 
-  test("prevents a cleared value from overriding a later write that assumed the key was absent", () => {
+  test("in a merge, a value removed by clear(prefix) does not override a later write that assumed the key was absent", () => {
     const records = [clear, record(30, { term: 2, guessedSince: 5 })];
     expectEitherWay({ records: [record(10)] }, { records, since: 5 }, records);
   });
@@ -239,30 +265,36 @@ describe("the expiry time of a version that both copies have", () => {
   const expiring = (inMs: number) => [record(10, { expiresAtMs: clockAt(inMs) })];
 
   test.each([
-    ["is unchanged when both copies are from running processes", {}, {}, 500, 1_000],
     [
-      "is unchanged when both copies were loaded from disk",
+      "a merge keeps the local expiry time of a value when both copies are from running processes",
+      {},
+      {},
+      500,
+      1_000,
+    ],
+    [
+      "a merge keeps the local expiry time of a value when both copies were loaded from disk",
       { isRecovered: true },
       { isRecovered: true },
       500,
       1_000,
     ],
     [
-      "is taken from a running copy if the local copy was loaded from disk",
+      "a merge takes a value's expiry time from a running process's copy if the local copy was loaded from disk",
       { isRecovered: true },
       {},
       1_101,
       1_101,
     ],
     [
-      "is taken from the other copy after the local clock has jumped",
+      "a merge takes a value's expiry time from the other copy after the local clock has jumped",
       { isDoubtful: true },
       {},
       899,
       899,
     ],
     [
-      "is unchanged if the difference is within the transfer delay",
+      "a merge keeps the local expiry time of a value if the other copy's differs by at most 100 ms",
       { isDoubtful: true },
       {},
       900,
@@ -281,7 +313,7 @@ describe("the expiry time of a version that both copies have", () => {
 describe("before the last page of a merge", () => {
   const marks = [mark(1, 10)];
 
-  test("a complete copy does not change", () => {
+  test("a complete copy does not change until the last batch of a merge arrives", () => {
     const dropped = record(5, { key: "dropped" });
     const copy = copyOf({ records: [dropped] });
     const state = () => [recordsIn(copy), copy.receipts.all(), copy.summary.marks];
@@ -292,14 +324,14 @@ describe("before the last page of a merge", () => {
     expect(state()).toEqual([[record(10)], [receipt(1)], marks]);
   });
 
-  test("an incomplete copy stores the records, but does not adopt the version vector", () => {
+  test("an incomplete copy stores a merge's records at once, but does not take the version vector before the last batch", () => {
     const copy = copyOf({ isComplete: false });
     new Merge(copy, summary({ marks })).add(page({ records: [record(10)] }), 0);
     expect(recordsIn(copy)).toEqual([record(10)]);
     expect(copy.summary).toMatchObject({ isComplete: false, marks: [] });
   });
 
-  test("the size of each page's buffered items, excluding known records, is reported to the memory guard", () => {
+  test("a merge reports the size of the records and write results that it buffers to the memory guard, excluding records that the copy already has", () => {
     const copy = copyOf({ records: [record(10)] });
     const growths: number[] = [];
     copy.usage.guard.onGrown = (bytes) => growths.push(bytes);
@@ -310,10 +342,20 @@ describe("before the last page of a merge", () => {
   });
 
   test.each([
-    ["are taken if they are large and the heap is short", HARMLESS_BYTES + 1, true, 1],
-    ["wait if they are small", HARMLESS_BYTES, true, 0],
-    ["wait if the heap has room", HARMLESS_BYTES + 1, false, 0],
-  ])("records and receipts %s", (_, bytes, isHeapShort, takenCount) => {
+    [
+      "applies its buffered records and write results if they are large and the heap is low",
+      HARMLESS_BYTES + 1,
+      true,
+      1,
+    ],
+    ["keeps buffering records and write results if they are small", HARMLESS_BYTES, true, 0],
+    [
+      "keeps buffering records and write results if enough heap is free",
+      HARMLESS_BYTES + 1,
+      false,
+      0,
+    ],
+  ])("before its last batch arrives, a merge %s", (_, bytes, isHeapShort, takenCount) => {
     const copy = copyOf();
     Object.assign(copy.usage.guard, { isHeapShort, onGrown: () => {} });
     const value = "x".repeat(bytes - sizeOf(record(10)) - 100);

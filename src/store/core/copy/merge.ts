@@ -1,4 +1,5 @@
-// Merges another copy into this member's copy, page by page. The other copy does not change during the merge.
+// Merges another copy into this member's copy, as it arrives in batches (pages). The other copy does not change during
+// the merge.
 //
 // Invariant: a record that one copy lacks is removed only if that copy has seen it, or if the removal is counted as a
 // loss. The version vector grows only with the last page, so an aborted merge marks nothing as seen.
@@ -22,13 +23,22 @@ const DISPUTED_EXPIRY_MS = 60_000;
 
 /** Counts of the keys that a merge has dropped or changed without proof that this was correct. */
 export interface MergeLosses {
-  /** Keys dropped because a forgotten delete may have been for them. */
+  /**
+   * Keys dropped because their copy missed a delete that may have been for them. That delete's tombstone is already
+   * purged, so its key is unknown.
+   */
   doubted: number;
-  /** Keys of an old copy, dropped because the other copy no longer remembers their terms. */
+  /**
+   * Keys of an outdated copy that were dropped because the other copy's version vector no longer reaches back to their
+   * writes.
+   */
   tooOld: number;
-  /** Keys whose latest write was undone, because it was a guess that the other copy contradicts. */
+  /**
+   * Keys whose latest write was undone, because it relied on a stale value or on the key's absence, and the other copy
+   * contradicts that.
+   */
   undone: number;
-  /** Keys that an old copy added to a copy that opened empty. They may have been deleted in between. */
+  /** Keys that an outdated copy added to a copy that opened empty. They may have been deleted in between. */
   revived: number;
   /** Keys whose expiry times differ between two disks. */
   disputed: number;
@@ -45,8 +55,8 @@ export class Merge {
   /** The keys that both copies have. */
   readonly #sharedKeys = new Set<string>();
   /**
-   * Records and receipts buffered until the last page. A complete copy may start to serve if the source goes silent, so
-   * it must apply records only together with their receipts.
+   * Records and receipts (write results that deduplicate retries), buffered until the last batch arrives. A complete
+   * copy may start to serve if the sender goes silent, so it must apply records only together with their receipts.
    */
   #heldBack = nothingHeldBack();
   #hasNewClear = false;
@@ -58,8 +68,8 @@ export class Merge {
   }
 
   add({ summary, records, receipts, isLast }: Page, now: number): void {
-    // Take the digest from the page. The summary in the answer to an adoption has no digest if its receipts were
-    // omitted.
+    // Take the other copy's digest from this frame. The first description of that copy has no digest if its stored
+    // write results did not fit into the same frame.
     this.#summary = { ...this.#summary, digest: summary.digest };
     const { versions, usage } = this.#copy;
     const held = this.#heldBack;
@@ -159,8 +169,8 @@ function nothingHeldBack(): { records: StoreRecord[]; receipts: Receipt[]; bytes
 }
 
 /**
- * Ranks how reliable a copy's expiry times are. A doubtful copy has no digest, and the times of a copy loaded from disk
- * depend on the time of day.
+ * Ranks how reliable a copy's expiry times are; higher is better. A copy whose clock has jumped has no digest, and the
+ * times of a copy loaded from disk depend on the wall clock.
  */
 function trustIn({ digest, isRecovered }: Pick<Summary, "digest" | "isRecovered">): number {
   return 2 * Number(!isRecovered) + Number(digest !== undefined);

@@ -1,6 +1,7 @@
 // Executes each operation on a shard, and returns its answer and the records to write.
 //
-// Invariant: every record that an operation writes has a new stamp in the current term, and the stamps increase.
+// Invariant: every record that an operation writes has a new, increasing timestamp, and carries the current `term`,
+// which identifies this holder's run of writes.
 
 import { assert, isAsserting } from "../../../base/core/assert.js";
 import { fieldsIn, fieldsText } from "../../../base/core/json-fields.js";
@@ -13,7 +14,7 @@ import type { StoreRecord } from "../model/store-record.js";
 import { keyOfPrefix, lastChangeOf, sizeOf, TOMBSTONE_MS } from "../model/store-record.js";
 import type { VersionVector } from "./version-vector.js";
 
-/** The first byte of a value in JSON. */
+/** The byte that precedes a stored value to mark it as encoded in JSON. */
 export const JSON_MARK = String.fromCharCode(ENCODINGS.indexOf("json"));
 export const NO_RECORDS: readonly StoreRecord[] = [];
 const UNNOTICED_GAIN_MS = 3_000;
@@ -200,8 +201,10 @@ function put(
 }
 
 /**
- * Returns the write's `guessedSince`, or 0 if the write is not a guess. Even an unconditional write over a value from
- * before a fork is a guess: saving a session must not undo a logout that the fork missed.
+ * Returns the write's `guessedSince`. It is nonzero if the write depends on data that may be wrong: a value from before
+ * an outdated copy began to serve, or a key's absence in a copy that opened empty. A merge may undo such a write. Even
+ * an unconditional write over such a value counts: saving a session must not undo a logout that the outdated copy
+ * missed.
  */
 function guessOf(
   found: StoreRecord | undefined,
@@ -227,7 +230,7 @@ function clear({ id, operation }: Call, view: ShardView, now: number): Effect {
   return { answer: answerOf(id, "done"), records };
 }
 
-/** Returns the next page of keys, in sorted order. */
+/** Returns the next batch of the shard's keys with the requested prefix, in sorted order. */
 function listKeys({ id, operation }: Call, view: ShardView, now: number): Answer {
   const [after = ""] = operation.value === undefined ? [] : fieldsIn(operation.value);
   const keys = view.keys().filter((key) => key > String(after) && key.startsWith(operation.key));

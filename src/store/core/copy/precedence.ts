@@ -7,8 +7,9 @@ import { compareVersions, lastChangeOf } from "../model/store-record.js";
 import type { VersionVector } from "./version-vector.js";
 
 /**
- * For this long after a fork starts to serve (ten minutes, in stamp units), its writes lose to values that it missed.
- * After that, the absent copy is not merely late, and its values would undo real work.
+ * For this long after an outdated copy starts to serve (ten minutes, in microseconds), its writes lose in a merge to
+ * values that it missed. After that, the member with the newer copy is not merely late, and its values would undo real
+ * work.
  */
 const GUESSING_PERIOD = 600_000_000;
 
@@ -19,13 +20,18 @@ interface History {
 
 /** One copy's history, relative to the other copy of the merge. */
 export interface Side extends History {
-  /** The stamp from which this copy has served without the other copy's changes, or Infinity if it has not. */
+  /** The timestamp from which this copy has served without the other copy's changes, or Infinity if it has not. */
   readonly fork: number;
-  /** From this stamp on, this copy's writes win over the values that it missed. */
+  /**
+   * This copy's writes with this timestamp or a later one win over the values that the copy missed while it was
+   * outdated.
+   */
   readonly guessesEnd: number;
-  /** The stamp of the latest delete that this copy missed and the other copy has forgotten, or 0. */
+  /** The timestamp of the latest delete that this copy missed and whose tombstone the other copy has purged, or 0. */
   readonly missedDelete: number;
-  /** Whether this copy shares a term with the other copy that is later than the terms which the other has dropped. */
+  /**
+   * Whether both copies' version vectors share an entry that is later than all entries that the other copy has pruned.
+   */
   readonly isRecent: boolean;
 }
 
@@ -51,7 +57,7 @@ function sideOf({ versions, isRecovered }: History, other: VersionVector): Side 
   };
 }
 
-/** The outcome for a record. The record survives only if it is `kept` or `revived`. */
+/** What a merge does with a record that only one copy has. The record survives only if it is `kept` or `revived`. */
 type Fate = "kept" | "revived" | "dropped" | "tooOld" | "doubted";
 
 /** Decides the outcome for a record whose key the other copy lacks. */
@@ -79,7 +85,7 @@ export function winnerOf(a: Version, b: Version): { record: StoreRecord; undoesG
   return { record: undoesGuess ? earlier.record : later.record, undoesGuess };
 }
 
-/** Whether `version` shows that `guess` was written on a wrong assumption about the key. */
+/** Whether `version` shows that the write `guess` relied on a wrong assumption: a stale value, or the key's absence. */
 function refutes(version: Version, guess: Version): boolean {
   const { record, side } = version;
   const wasMissed = record.stamp >= guess.side.fork;
@@ -89,7 +95,7 @@ function refutes(version: Version, guess: Version): boolean {
   if (dependsOnStaleValue(guess)) return beatsGuesses;
   if (absentSince(guess) === 0) return false;
   if (beatsGuesses) return true;
-  // An old copy's value does not count, because it may have been deleted long before the other copy opened empty.
+  // An outdated copy's value does not count, because it may have been deleted long before the other copy opened empty.
   return !side.versions.isOld && (absentSince(version) || side.versions.since) < absentSince(guess);
 }
 
@@ -97,7 +103,9 @@ function dependsOnStaleValue({ record, side }: Version): boolean {
   return record.guessedSince >= side.fork && side.versions.isFork(record.guessedSince);
 }
 
-/** If the write relied on the key's absence, returns the stamp at which its copy opened empty. Otherwise returns 0. */
+/**
+ * If the write relied on the key's absence, returns the timestamp at which its copy opened empty. Otherwise returns 0.
+ */
 function absentSince({ record, side }: Version): number {
   return side.versions.isFork(record.guessedSince) ? 0 : record.guessedSince;
 }

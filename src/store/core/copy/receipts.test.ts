@@ -13,13 +13,13 @@ function idsIn(receipts: Receipts): number[] {
   return receipts.all().map(({ answer }) => answer.id);
 }
 
-test("a receipt is found only by its own caller and id", () => {
+test("a stored write result is found only by its own caller and call id", () => {
   const receipts = holding(receipt(5));
   expect(receipts.find(1, 5)).toEqual(receipt(5));
   expect([receipts.find(2, 5), receipts.find(1, 6)]).toEqual([undefined, undefined]);
 });
 
-test("a transferred age shortens the receipts' lifetime, unless the sending copy lacks the caller's latest call", () => {
+test("a stored write result that is transferred with an age expires sooner, unless the sending copy lacks the caller's latest call", () => {
   const idsAfter = (id: number): number[] => {
     const receipts = holding(receipt(5));
     receipts.add({ ...receipt(id), ageMs: 59_000 }, 0);
@@ -29,53 +29,53 @@ test("a transferred age shortens the receipts' lifetime, unless the sending copy
   expect([4, 5].map(idsAfter)).toEqual([[5, 4], []]);
 });
 
-test("a merge does not restore expired receipts", () => {
+test("a merge does not restore stored write results that have expired", () => {
   const receipts = holding(receipt(5));
   receipts.dropIdle(60_000);
   receipts.merge([receipt(5), receipt(6)], 60_000);
   expect(idsIn(receipts)).toEqual([6]);
 });
 
-test("a release drops only that caller's receipts with ids below its oldest pending call", () => {
+test("releasing a caller's stored write results drops only that caller's results with ids below its oldest pending call", () => {
   const receipts = holding(receipt(2), receipt(3), receipt(4), receipt(1, { caller: 2 }));
   receipts.release({ caller: 1, oldestId: 3 });
   expect(idsIn(receipts)).toEqual([3, 4, 1]);
 });
 
-test("a release returns whether it dropped a receipt", () => {
+test("releasing a caller's stored write results returns whether any result was dropped", () => {
   const receipts = holding(receipt(5));
   const results = [5, 6, 6].map((oldestId) => receipts.release({ caller: 1, oldestId }));
   expect(results).toEqual([false, true, false]);
   expect(receipts.release({ caller: 2, oldestId: 9 })).toBe(false);
 });
 
-test("a new receipt releases the receipts of calls for which its caller is no longer waiting", () => {
+test("storing a write result drops the results of the calls for which its caller is no longer waiting", () => {
   expect(idsIn(holding(receipt(1), receipt(2, { oldestId: 2 })))).toEqual([2]);
 });
 
-test("a receipt for an already completed call is not stored, but still releases earlier receipts", () => {
+test("the result of a call that its caller has already finished is not stored, but still causes earlier results to be dropped", () => {
   expect(idsIn(holding(receipt(1), receipt(2, { oldestId: 3 })))).toEqual([]);
 });
 
-test("a delayed older release does not reopen a completed call", () => {
+test("a call stays marked as completed when a delayed message reports an earlier oldest pending call", () => {
   const receipts = holding(receipt(5, { oldestId: 5 }));
   receipts.release({ caller: 1, oldestId: 2 });
   expect([4, 5].map((id) => receipts.hasEnded(1, id))).toEqual([true, false]);
 });
 
-test("a pending receipt is left out of the committed receipts", () => {
+test("the result of a write that is still pending is left out of the committed write results", () => {
   const receipts = holding({ ...receipt(1), isPending: true }, receipt(2));
   expect(receipts.committed()).toEqual([receipt(2)]);
 });
 
-test("a merge adds missing receipts, but does not replace existing receipts", () => {
+test("a merge adds missing write results, but does not replace the results that the copy has", () => {
   const own = receipt(1, { value: "own" });
   const receipts = holding(own);
   receipts.merge([receipt(1, { value: "undone" }), receipt(2)], 0);
   expect(receipts.all()).toEqual([own, receipt(2)]);
 });
 
-test("deleting a replaced receipt does not remove its replacement", () => {
+test("deleting a stored write result that has been replaced does not remove its replacement", () => {
   const [replaced, present] = [receipt(1), receipt(1)];
   const receipts = holding(replaced, present);
   receipts.delete(replaced);
@@ -85,7 +85,7 @@ test("deleting a replaced receipt does not remove its replacement", () => {
   expect(idsIn(receipts)).toEqual([]);
 });
 
-test("the byte counts of the copy and the store track the stored receipts", () => {
+test("the byte counts of a copy and of its store track the size of the stored write results", () => {
   const usage = { receiptBytes: 1_000 };
   const receipts = new Receipts(usage);
   for (const each of [receipt(1), receipt(2, { value: "a" }), receipt(2, { value: "abc" })])
@@ -95,13 +95,13 @@ test("the byte counts of the copy and the store track the stored receipts", () =
   expect([receipts.bytes, usage.receiptBytes]).toEqual([0, 1_000]);
 });
 
-test("a shard stops storing receipts when it has more than 512 MiB of them", () => {
+test("a shard stops storing write results when it has more than 512 MiB of them", () => {
   const value = "x".repeat(2 ** 20 - 100);
   const all = Array.from({ length: 520 }, (_, id) => receipt(id, { value }));
   expect(holding(...all).bytes).toBe(513 * 2 ** 20);
 });
 
-test("a caller's receipts are kept for the maximum call timeout after its latest receipt", () => {
+test("a caller's stored write results are kept for the maximum call timeout after its latest write", () => {
   const receipts = holding(receipt(1));
   receipts.add(receipt(2), 500);
   receipts.dropIdle(60_499);
@@ -110,7 +110,7 @@ test("a caller's receipts are kept for the maximum call timeout after its latest
   expect(idsIn(receipts)).toEqual([]);
 });
 
-test("an idle caller's calls count as completed up to its highest receipt, and later calls are accepted", () => {
+test("after an idle caller's write results expire, its calls up to the highest stored id count as completed, and later calls are accepted", () => {
   const receipts = holding(receipt(7), receipt(3));
   receipts.dropIdle(60_000);
   expect([7, 8].map((id) => receipts.hasEnded(1, id))).toEqual([true, false]);
@@ -118,7 +118,7 @@ test("an idle caller's calls count as completed up to its highest receipt, and l
   expect(idsIn(receipts)).toEqual([8]);
 });
 
-test("a forged receipt with a huge id blocks its caller for only one minute after the first rejected call", () => {
+test("a forged write result with a huge call id blocks its caller for only one minute after the first rejected call", () => {
   const receipts = holding(receipt(2 ** 40));
   receipts.dropIdle(60_000);
   for (const now of [100_000, 159_999]) {
@@ -130,7 +130,7 @@ test("a forged receipt with a huge id blocks its caller for only one minute afte
   expect(receipts.hasEnded(1, 5)).toBe(false);
 });
 
-test("only the latest 1,024 idle callers are remembered", () => {
+test("a shard remembers the completed calls of only the latest 1,024 idle callers", () => {
   const receipts = holding(...Array.from({ length: 1_025 }, (_, caller) => receipt(1, { caller })));
   receipts.dropIdle(60_000);
   expect([0, 1].map((caller) => receipts.hasEnded(caller, 1))).toEqual([false, true]);

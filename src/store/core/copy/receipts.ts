@@ -12,17 +12,19 @@ import { ITEM_BYTES } from "../model/store-record.js";
 
 export const MAX_TIMEOUT_MS = 60_000;
 /**
- * While the receipts of all its copies exceed this size, a holder admits only one write at a time for each caller and
- * shard.
+ * While the stored write results (receipts) of all its copies exceed this size, a holder admits only one write at a
+ * time for each caller and shard.
  */
 export const MAX_RECEIPT_BYTES = 64 * 1_024 * 1_024;
-/** A hard limit on one shard's receipts. Only a faulty holder would send this much. */
+/**
+ * A hard limit on the size of one shard's stored write results (receipts). Only a faulty holder would send this much.
+ */
 const MAX_SHARD_BYTES = 8 * MAX_RECEIPT_BYTES;
 const MAX_IDLE_CALLERS = 1_024;
 
 interface Account {
   oldestId: number;
-  /** One more than the highest receipt id so far. */
+  /** One more than the highest call id for which a result has been stored so far. */
   nextId: number;
   usedAtMs: number;
   readonly byId: Map<number, Receipt>;
@@ -32,11 +34,14 @@ export function sizeOfReceipt({ answer }: Receipt): number {
   return ITEM_BYTES + (answer.value?.length ?? 0);
 }
 
-/** The receipts of one copy. */
+/**
+ * The results of recent writes to one copy of a shard (receipts). They are stored so that a retried call is not
+ * executed twice.
+ */
 export class Receipts {
   bytes = 0;
   readonly #usage: { receiptBytes: number };
-  /** By caller. */
+  /** The stored write results and call ids of each caller, by caller ID. */
   readonly #accounts = new Map<number, Account>();
   /**
    * For each idle caller, the id below which its calls have completed. A duplicate of such a call may still arrive over
@@ -59,8 +64,8 @@ export class Receipts {
 
   /**
    * Called when a call arrives that is recorded as completed. A stalled link delivers all such duplicates within one
-   * timeout, so the caller's record is set to expire after that. If calls keep arriving for longer, the caller is alive
-   * and its receipts were forged.
+   * timeout, so the record of the caller's completed calls is set to expire after that. If calls keep arriving for
+   * longer, the caller is alive, and the record came from forged write results.
    */
   onDelayedDuplicate(caller: number, now: number): void {
     const oldestId = this.#idle.get(caller);
@@ -77,8 +82,8 @@ export class Receipts {
   }
 
   /**
-   * Adds each receipt's age, for sending to another member. Without ages, the receipts of a shard that keeps moving
-   * would never expire.
+   * Adds an age to each stored write result (receipt), for sending to another member. Without ages, the receipts of a
+   * shard that keeps moving would never expire.
    */
   withAges(receipts: readonly Receipt[], dialect: Dialect, now: number): readonly Receipt[] {
     if (!dialect.takesReceiptAges) return receipts;
@@ -89,8 +94,8 @@ export class Receipts {
   }
 
   /**
-   * Stores a receipt, and releases its caller's earlier receipts. A receipt for an already completed call is not
-   * stored.
+   * Stores a write's result (receipt), and drops the results for which the same caller no longer waits. The new result
+   * is not stored if the caller no longer waits for it either.
    */
   add(receipt: Receipt, now: number): void {
     const { caller, oldestId, answer, ageMs } = receipt;
@@ -104,7 +109,8 @@ export class Receipts {
     if (answer.id < account.oldestId || this.bytes > MAX_SHARD_BYTES) return;
     const old = account.byId.get(answer.id);
     this.#accounts.set(caller, account);
-    // Ignore the age from a copy that lacks the caller's latest call, or that call's receipt would expire too early.
+    // Ignore the age if the sending copy lacks the caller's latest call, or that call's stored result would expire too
+    // early.
     if (ageMs === undefined) account.usedAtMs = now;
     else if (answer.id + 1 >= account.nextId) account.usedAtMs = now - ageMs;
     account.nextId = Math.max(account.nextId, answer.id + 1);
@@ -113,8 +119,8 @@ export class Receipts {
   }
 
   /**
-   * Adds the receipts of another copy. Existing receipts are kept, because the other copy's may belong to writes that
-   * were rolled back.
+   * Adds the stored write results (receipts) of another copy. Existing receipts are kept, because the other copy's
+   * receipts may belong to writes that were rolled back.
    */
   merge(receipts: readonly Receipt[], now: number): void {
     for (const receipt of receipts) {
@@ -125,7 +131,7 @@ export class Receipts {
     }
   }
 
-  /** Drops the receipts for which the caller no longer waits. Returns true if there were any. */
+  /** Drops the stored write results for which the caller no longer waits. Returns true if there were any. */
   release({ caller, oldestId }: Caller): boolean {
     const account = this.#accounts.get(caller);
     if (account === undefined || oldestId <= account.oldestId) return false;
@@ -138,7 +144,10 @@ export class Receipts {
     return account.byId.size < size;
   }
 
-  /** Drops this exact receipt object. A no-op if another receipt has replaced it. */
+  /**
+   * Drops a stored write result, compared by object identity. A no-op if another result for the same call has replaced
+   * it.
+   */
   delete(receipt: Receipt): void {
     const byId = this.#accounts.get(receipt.caller)?.byId;
     if (byId?.get(receipt.answer.id) !== receipt) return;
@@ -146,7 +155,7 @@ export class Receipts {
     this.#grow(-sizeOfReceipt(receipt));
   }
 
-  /** Drops the receipts of the callers whose calls have all timed out by now. */
+  /** Drops the stored write results of the callers whose calls have all timed out by now. */
   dropIdle(now: number): void {
     for (const [caller, { usedAtMs, nextId, byId }] of this.#accounts) {
       if (now - usedAtMs < MAX_TIMEOUT_MS) continue;

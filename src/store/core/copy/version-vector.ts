@@ -1,10 +1,10 @@
 // Records which changes a copy has seen. This distinguishes a record that the copy has dropped from a record that it
 // never had (the observed-remove rule of dotted version vectors). A term is a run of changes by one holder, without a
-// rollback.
+// rollback. The vector has one entry (a mark) for each term: the timestamp up to which the copy has seen that term.
 //
 // A copy that serves although it may have missed changes begins a fork. A fork is encoded as the mark of an empty term
-// whose number equals its stamp. Every release therefore passes the mark on, and a copy without the mark is not part of
-// the fork. A second mark dates the fork: its term number is the time at which the copy first served.
+// whose number equals its timestamp. Every library version therefore passes the mark on, and a copy without the mark is
+// not part of the fork. A second mark dates the fork: its term number is the time at which the copy first served.
 //
 // Invariant: if `hasSeen(record)`, then the copy has that record, or the record was replaced, or a holder has dropped
 // it.
@@ -17,7 +17,8 @@ import { lastChangeOf } from "../model/store-record.js";
 
 export const MAX_TERMS = 1_024;
 /**
- * This many recent terms are kept even if no record belongs to them, so that old copies can still be merged correctly.
+ * This many recent version vector entries are kept even if no record belongs to them, so that outdated copies can still
+ * be merged correctly.
  */
 const RECENT_TERMS = 128;
 
@@ -29,25 +30,28 @@ type Extent =
   /** The copy had all records at some time. */
   | "whole"
   /**
-   * The copy was complete, but the shard is known to have continued without it and without all copies that it has
-   * merged.
+   * The copy was complete, but is known to be outdated: the shard has continued without this copy, and without any copy
+   * that was merged into it.
    */
   | "old";
 
 /** The version vector of one copy. */
 export class VersionVector {
   #extent: Extent = "partial";
-  /** The stamp at which this copy, or the oldest copy that it descends from, opened empty. */
+  /** The timestamp at which this copy, or the oldest copy that it descends from, opened empty. */
   since = Infinity;
   /** Whether, when the copy opened empty, earlier copies were known to have existed. */
   wasLost = false;
-  /** The highest stamp that the copy has dropped. It is used instead of marks for records that have no term. */
+  /**
+   * The highest timestamp of any record that the copy has dropped. It replaces the version vector for records from
+   * library version 0.3.0.
+   */
   #floor = 0;
-  /** Terms that ended at or before this stamp may have been dropped from `#marks`. */
+  /** Version vector entries that ended at or before this timestamp may have been pruned from `#marks`. */
   #foldedUntil = 0;
-  /** The stamp of the copy's latest fork, or 0. */
+  /** The timestamp at which this copy last began to serve although it was outdated (a fork), or 0. */
   latestFork = 0;
-  /** By term. */
+  /** The version vector's entries, keyed by term: the ID of one holder's uninterrupted run of writes. */
   readonly #marks = new Map<number, Mark>();
 
   static from(summary: VectorSummary): VersionVector {
@@ -80,11 +84,12 @@ export class VersionVector {
     return record.term !== NO_TERM && lastChangeOf(record) <= this.#seenOf(record.term);
   }
 
-  /** Whether this copy has seen every change that the other copy's marks cover. */
+  /** Whether this copy has seen every change that the other copy's version vector covers. */
   includes({ isComplete, since, marks, isOld }: VectorSummary): boolean {
     if (this.isOld && !isOld) return false;
     if (!isComplete || since < this.since || marks === undefined) return false;
-    // Treat dropped terms as seen. Otherwise a leaving member's recent copy would bring them back at every deploy.
+    // Treat the entries that this vector has pruned as seen. Otherwise a leaving member's recent copy would bring them
+    // back at every deploy.
     const isRecent = isOld && marks.some(({ seen }) => seen > this.#foldedUntil);
     const ofUnknownTerm = isRecent ? this.#foldedUntil : 0;
     return marks.every(({ term, seen }) => seen <= (this.#seenOf(term) || ofUnknownTerm));
@@ -101,7 +106,8 @@ export class VersionVector {
   }
 
   /**
-   * The stamp of the latest forgotten delete that the other copy has missed, or 0. The key of that delete is unknown.
+   * The timestamp of the latest delete that the other copy has missed and whose tombstone this copy has purged, or 0.
+   * The key of that delete is unknown.
    */
   latestDeleteMissedBy(other: VersionVector): number {
     // The deletes of a process that ran as a separate cluster must not empty the cluster that it joins, and vice versa.
@@ -117,8 +123,8 @@ export class VersionVector {
   }
 
   /**
-   * Whether the record predates the terms that this copy remembers. The copy has probably seen such a record, but
-   * cannot be sure.
+   * Whether the record is so old that its entry may have been pruned from this version vector. The copy has probably
+   * seen such a record, but cannot be sure.
    */
   hasFolded(record: RecordVersion): boolean {
     if (record.term === NO_TERM || this.#marks.has(record.term)) return false;
@@ -126,8 +132,8 @@ export class VersionVector {
   }
 
   /**
-   * Whether both copies have a term that is later than all terms which this copy has dropped. If so, this copy has seen
-   * the other copy's records from the dropped terms.
+   * Whether both version vectors have a common entry that is later than all entries that this vector has pruned. If so,
+   * this copy has seen the other copy's records that belong to the pruned entries.
    */
   sharesRecentTerm(other: VersionVector): boolean {
     return [...other.#marks.values()].some(
@@ -140,7 +146,8 @@ export class VersionVector {
   }
 
   /**
-   * The stamp from which this copy has served without changes that the other copy may have, or Infinity if it has not.
+   * The timestamp from which this copy has served without changes that the other copy may have, or Infinity if it has
+   * not.
    */
   forkFrom(other: VersionVector): number {
     const fork = this.#firstForkUnknownTo(other);
@@ -149,8 +156,8 @@ export class VersionVector {
   }
 
   /**
-   * Records the start of a fork. `stamp` must be just above the copy's stamps, so that the fork of an older copy has a
-   * lower stamp.
+   * Records that this outdated copy begins to serve, which forks the shard's history. `stamp` must be just above the
+   * copy's timestamps, so that a copy with older data forks at a lower timestamp.
    */
   beginFork(stamp: number, servedAt: number): void {
     this.#extent = "whole";
@@ -159,7 +166,8 @@ export class VersionVector {
   }
 
   /**
-   * The stamp at which a fork first served. Release 0.5.0 does not record this, so its forks use the fork's own stamp.
+   * The time at which the outdated copy that began `fork` first served. Library version 0.5.0 does not record this
+   * time, so for its copies the result is `fork` itself, which is a timestamp.
    */
   firstServedAt(fork: number): number {
     const dates = [...this.#marks.values()].filter(
@@ -178,7 +186,10 @@ export class VersionVector {
     this.wasLost = wasLost;
   }
 
-  /** Marks a term as seen up to `stamp`. The copy must have received every earlier change of that term. */
+  /**
+   * Advances the version vector's entry for `term` (one holder's run of writes) to the timestamp `stamp`. The copy must
+   * have received every earlier change of that term.
+   */
   see(term: number, stamp: number): void {
     if (stamp > this.#seenOf(term)) this.#markOf(term).seen = stamp;
     if (term === stamp) this.latestFork = Math.max(this.latestFork, stamp);
@@ -209,8 +220,8 @@ export class VersionVector {
   }
 
   /**
-   * Drops old terms to which no value belongs, and old forks on which no value depends. A dropped term counts as
-   * unseen.
+   * Prunes the version vector's old entries, except those to which a value belongs and those that record a fork (an
+   * outdated copy starting to serve) on which a value depends. The writes of a pruned entry count as unseen.
    */
   fold(values: Iterable<StoreRecord>): void {
     if (this.#marks.size <= 2 * RECENT_TERMS) return;
@@ -245,8 +256,8 @@ export class VersionVector {
   }
 
   /**
-   * The marks that may be dropped, oldest first. The mark with the latest forgotten delete is excluded, because it
-   * represents the deletes of all dropped terms.
+   * The version vector entries that may be pruned, oldest first. The entry with the latest purged delete is excluded,
+   * because it represents the deletes of all pruned entries.
    */
   #oldMarks(): Mark[] {
     const marks = [...this.#marks.values()].sort((a, b) => endOf(a) - endOf(b));

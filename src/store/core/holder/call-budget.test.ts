@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { CallBudget } from "./call-budget.js";
 
-test("a scan waits for the backup to acknowledge a large clear, but not a small clear", () => {
+test("a scan of a shard waits for the backup to acknowledge a large clear, but not a small clear", () => {
   const callBudget = new CallBudget({ onGrown: () => {} }, (call) => call());
   const job = { channel: {}, call: { operation: { name: "clear", key: "" } } };
   callBudget.add(job);
@@ -18,7 +18,7 @@ test.each([
   [false, 128],
   [true, 32],
 ])(
-  "with low heap %s, calls from a flooding link are refused after %i MiB, while other links are still accepted",
+  "a holder refuses calls from a flooding link, but not from other links (heap is low: %s, queued: %i MiB)",
   (isHeapShort, count) => {
     const callBudget = new CallBudget({ isHeapShort, onGrown: () => {} }, (call) => call());
     const job = { channel: {}, call: { operation: { key: "k", value: "x".repeat(2 ** 20) } } };

@@ -1,7 +1,7 @@
 // Bounds the memory of the calls that a holder has accepted but not yet answered.
 //
-// Invariant: a call from a member that respects its window is never refused. Waiting calls time out, but an executed
-// write stays until its backup acknowledges it, so the total size of executed writes is bounded too.
+// Invariant: a call from a member that respects its flow-control window is never refused. Waiting calls time out, but
+// an executed write stays until its backup acknowledges it, so the total size of executed writes is bounded too.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
@@ -12,8 +12,8 @@ import type { Job } from "./job-queue.js";
 
 const MAX_BYTES = 128 * 1_024 * 1_024;
 /**
- * Even above `MAX_BYTES`, each link may have this many bytes of calls waiting. Well-behaved callers use a much smaller
- * window.
+ * Even when all calls together exceed `MAX_BYTES`, each link may have this many bytes of calls waiting. Well-behaved
+ * callers use a much smaller flow-control window.
  */
 const LINK_BYTES = 32 * 1_024 * 1_024;
 /** After scans have visited this many records, the next scan waits for a later event-loop iteration. */

@@ -1,5 +1,5 @@
-// Decides whether a call to a serving shard may run now. If not, it requests what the call needs, such as a lease or a
-// revocation.
+// Decides whether a call to a serving shard may run now. If not, it requests what the call needs, such as a lease or
+// the invalidation of near caches.
 //
 // Invariant: a write runs only when no other member can still answer reads of its key from a near cache.
 
@@ -59,8 +59,9 @@ export class CallWaits {
   }
 
   /**
-   * Above the limit, two kinds of call may still run: a caller's oldest call, which releases its earlier receipts, and
-   * a retry, which already has a receipt.
+   * Whether there is memory to store this write's result for deduplication. Above the limit, two kinds of call may
+   * still run: a caller's oldest call, which lets the holder drop that caller's earlier results, and a retry, whose
+   * result is already stored.
    */
   #hasRoomForReceipt({ caller, call }: Job): boolean {
     const { usage, receipts } = this.#copy;
@@ -82,8 +83,8 @@ export class CallWaits {
   }
 
   /**
-   * Whether a scan must wait for revocations. It must not overtake calls that are waiting for their own keys to be
-   * revoked.
+   * Whether a scan of the shard must wait for near caches to be invalidated. A scan must not overtake calls that are
+   * waiting for the invalidation of their own keys.
    */
   #hasShardReaders(isWrite: boolean, now: number): boolean {
     const { readers } = this.#parts;
@@ -92,8 +93,8 @@ export class CallWaits {
   }
 
   /**
-   * Whether the call must wait for its key's revocation. Reads wait too, because an eviction or a merge may already
-   * have changed the key.
+   * Whether the call must wait until near caches have dropped its key. Reads wait too, because an eviction or a merge
+   * may already have changed the key.
    */
   #hasKeyReaders({ call: { operation }, channel }: Job, now: number): boolean {
     const { readers } = this.#parts;

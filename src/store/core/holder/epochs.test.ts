@@ -12,7 +12,7 @@ function epochAfter(copies) {
   return nextEpoch({ mesh: { random }, directory }, 0);
 }
 
-test("the epoch after a hand-over is ordered after the previous epoch", () => {
+test("after a hand-over, the new holder's epoch number is ordered after the previous holder's", () => {
   const next = epochAfter({ giver: holder(FIRST) });
   expect([follows(next, FIRST), follows(FIRST, next), follows(next, next)]).toEqual([
     true,
@@ -21,7 +21,7 @@ test("the epoch after a hand-over is ordered after the previous epoch", () => {
   ]);
 });
 
-test("a blocked member's epoch is still ordered before the current epoch after a hundred crashes", () => {
+test("the holder epoch of a blocked member's copy is still ordered before the shard's current epoch after a hundred failovers", () => {
   let epoch = FIRST;
   for (let crash = 0; crash < 100; crash += 1) {
     const next = epochAfter({ blocked: backup(FIRST), own: backup(epoch) });
@@ -30,24 +30,24 @@ test("a blocked member's epoch is still ordered before the current epoch after a
   }
 });
 
-test("epochs from the two sides of a split are unordered, however often one side has moved the shard", () => {
+test("a shard's holder epochs on the two sides of a split are unordered, even after one side has moved the shard ten times", () => {
   const takenOver = epochAfter({ own: backup(FIRST) });
   let returning = FIRST;
   for (let move = 0; move < 10; move += 1) returning = epochAfter({ giver: holder(returning) });
   expect([follows(returning, takenOver), follows(takenOver, returning)]).toEqual([false, false]);
 });
 
-test("a high epoch from a disk or an older release is unordered relative to the next epoch", () => {
+test("a much higher holder epoch, as from a disk or an older version, is unordered relative to the next holder's epoch", () => {
   const next = epochAfter({ giver: holder(FIRST), other: backup(2 ** 47) });
   expect([follows(2 ** 47, next), follows(next, 2 ** 47)]).toEqual([false, false]);
 });
 
-test("the next epoch is ordered after a blocked member's copy, even if a holder's epoch is in another chain", () => {
+test("a new holder's epoch is ordered after that of a blocked member's copy, even if the previous holder's epoch is unrelated", () => {
   const next = epochAfter({ giver: holder(2 ** 47), blocked: backup(FIRST) });
   expect(follows(next, FIRST)).toBe(true);
 });
 
-test("two competing successors of the same epoch get different epochs", () => {
+test("two members that compete to take over from the same holder get different epoch numbers", () => {
   expect(epochAfter({ giver: holder(FIRST) })).not.toBe(epochAfter({ giver: holder(FIRST) }));
 });
 
@@ -55,19 +55,19 @@ const adoptedIn = (round) => ({ ...backup(FIRST), round });
 
 test.each([
   [
-    "a backup has all acknowledged writes of a backup that was adopted earlier",
+    "a backup has all acknowledged writes of a backup that the same holder attached earlier",
     adoptedIn(8),
     adoptedIn(7),
     true,
   ],
   [
-    "a backup has all acknowledged writes of a backup from the same adoption",
+    "a backup has all acknowledged writes of a backup that the same holder attached at the same time",
     adoptedIn(7),
     adoptedIn(7),
     true,
   ],
   [
-    "a backup may lack writes of a backup that was adopted later",
+    "a backup may lack writes of a backup that the same holder attached later",
     adoptedIn(7),
     adoptedIn(8),
     false,
@@ -75,19 +75,19 @@ test.each([
   ["a holder has all acknowledged writes of its backup", holder(FIRST), backup(FIRST), true],
   ["a backup has all acknowledged writes of its holder", backup(FIRST), holder(FIRST), true],
   [
-    "a copy from a later epoch has all acknowledged writes of an earlier epoch",
+    "a copy with a later holder epoch has all acknowledged writes of a copy with an earlier epoch",
     backup(FIRST + 1),
     adoptedIn(8),
     true,
   ],
   [
-    "a copy from an earlier epoch may lack writes of a later epoch",
+    "a copy with an earlier holder epoch may lack writes of a copy with a later epoch",
     holder(FIRST),
     backup(FIRST + 1),
     false,
   ],
   [
-    "a copy with a higher epoch from an unrelated chain may lack writes of the other copy",
+    "a copy with a higher but unrelated holder epoch may lack writes of another copy",
     holder(2 ** 47),
     backup(FIRST),
     false,

@@ -1,29 +1,32 @@
-// Numbers the holder epochs of a shard, so that a successor can recognise an outdated copy without contacting the
-// member that has it.
+// Numbers the holder epochs of a shard. An epoch lasts while the shard stays open at one holder. The numbers let a new
+// holder recognise an outdated copy without contacting the member that has it.
 //
-// Invariant: an epoch lies just above another epoch only if it continues that epoch's chain. All other epochs are
-// random: those of copies loaded from disk, those of older releases, and those after a take-over from a failed holder,
-// which may still be running on the other side of a split.
+// Invariant: an epoch's number lies just above another epoch's number only if it descends from that epoch. All other
+// numbers are random: those of copies loaded from disk, those of older library versions, and those after a take-over
+// from a failed holder, which may still be running on the other side of a split.
 
 import type { StoreContext } from "../cluster/store-context.js";
 import { newId } from "../cluster/store-context.js";
 import { isServed, type Listing } from "../cluster/store-directory.js";
 
 /**
- * The maximum increment between consecutive epochs. The increment is random, so that competing holders get different
- * epochs. Epochs remain comparable across hundreds of increments.
+ * The maximum increment from one holder's epoch number to the next holder's. The increment is random, so that competing
+ * holders get different numbers. Epochs remain comparable across hundreds of increments.
  */
 const MAX_STEP = 2 ** 16;
 const MAX_DISTANCE = 2 ** 24;
 
-/** Whether `epoch` comes after `earlier` in the same unbroken chain. */
+/**
+ * Whether the holder epoch `epoch` descends from `earlier`, which is the case if its number lies just above. Unrelated
+ * epochs have random numbers that are far apart.
+ */
 export function follows(epoch: number, earlier: number): boolean {
   return epoch > earlier && epoch - earlier < MAX_DISTANCE;
 }
 
 /**
- * Returns a new holder's epoch. It continues the chain of a blocked member's copy, or else of a serving holder's copy.
- * If there is neither, it is random.
+ * Returns the epoch number for a holder that opens the shard. It lies just above the epoch of a blocked member's copy,
+ * or else of a serving holder's copy, so that the two can be ordered. If there is no such copy, the number is random.
  */
 export function nextEpoch(
   context: Pick<StoreContext, "mesh" | "directory">,
@@ -42,8 +45,8 @@ export function nextEpoch(
 }
 
 /**
- * Whether the copy listed as `current` has all acknowledged writes of the `other` copy. A holder and its current
- * backups have the same acknowledged writes.
+ * Whether the in-sync copy described by `current` has all acknowledged writes of the `other` copy. A holder and its
+ * in-sync backups have the same acknowledged writes.
  */
 export function covers(current: Listing, other: Listing): boolean {
   if (current.holderEpoch !== other.holderEpoch)

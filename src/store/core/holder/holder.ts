@@ -52,7 +52,7 @@ export class Holder implements Waiter {
   readonly #jobsParts: JobsParts;
   readonly #context: StoreContext;
   readonly #copies: LocalCopies;
-  /** True if the memory budget must be recomputed, because the holders have changed or a sweep has run. */
+  /** True if the memory budget must be recomputed, because the holders have changed or the periodic cleanup has run. */
   #isReviewDue = true;
   readonly #held = new Map<number, HeldShard>();
   readonly #open = new Map<number, HeldShard>();
@@ -101,8 +101,8 @@ export class Holder implements Waiter {
   }
 
   /**
-   * Opens or closes the shard to match this member's claim. The epoch ends immediately, so that no later frame is
-   * applied to a closed shard.
+   * Opens or closes the shard to match this member's claim. Closing stops replication immediately, so that no later
+   * frame is applied to a closed shard.
    */
   onClaimChanged(shard: number, now: number): void {
     const { directory, mesh } = this.#context;
@@ -132,7 +132,10 @@ export class Holder implements Waiter {
     this.losses.onCopiesChanged(shard);
   }
 
-  /** Called when one member's link or silence changes. Without an address, any holder may have changed. */
+  /**
+   * Called when a member's link changes, or when the member stops or resumes answering. Without an address, any holder
+   * may have changed.
+   */
   onMemberChanged(address?: string): void {
     this.#isReviewDue ||= address === undefined;
     this.mover.onMemberChanged();
@@ -181,8 +184,8 @@ export class Holder implements Waiter {
   }
 
   /**
-   * Answers a lease request. A stalled or excluded member grants no lease, because a successor may have confirmed its
-   * claim without that member.
+   * Answers a lease request. A member that has stalled, or is excluded as blocked, grants no lease, because a new
+   * holder may have taken over a shard without this member's confirmation.
    */
   onRenew(channel: Channel, id: number, now: number): void {
     const { directory, mesh, isStalled } = this.#context;
@@ -193,12 +196,15 @@ export class Holder implements Waiter {
     channel.send({ kind: "lease", id, allowsCache, allowsOwn });
   }
 
-  /** Whether near caches may still have entries of the shard. A successor would not know about those entries. */
+  /**
+   * Whether near caches may still have entries of the shard. The shard's next holder would not know about those
+   * entries.
+   */
   awaitsReaders(shard: number): boolean {
     return this.readers.isRevokingIn(shard) || this.succession.awaitsCallers(shard);
   }
 
-  /** Retries the parked calls of all shards. Called when a lease has arrived or capacity has been freed. */
+  /** Retries the deferred calls of all shards. Called when a lease has arrived or capacity has been freed. */
   resumeAll(): void {
     for (const shard of this.#busy)
       if (this.#open.get(shard)?.jobs.hasParked) this.#resumed.add(shard);
@@ -245,7 +251,7 @@ export class Holder implements Waiter {
     this.#isReviewDue = true;
   }
 
-  /** Runs one shard's periodic cleanup, and returns the number of records that were forgotten. */
+  /** Runs one shard's periodic cleanup, and returns the number of tombstones that it purged. */
   sweepShard(shard: number, now: number): number {
     const held = this.#open.get(shard);
     if (held === undefined || this.#dirty.has(shard)) return 0;

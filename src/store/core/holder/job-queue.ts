@@ -1,5 +1,5 @@
-// Queues the calls to one shard that have not run yet. A call that cannot run is parked, so that it does not delay
-// calls to other keys.
+// Queues the calls to one shard that have not run yet. A call that cannot run is set aside (parked), so that it does
+// not delay calls to other keys.
 //
 // Invariant: calls to the same key from the same link leave the queue in their original order.
 
@@ -21,14 +21,17 @@ export interface Job {
 export class JobQueue {
   #ready = new LinkedQueue<Job>();
   #parked: Job[] = [];
-  /** The key hashes and links that have a parked call, with the reason. Later calls for them are parked too. */
+  /**
+   * The key hashes and links for which a call has been set aside, with the reason for its wait. Later calls to those
+   * keys or from those links are set aside too.
+   */
   readonly #held = new Map<number | Channel, WaitReason>();
 
   get size(): number {
     return this.#ready.size + this.#parked.length;
   }
 
-  /** Whether any call is waiting for its key's readers to acknowledge a revocation. */
+  /** Whether any call is waiting for near caches to acknowledge that they have dropped its key. */
   get holdsKeys(): boolean {
     for (const held of this.#held.keys()) if (typeof held === "number") return true;
     return false;
@@ -38,7 +41,10 @@ export class JobQueue {
     return this.#parked.length > 0;
   }
 
-  /** Returns why a call to this key over this link is parked, or undefined if it is not. */
+  /**
+   * Returns why a call to this key over this link must wait behind an earlier deferred call, or undefined if it need
+   * not.
+   */
   whyParked(hash: number, channel: Channel): WaitReason | undefined {
     return this.#held.get(hash) ?? this.#held.get(channel);
   }
@@ -47,7 +53,9 @@ export class JobQueue {
     this.#ready.push(job);
   }
 
-  /** Removes and returns the next call that is not blocked behind a parked call. */
+  /**
+   * Removes and returns the next call that is not blocked behind a deferred call to the same key or from the same link.
+   */
   shift(): Job | undefined {
     for (;;) {
       const job = this.#ready.shift();
@@ -58,8 +66,8 @@ export class JobQueue {
   }
 
   /**
-   * Parks a call. A wait for one key's readers blocks later calls to that key. Any other wait blocks later calls from
-   * the same link.
+   * Sets aside a call that cannot run yet. If it waits for near caches to drop its key, it blocks later calls to that
+   * key. Any other wait blocks later calls from the same link.
    */
   park(job: Job, reason: WaitReason): void {
     const { name, hash } = job.call.operation;
@@ -68,7 +76,7 @@ export class JobQueue {
     this.#held.set(holdsKey ? hash : job.channel, reason);
   }
 
-  /** Requeues the parked calls for another attempt. The `earlier` calls are placed in front of them. */
+  /** Requeues the deferred calls for another attempt. The `earlier` calls are placed in front of them. */
   resume(earlier: readonly Job[] = []): void {
     if (earlier.length + this.#parked.length === 0) return;
     const all = [...earlier, ...this];

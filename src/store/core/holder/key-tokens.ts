@@ -1,19 +1,28 @@
-// Decides which callers may load one absent key. A token is the permission to run a load.
+// Decides which callers of `getOrSet` may run their loader for one absent key. A token is the permission to run the
+// loader.
 //
-// Invariant: the key has at most one token, unless a load hangs or loads have been failing for some time.
+// Invariant: the key has at most one token, unless a loader hangs or loaders have been failing for some time.
 
-/** Limits the parallel loads of one key, to protect a database that is already struggling. */
+/**
+ * Limits how many `getOrSet` loaders may run in parallel for one key, to protect a database that is already struggling.
+ */
 const MAX_PARALLEL_LOADS = 100;
 /**
- * Loads stay sequential for this long after the first load starts. During a brief outage, parallel loads would fail all
- * waiting calls at once.
+ * A key's `getOrSet` loaders run one at a time for this long after the first one starts. During a brief outage,
+ * parallel loaders would fail all waiting calls at once.
  */
 const BRIEF_OUTAGE_MS = 2_000;
-/** A token outlasts the load's timeout by this margin, so that a value that arrives just in time is still stored. */
+/**
+ * The permission to load a key (its token) outlasts the loader's timeout by this margin, so that a value that arrives
+ * just in time is still stored.
+ */
 export const TOKEN_MARGIN_MS = 500;
-/** How long a token is reserved for a waiting member. A waiting member polls again within this time. */
+/**
+ * How long the next permission to load a key is reserved for a waiting member. A waiting member polls again within this
+ * time.
+ */
 const RESERVATION_MS = 250;
-/** A key's failures are forgotten after this long without a load. */
+/** A key's loader failures are forgotten when no loader is running and the last failure is this old. */
 const FAILURES_KEPT_MS = 1_000;
 
 export interface Token {
@@ -24,12 +33,12 @@ export interface Token {
   readonly endsAtMs: number;
 }
 
-/** The number of loads of one key that may run at once. It doubles with each failure. */
+/** The number of `getOrSet` loaders that may run at once for one key. It doubles with each failure. */
 export function parallelLoadsAfter(failures: number): number {
   return Math.min(MAX_PARALLEL_LOADS, 1 << Math.min(failures, 30));
 }
 
-/** The running and the failed loads of one key. */
+/** Tracks the running and the failed `getOrSet` loaders of one key, and decides who may run the next loader. */
 export class KeyTokens {
   running: readonly Token[] = [];
   readonly #failedMembers = new Set<string>();
@@ -38,8 +47,8 @@ export class KeyTokens {
   #failures = 0;
   #failedAtMs = 0;
   /**
-   * The waiting member with the fewest tokens. A token is reserved for it, because a member whose load has just ended
-   * would otherwise always ask first.
+   * The waiting member with the fewest running loaders. The next permission to load is reserved for it, because a
+   * member whose loader has just ended would otherwise always ask first.
    */
   #next: { readonly address: string; readonly untilMs: number } | undefined;
 
@@ -51,7 +60,7 @@ export class KeyTokens {
     return this.running.find((token) => token.id === id);
   }
 
-  /** Tries to grant a token. Returns false if the caller must wait. */
+  /** Tries to grant a caller permission to run its loader. Returns false if the caller must wait. */
   add(token: Token, now: number): boolean {
     const { address } = token;
     if (this.#next?.address === address || now >= (this.#next?.untilMs ?? 0))
@@ -80,8 +89,8 @@ export class KeyTokens {
   }
 
   /**
-   * Whether this member has had no failure, while all running loads belong to members that have. A healthy member never
-   * waits for members whose loads hang or keep failing.
+   * Whether the member at `address` has had no loader failure, while all running loaders belong to members that have
+   * had one. A healthy member never waits for members whose loaders hang or keep failing.
    */
   #isOnlyHealthy(address: string): boolean {
     const failed = this.#failedMembers;

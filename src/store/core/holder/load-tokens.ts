@@ -1,16 +1,19 @@
-// Decides which callers of `getOrSet` may load the absent keys of one shard.
+// Decides which callers of `getOrSet` may load the absent keys of one shard. Each permission to load is a token.
 //
-// Invariant: each write invalidates all tokens of its key, so a slow load cannot undo an invalidation.
+// Invariant: each write invalidates all tokens of its key, so a slow loader cannot undo an invalidation.
 
 import type { Membership } from "../../../mesh/core/member-lookup.js";
 import type { Operation } from "../model/operation.js";
 import { OPERATIONS } from "../model/operation.js";
 import { KeyTokens, type Token } from "./key-tokens.js";
 
-/** The maximum number of keys with load state. Loads of further keys wait. */
+/** The maximum number of keys in a shard for which `getOrSet` loaders are tracked. Loaders of further keys wait. */
 const MAX_KEYS = 4_096;
 
-/** The load tokens of one shard at its holder. They are not transferred when the shard moves. */
+/**
+ * The permissions (tokens) to run a `getOrSet` loader for the keys of one shard, kept at its holder. They are not
+ * transferred when the shard moves.
+ */
 export class LoadTokens {
   readonly #membership: Membership;
   readonly #keys = new Map<string, KeyTokens>();
@@ -19,7 +22,10 @@ export class LoadTokens {
     this.#membership = membership;
   }
 
-  /** Tries to reserve a load token. Returns false while other callers are loading the key. */
+  /**
+   * Tries to grant the caller permission to run its `getOrSet` loader. Returns false while other callers are loading
+   * the key.
+   */
   reserve({ key, ifVersion: id, ttlMs }: Operation, address: string, now: number): boolean {
     this.#expire(key, now);
     if (!this.#keys.has(key) && this.#keys.size >= MAX_KEYS) return false;
@@ -30,14 +36,17 @@ export class LoadTokens {
     return tokens.add({ id, address, generation, endsAtMs: now + ttlMs }, now);
   }
 
-  /** Returns false only for a `fill` whose token is not valid. */
+  /**
+   * Whether the operation may run. Returns false only for a `fill`, which stores a loader's result, if the caller's
+   * permission to load the key is no longer valid.
+   */
   allows({ name, key, ifVersion }: Operation): boolean {
     return name !== "fill" || this.#keys.get(key)?.find(ifVersion) !== undefined;
   }
 
   /**
-   * Invalidates the tokens of the keys that a write affects. A `fill` that stored nothing is a failed load, and
-   * releases only its own token.
+   * Cancels the permissions to load the keys that a write affects. A `fill` that stored nothing reports a failed
+   * loader, and releases only that loader's permission.
    */
   onWrite({ name, key, ifVersion }: Operation, hasStored: boolean, now: number): void {
     if (this.#keys.size === 0 || !OPERATIONS[name].changesValue) return;

@@ -53,15 +53,15 @@ export class Losses {
   }
 
   /**
-   * Called when the holder has merged all available copies. `isUnsure` is true if members with a journal have not
-   * returned.
+   * Called when the holder has merged all available copies and starts to serve. Records whether the shard opens empty
+   * or from an outdated copy. `isUnsure` is true if members with a journal have not returned.
    */
   onServing(copy: Copy, isUnsure: boolean, now: number): void {
     const { isComplete, isOld } = copy.versions;
     this.#context.stamps.see(copy.highestStamp, now);
     if (!isComplete) return this.#beginEmpty(copy, now);
-    // Only an old copy starts a fork. Any other copy probably has all acknowledged writes, and an unacknowledged write
-    // must not undo its later writes.
+    // Only a copy that is known to be outdated is marked as a fork, whose writes a later merge may undo. Any other copy
+    // probably has all acknowledged writes, and an unacknowledged write must not undo its later writes.
     if (!isOld) return;
     if (!isUnsure) this.#onCopyMissing("old", now);
     copy.raiseStamp(copy.highestStamp + 1);
@@ -69,7 +69,9 @@ export class Losses {
     copy.logSummary();
   }
 
-  /** The shard serves although members with a journal have not returned. */
+  /**
+   * Records a possible data loss, because the shard starts to serve although members with a journal have not returned.
+   */
   onUnsure(shard: number, now: number): void {
     this.#existing.add(shard);
     this.#onCopyMissing("unsure", now);

@@ -1,5 +1,5 @@
-// Carries out the placement plan for the shards that this member holds: it chooses their backups, and names their
-// successors.
+// Carries out the placement plan for the shards that this member holds: it chooses their backups, and names the members
+// that are to take them over.
 
 import { bytesOfText } from "../../../base/core/byte-text.js";
 import type { LocalCopies } from "../backup/local-copies.js";
@@ -22,11 +22,14 @@ import { Planning } from "./planning.js";
  */
 const COPYING = { forSafety: 4, forBalance: 1, orBytes: 1_024 * 1_024 };
 /**
- * The limits on slow links. All of a member's links may share one slow network connection, where calls would wait for
- * seconds behind several copies.
+ * The limits on concurrent shard transfers while a link is slow. All of a member's links may share one slow network
+ * connection, where calls would wait for seconds behind several transfers.
  */
 const COPYING_SLOWLY = { forSafety: 1, forBalance: 1, orBytes: 96_000 };
-/** Remeasure the store when it has grown by this factor, because it can grow a lot between two sweeps. */
+/**
+ * Measure and announce this holder's capacity again when the store has grown by this factor, because it can grow a lot
+ * between two periodic measurements.
+ */
 const NOTABLE_GROWTH = 1.03;
 const NO_MOVES: Partial<HolderNotice> = { silent: [], isMoving: false, successors: new Map() };
 
@@ -116,7 +119,10 @@ export class Mover {
     else this.#mostOlderHolders = count;
   }
 
-  /** Updates this holder's notice. The registry ignores the write if nothing has changed. */
+  /**
+   * Updates the status that this holder publishes in the registry, such as its capacity and its shard moves. The
+   * registry ignores the write if nothing has changed.
+   */
   #announce(change: Partial<HolderNotice>, now: number): void {
     const { registry, directory } = this.#context;
     this.#notice = { ...this.#notice, ...change };
@@ -152,8 +158,8 @@ export class Mover {
         plan.holder !== own ||
         backups.some((site) => !plan.sites.includes(site));
     }
-    // A departing holder may run out of time. So it names successors only after all its own copying is done, because
-    // each successor then starts to send a second copy.
+    // A departing holder may run out of time. So it names the members that take its shards over only after all its own
+    // transfers are done, because each of them then starts to send another copy to a new backup.
     const mayName = own.mayHold || copying.size === 0;
     const allowed = [...successors].filter(([shard]) => mayName || named.has(shard));
     const silent = situation.sites.filter(({ isSilent }) => isSilent).map(({ address }) => address);

@@ -16,11 +16,11 @@ import type { Survey } from "../placement/sites.js";
 import { changedSites, FEW_HOLDERS, surveyOf, withoutSilence } from "../placement/sites.js";
 import type { ShardReplicas } from "./shard-replicas.js";
 
-/** A store below this size is rebalanced without waiting for a quiet minute. */
+/** A store below this size is rebalanced at once, without waiting for the holders to stay unchanged for a minute. */
 const SMALL_STORE_BYTES = 1_024 * 1_024;
 /**
- * The minimum interval between two plans. It grows with the square of the number of holders, because both the cost of a
- * plan and the number of planning members grow with them.
+ * The minimum interval between two computations of the shard placement plan. It grows with the square of the number of
+ * holders, because both the cost of a plan and the number of planning members grow with them.
  */
 const PAUSE = { perPairMs: 15, mostMs: 5_000 };
 
@@ -40,7 +40,7 @@ export interface PlanningParts {
   readonly room: OwnRoom;
 }
 
-/** A plan, and the inputs from which it was computed. */
+/** A placement plan for all shards, and the inputs from which it was computed. */
 export interface Plan {
   readonly survey: Survey;
   readonly situation: Situation;
@@ -49,7 +49,7 @@ export interface Plan {
   readonly listers: WeakMap<ShardReplicas, readonly string[]>;
 }
 
-/** Caches and recomputes the plan of one holder. */
+/** Caches and recomputes one holder's plan of where each shard's copies should be. */
 export class Planning {
   readonly #context: Context;
   readonly #parts: PlanningParts;
@@ -80,8 +80,8 @@ export class Planning {
   }
 
   /**
-   * Whether there are changes and the minimum interval since the last plan has passed. If it has not passed, sets a
-   * timer for its end.
+   * Whether the placement plan should be recomputed: its inputs have changed, and the minimum interval since the last
+   * plan has passed. If the interval has not passed, sets a timer for its end.
    */
   isDue(now: number): boolean {
     if (!this.#hasChanges) return false;
@@ -123,7 +123,10 @@ export class Planning {
     return { holder: sites.get(target ?? ""), copies };
   }
 
-  /** Computes the store's exposure from a fresh survey, because the current plan may predate the newest member. */
+  /**
+   * Computes how many shards would be lost if a deploy killed all older holders together. It reads the holders' current
+   * state, because the cached placement plan may predate the newest member.
+   */
   exposureAt(now: number): Exposure {
     const survey = surveyOf(this.#context, this.#plan?.survey, now);
     return exposureOf(this.#situationOf(withoutSilence(survey), "nothing"));
@@ -143,7 +146,8 @@ export class Planning {
     const { timers } = this.#context;
     const { held, room } = this.#parts;
     const clock = this.#balanceClock;
-    // Rebalance at once after a joint start. Otherwise the last member to start would serve nothing for a minute.
+    // Rebalance at once if the store is small, or if the holders have started together. Otherwise the last member to
+    // start would serve nothing for a minute.
     const isEager = room.storeBytes < SMALL_STORE_BYTES || survey.isJointStart;
     clock.onSites([...survey.sites.values()], now);
     const situation = this.#situationOf(survey, clock.scopeAt(now, isEager));

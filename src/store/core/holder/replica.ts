@@ -1,4 +1,5 @@
-// The holder's state machine for another member's copy of a shard:
+// The holder's state machine for another member's copy of a shard. The holder takes control of the copy (adopts it),
+// fetches (pulls) and merges it if it differs, and releases it when it is no longer needed:
 //
 // unadopted → adopting → differing → pulling → merged → released
 //
@@ -13,11 +14,13 @@ import type { Merge } from "../copy/merge.js";
 import type { AdoptFrame, Summary, SummaryFrame } from "../model/store-frames.js";
 
 type Stage =
-  /** `refused` becomes `unadopted` at the next tick. */
+  /**
+   * The states that carry no data. `refused` becomes `unadopted` at the next timer tick, so that the holder retries.
+   */
   | { readonly name: "refused" | "unadopted" | "adopting" | "released" }
   | { readonly name: "differing"; readonly answer: SummaryFrame }
   | { readonly name: "pulling"; readonly merge: Merge }
-  /** `summary` is the copy's summary at the time of its adoption. */
+  /** `summary` is the copy's digest and version vector at the time when this holder took control of it. */
   | { readonly name: "merged"; readonly summary: Summary };
 
 /** A member that has a copy of the shard, or is about to receive one. */
@@ -25,13 +28,16 @@ export class Replica {
   readonly address: string;
   channel: Channel | undefined;
   stage: Stage = { name: "unadopted" };
-  /** The round number of this replica's latest adoption. */
+  /** The sequence number of the latest `adopt` frame, with which this holder took control of the copy. */
   round = 0;
-  /** The round in which the copy was last merged. If it has not been adopted since, it has nothing new to merge. */
+  /**
+   * The value of `round` when this holder last merged the copy. If no holder has taken control of the copy since, it
+   * has nothing new to merge.
+   */
   mergedRound: number | undefined;
   /** True if the copy may have writes that the holder lacks. Calls wait until such a copy is merged. */
   mayHaveNewerWrites = false;
-  /** The copy's latest listing under another holder's epoch. */
+  /** The latest registry entry for this copy from a time when a different holder controlled it. */
   formerListing: Listing | undefined;
   #listedEpoch: number | undefined;
 
@@ -43,7 +49,10 @@ export class Replica {
     return this.stage.name !== "merged" && this.stage.name !== "released";
   }
 
-  /** Records the copy's listing. Returns true if another holder has adopted the copy since the previous listing. */
+  /**
+   * Records the copy's registry entry. Returns true if another holder has taken control of the copy since the previous
+   * entry.
+   */
   onListing(listing: Listing | undefined, ownEpoch: number): boolean {
     const hasChanged = listing?.holderEpoch !== this.#listedEpoch;
     this.#listedEpoch = listing?.holderEpoch;
@@ -61,7 +70,10 @@ export class Replica {
     this.mayHaveNewerWrites = true;
   }
 
-  /** Whether the copy has not been adopted by anyone since this holder last merged it. */
+  /**
+   * Whether no holder has taken control of the copy since this holder last merged it. If so, the copy has no new
+   * writes.
+   */
   isUnchanged({ previousRound }: SummaryFrame): boolean {
     return previousRound !== undefined && previousRound === this.mergedRound;
   }

@@ -1,8 +1,9 @@
 // Streams a holder's writes to the backups of one shard, and resyncs those backups. A shard has one backup, and a
 // second one during a move.
 //
-// Invariant: writes go only to merged replicas, each adopted later than every former backup. So of two current copies,
-// the copy with the higher round has all acknowledged writes. A backup that is in sync has all of the holder's writes.
+// Invariant: writes go only to copies that the holder has merged. The holder numbers its requests to take control of a
+// copy (`round`), and each new backup has a higher number than every former backup. So of two in-sync copies, the copy
+// with the higher `round` has all acknowledged writes. A backup that is in sync has all of the holder's writes.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
@@ -17,12 +18,13 @@ interface Backup {
   readonly channel: Channel;
   readonly round: number;
   /**
-   * The state of the resync. The `first` resync needs to send only the records that the copy lacked at its adoption.
+   * The state of the backup's resync. The `first` resync needs to send only the records that the backup lacked when
+   * this holder took control of its copy.
    */
   resync: "first" | "again" | Transfer | "done";
 }
 
-/** The backups of one shard, for one epoch. */
+/** The backups of one shard, for as long as the shard stays open at this holder. */
 export class ShardBackups {
   readonly #all = new Map<Replica, Backup>();
   readonly #copy: Copy;
@@ -55,13 +57,19 @@ export class ShardBackups {
     return typeof backup.resync === "object" || this.#jobs.awaits(backup.channel);
   }
 
-  /** Whether the replica must be adopted again before it can become a backup. */
+  /**
+   * Whether the holder must send this member a new `adopt` frame before making it a backup. A new backup needs a higher
+   * sequence number (`round`) than all earlier backups.
+   */
   needsAdoption(replica: Replica): boolean {
     if (this.has(replica) || replica.owesAnswer) return false;
     return replica.stage.name === "released" || replica.round <= this.#latestRound;
   }
 
-  /** Makes the merged replicas among `replicas` backups. If `isAlone` is true, writes need no backup. */
+  /**
+   * Starts to replicate writes to those `replicas` whose copies the holder has merged. If `isAlone` is true, writes
+   * need no backup.
+   */
   add(replicas: readonly Replica[], isAlone: boolean): void {
     const { size } = this.#all;
     for (const replica of replicas.toSorted((a, b) => a.round - b.round)) {
@@ -75,8 +83,8 @@ export class ShardBackups {
   }
 
   /**
-   * Removes a backup, and all backups from earlier rounds. Otherwise the removed copy, with its higher round, would
-   * look more recent than they are.
+   * Removes a backup, and all backups that were added before it. Copies are ranked by their sequence number (`round`),
+   * so the removed copy would otherwise look more recent than those backups.
    */
   drop(replica: Replica): void {
     const dropped = this.#all.get(replica);

@@ -1,7 +1,8 @@
 // Executes the calls to one shard at its holder.
 //
 // Invariant: a write is committed to the copy, and answered, only after every backup has acknowledged the write and its
-// receipt. Until then it is kept in an overlay, which later calls see. Calls to the same key are answered in order.
+// receipt (its result, stored to deduplicate retries). Until then the write is kept in a map of pending changes, which
+// later calls see. Calls to the same key are answered in order.
 
 import { assert } from "../../../base/core/assert.js";
 import { BusyMap } from "../../../base/core/collections/busy-map.js";
@@ -43,11 +44,11 @@ interface PendingJob extends Effect {
    * records are still replicated.
    */
   readonly isRepeat: boolean;
-  /** Undefined for a read. */
+  /** The write's result, which is stored and replicated to deduplicate retries. Undefined for a read. */
   readonly receipt: Receipt | undefined;
   /** The key's value before this write. It is the answer for the caller's earlier reads if they are retried. */
   readonly readReceipt: Receipt | undefined;
-  /** For each backup, the frame that carries this call's receipt. */
+  /** For each backup, the frame that replicates this write's result. */
   batches: readonly Batch[];
 }
 
@@ -65,9 +66,12 @@ export class ShardJobs implements ShardView, AckListener {
   readonly #context: Context;
   readonly #copy: Copy;
   readonly #budget: MemoryBudget;
-  /** Differs between holders, so that the two sides of a split do not give equal stamps. */
+  /**
+   * An offset added to this holder's timestamps. It differs between holders, so that the two sides of a split are
+   * unlikely to generate equal timestamps.
+   */
   readonly #stampOffset: number;
-  /** The latest stamp of the term, or 0. */
+  /** The latest timestamp that this holder has assigned since it opened the shard or last rolled back writes, or 0. */
   #lastStamp = 0;
   readonly #waiting = new JobQueue();
   readonly #waits: CallWaits;
@@ -105,7 +109,10 @@ export class ShardJobs implements ShardView, AckListener {
     return this.#waiting.size + this.#pending.size === 0;
   }
 
-  /** The summary to send to a backup. It also covers the pending writes, which the backup has already been sent. */
+  /**
+   * The copy's digest and version vector, for sending to a backup. They also cover the pending writes, which the backup
+   * has already been sent.
+   */
   get summary(): Summary {
     return { ...this.#copy.summary, openTerm: this.term, openStamp: this.#lastStamp };
   }
@@ -145,7 +152,7 @@ export class ShardJobs implements ShardView, AckListener {
     successor.#waiting.resume([...this.#waiting]);
   }
 
-  /** Requeues the parked calls, so that the next {@link run} retries them. */
+  /** Requeues the calls that had to wait, so that the next {@link run} retries them. */
   resume(): void {
     this.#waiting.resume();
   }
@@ -160,8 +167,8 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * Answers a local `get` immediately, unless it would have to wait for a queued call, a pending write, a revocation or
-   * a lease.
+   * Answers a local `get` immediately, unless it would have to wait for a queued call, a pending write, the
+   * invalidation of near caches or a lease.
    */
   readAtOnce(operation: Operation, now: number): Answer | undefined {
     const { readers, leases, onUsed } = this.#parts;
@@ -192,8 +199,9 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * Rolls back the unacknowledged writes, and requeues their calls. A former backup may have these writes, so a new
-   * term starts: the old term's mark must never cover them.
+   * Rolls back the unacknowledged writes, and requeues their calls. A former backup may still have these writes, and
+   * the version vector must never count them as seen. So later writes get a new `term`, which is their key in the
+   * version vector.
    */
   rollBack(): void {
     assert(this.backups.length === 0, "a shard has no backup during a rollback");
@@ -223,7 +231,7 @@ export class ShardJobs implements ShardView, AckListener {
     return true;
   }
 
-  /** Drops the receipts that a caller no longer needs, here and at the backup. */
+  /** Drops the stored write results that a caller no longer needs for retries, here and at the backups. */
   releaseReceipts(release: Receipt): void {
     if (!this.#copy.receipts.release(release)) return;
     for (const backup of this.backups) backup.addWrite(undefined, release);
@@ -288,7 +296,8 @@ export class ShardJobs implements ShardView, AckListener {
     if (needsToken && !this.tokens.reserve(operation, channel.address, now))
       answer = answerOf(id, "loading-elsewhere");
     const mustWait = this.hasPending && (OPERATIONS[name].isScan || this.#overlay.has(key));
-    // Grant nothing while calls are parked. New grants could otherwise keep a `clear` waiting forever.
+    // Do not let the reader cache the answer while other calls are waiting. New near-cache entries could otherwise keep
+    // a `clear` waiting forever.
     const mayGrant = call.wantsGrant && !mustWait && !earlier && !this.hasParked;
     if (mayGrant && this.#parts.readers.grant(channel, hash, now))
       answer = { ...answer, isGranted: true };
@@ -305,8 +314,8 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /**
-   * Executes a write. A refused write gets a receipt too. Otherwise its retry could succeed after the caller's later
-   * calls.
+   * Executes a write, and stores its result to deduplicate retries. A refused write's result is stored too. Otherwise
+   * its retry could succeed after the caller's later calls.
    */
   #write(job: Job, now: number): void {
     const { caller, call } = job;
@@ -434,8 +443,8 @@ function withoutValue(record: StoreRecord): StoreRecord {
 }
 
 /**
- * Gives each read the `readId` of the write that follows it. A merge may bring rolled-back writes back, and the earlier
- * reads must then be answered from those writes' read receipts.
+ * Gives each read the `readId` of the same caller's next write to the key. Each such write stores the key's old value
+ * under that id. If a merge brings a rolled-back write back, the earlier reads must be answered with that old value.
  */
 function withReadIds(jobs: readonly Job[]): Job[] {
   const readIds = new Map<string, number>();

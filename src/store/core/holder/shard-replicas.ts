@@ -1,10 +1,10 @@
-// Manages the other copies of one shard during one holder epoch, which lasts while the shard stays open at this member.
-// The holder adopts and merges every copy that the registry lists, resyncs the backups, and then releases the remaining
-// copies.
+// Manages the other members' copies of one shard, for as long as the shard stays open at this holder. The holder takes
+// control of (adopts) and merges every copy that the registry lists, resyncs the backups, and then tells the remaining
+// members to drop (release) their copies.
 //
-// Invariant: calls run only while the recovery gate is open, and each listed copy is either merged, or silent and not
-// needed. A copy is released only after it is merged, the holder's journal has synced the merge, and the backups are in
-// sync.
+// Invariant: calls run only while the shard is not waiting for absent journals, and each listed copy is either merged,
+// or silent and not needed. A copy is released only after it is merged, the holder's journal has synced the merge, and
+// the backups are in sync.
 
 import { assert } from "../../../base/core/assert.js";
 import type { LocalCopies, LocalCopy } from "../backup/local-copies.js";
@@ -39,17 +39,17 @@ export interface ReplicasParts {
   isSilent(address: string): boolean;
   /** Requests a call of {@link ShardReplicas.update} soon. */
   onDue(): void;
-  /** Called when a merge has changed records, possibly before its last page. */
+  /** Called when a merge has changed records, possibly before the whole of the other copy has arrived. */
   onChanged(now: number): void;
   onMerged(merge: Merge): void;
   /** Called when this member starts to serve a shard that existed before. */
   onTakenOver(): void;
 }
 
-/** The frames that an adopted copy sends to its holder. */
+/** The frames that a member with a copy of a shard sends to the shard's holder. */
 export type ReplicaFrame = SummaryFrame | RefusalFrame | PageFrame;
 
-/** The holder's view of the other copies of one shard, for one epoch. */
+/** The holder's view of the other copies of one shard, for as long as the shard stays open at this holder. */
 export class ShardReplicas {
   /** Whether calls may run. */
   isServing = false;
@@ -60,15 +60,19 @@ export class ShardReplicas {
   readonly #holderEpoch: number;
   readonly #replicas = new Map<string, Replica>();
   readonly #backups: ShardBackups;
-  /** The listings of the copies from earlier epochs that were current, and that this holder has merged. */
+  /** The registry entries of the copies that were in sync under an earlier holder, and that this holder has merged. */
   readonly #merged = new Set<Listing>();
   /**
-   * The listing of the holder that handed the shard over. That holder served without the excluded members, so their
-   * copies are not needed, even if a crash or an older release has broken the chain of epochs.
+   * The registry entry for the copy of the holder that handed the shard over. That holder served without the members
+   * that are excluded as blocked, so their copies are not needed. This holds even if a crash or an older library
+   * version has made the copies' `holderEpoch` numbers incomparable.
    */
   readonly #predecessor: Listing | undefined;
   #latestRound: number;
-  /** The state of the recovery gate. `passed` means that the shard serves although journals are absent. */
+  /**
+   * Whether the shard waits for absent members' journals: `closed` while it waits, and `open` if it need not. `passed`
+   * means that the shard serves although journals are still absent.
+   */
   #gate: "open" | "closed" | "passed" = "open";
   /** The number of merges that the journal has not yet synced, and that a power cut could therefore undo. */
   #unsyncedMerges = 0;
@@ -93,7 +97,7 @@ export class ShardReplicas {
     );
   }
 
-  /** Whether every other copy is either in sync or released. */
+  /** Whether every other member with a copy is either an in-sync backup, or has been told to drop its copy. */
   get isSettled(): boolean {
     return [...this.#replicas.values()].every(
       (replica) => this.#backups.isInSync(replica) || replica.stage.name === "released",
@@ -171,8 +175,8 @@ export class ShardReplicas {
     for (const replica of chosen) if (this.#backups.needsAdoption(replica)) this.#restart(replica);
     for (const replica of all) this.#adopt(replica, now);
     const needed = all.filter((replica) => this.#mustWaitFor(replica));
-    // Pull copies that were loaded from journals only after the gate opens, because shards move each time a member
-    // returns.
+    // Fetch copies that were loaded from journals only after the wait for absent journals has ended, because shards
+    // move each time a member returns.
     const isGateOpen = needed.every(isUnpulledJournal) && this.#passesGate(now);
     this.#pullNext(isGateOpen ? all : all.filter((replica) => !isUnpulledJournal(replica)));
     this.isServing = isGateOpen && needed.length === 0;
@@ -200,8 +204,8 @@ export class ShardReplicas {
   }
 
   /**
-   * Removes the backups that are no longer chosen. Each must stop listing its copy as current, so it is either released
-   * or adopted again.
+   * Removes the backups that are no longer chosen. Each must stop listing its copy as in sync in the registry, so it is
+   * either told to drop the copy, or sent a new `adopt` frame, which resets that state.
    */
   #dropOtherBackups(chosen: readonly Replica[]): void {
     const replaced = [...this.#replicas.values()].filter(
@@ -217,7 +221,8 @@ export class ShardReplicas {
   onFrame(channel: Channel, frame: ReplicaFrame, now: number): void {
     const replica = this.#replicas.get(channel.address);
     if (replica?.channel !== channel) return;
-    // Ignore stale frames. A write refusal that arrives during an adoption refers to a write sent before that adoption.
+    // Ignore stale frames. A write refusal that arrives while an `adopt` frame is unanswered refers to a write that was
+    // sent before that frame.
     const isOfWrite = frame.kind === "write-refused";
     if (isOfWrite ? replica.stage.name === "adopting" : frame.round !== replica.round) return;
     if (isOfWrite || frame.kind === "refusal") this.#onRefusal(replica);
@@ -226,7 +231,10 @@ export class ShardReplicas {
     this.#parts.onDue();
   }
 
-  /** Ends the epoch. A partially received copy is listed now, so that the next holder can release it. */
+  /**
+   * Stops replication because the shard closes at this holder. A partially received copy is listed in the registry now,
+   * so that the next holder can have it dropped.
+   */
   end(now: number): void {
     this.#parts.copies.announce(this.#parts.local, now);
     this.#backups.rollBack();
@@ -285,8 +293,8 @@ export class ShardReplicas {
   }
 
   /**
-   * Stops serving until the replica is merged. Pending writes that have no other backup were made without that copy's
-   * data, so they are rolled back instead of replicated.
+   * Stops serving until the other member's copy is merged, because it may have writes that this holder lacks. Pending
+   * writes that have no other backup were made without that copy's data, so they are rolled back instead of replicated.
    */
   #expectNewerWrites(replica: Replica): void {
     replica.expectNewerWrites();
@@ -332,22 +340,23 @@ export class ShardReplicas {
     const { summary, receipts, previousRound } = replica.stage.answer;
     if (this.#hasOnlyUndoneWrites(replica) && previousRound === replica.formerListing?.round)
       return replica.onMerged(summary);
-    // Expiry times from a journal depend on the time of day, so pull a running copy to replace them.
+    // Expiry times from a journal depend on the wall clock, so fetch a running process's copy to replace them.
     if (copy.isRecovered && !summary.isRecovered) return;
     if (receipts === undefined) return;
     const digest = summary.isRecovered && !copy.isRecovered ? undefined : summary.digest;
     const isIncluded = summary.isAllSeen && !copy.isDoubtful && copy.versions.includes(summary);
     if (!isIncluded && !copy.hasDigest(summary.digest)) return;
-    // Skip the receipts of an old copy that adds nothing. A disk stores no ages, so a departed member's copy would
-    // restore expired receipts at every deploy.
+    // Skip the stored write results (receipts) of an outdated copy that adds nothing. A disk does not store their ages,
+    // so a departed member's copy would restore expired receipts at every deploy.
     if (!isIncluded || !summary.isOld || copy.versions.isOld) copy.receipts.merge(receipts, now);
     if (!isIncluded) copy.absorb(summary);
     this.#onMerged(replica, { ...summary, digest });
   }
 
   /**
-   * Pulls the next differing copy. Copies are pulled one at a time, because the rest often turn out to be equal
-   * afterwards. A former holder is pulled first, because it has no unacknowledged writes.
+   * Fetches the next copy that differs from this holder's copy. Copies are fetched one at a time, because the rest
+   * often turn out to be equal afterwards. A former holder's copy is fetched first, because it has no unacknowledged
+   * writes.
    */
   #pullNext(all: readonly Replica[]): void {
     const { local, isSilent } = this.#parts;
@@ -363,8 +372,8 @@ export class ShardReplicas {
 
   #onPage(replica: Replica, page: PageFrame, now: number): void {
     if (replica.stage.name !== "pulling") return;
-    // Out of memory: abort the transfer by adopting the copy again. Nothing is marked as seen, and the source keeps its
-    // copy.
+    // Out of memory: abort the transfer, which a new `adopt` frame does. The version vector does not advance, and the
+    // sender keeps its copy.
     if (this.#lacksRoom) return this.#restart(replica);
     const { merge } = replica.stage;
     if (page.isLast) this.#rollBackPending();
@@ -404,8 +413,9 @@ export class ShardReplicas {
   }
 
   /**
-   * Whether the gate must open because a waiting call is close to its timeout. This applies only with the default
-   * `recoveryMs`. Calls made before this process started are ignored, because their time was spent on the outage.
+   * Whether the shard must stop waiting for absent journals because a waiting call is close to its timeout. This
+   * applies only with the default `recoveryMs`. Calls made before this process started are ignored, because their time
+   * was spent on the outage.
    */
   #isOverdue(now: number): boolean {
     const { context, jobs } = this.#parts;
@@ -417,8 +427,8 @@ export class ShardReplicas {
   }
 
   /**
-   * Whether calls must wait for this replica to be merged. A silent copy is not needed if this holder already serves,
-   * or has merged a copy that is at least as recent.
+   * Whether calls must wait for this member's copy to be merged. An unresponsive member's copy is not needed if this
+   * holder already serves, or has merged another copy that is at least as recent.
    */
   #mustWaitFor({ mayHaveNewerWrites, address, formerListing }: Replica): boolean {
     if (!mayHaveNewerWrites) return false;
@@ -446,8 +456,8 @@ export class ShardReplicas {
   }
 
   /**
-   * Whether the replica was an in-sync backup of a holder whose copy has been merged. Any extra writes on it were then
-   * never acknowledged.
+   * Whether the member was an in-sync backup of a former holder whose copy this holder has merged. If so, any extra
+   * writes at that member were never acknowledged.
    */
   #hasOnlyUndoneWrites({ formerListing: listing }: Replica): boolean {
     return (
@@ -463,7 +473,7 @@ export class ShardReplicas {
   }
 }
 
-/** Whether the replica is a former holder's own copy that is still being adopted, or waits to be pulled. */
+/** Whether the member is a former holder of the shard whose copy this holder has yet to compare or fetch. */
 function isFormerHolder({ formerListing, stage }: Replica): boolean {
   const isOwnCopy = formerListing !== undefined && formerListing.round === undefined;
   return isOwnCopy && (stage.name === "adopting" || stage.name === "differing");

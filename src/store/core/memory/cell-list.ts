@@ -1,10 +1,10 @@
-// A doubly linked list of records. The links are stored in the records' cells.
+// A doubly linked list of records. The pointers are stored in the records' own blocks of off-heap memory (cells).
 
 import { NEXT, PREVIOUS } from "./record-cell.js";
 import type { Address, Slabs } from "./slabs.js";
 import { NOWHERE } from "./slabs.js";
 
-/** The records of one kind in one copy. */
+/** A linked list of one copy's records of one kind: values, delete tombstones or expiry tombstones. */
 export class CellList {
   first = NOWHERE;
   last = NOWHERE;
@@ -44,7 +44,7 @@ export class CellList {
     return cells;
   }
 
-  /** Updates the neighbours' links after a cell has been copied to this address. */
+  /** Updates the pointers of the adjacent list nodes after a record has been copied to the address `cell`. */
   onMoved(cell: Address): void {
     this.#join(this.#slabs.integer(cell, PREVIOUS), cell);
     this.#join(cell, this.after(cell));

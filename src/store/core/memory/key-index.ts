@@ -1,5 +1,5 @@
-// A hash table that finds a record's cell by its key. The chain pointers are stored in the cells. A `Map` would keep
-// every key on the heap, where each full garbage collection would visit it.
+// A hash table that finds a record's block of off-heap memory (its cell) by key. The chain pointers are stored in the
+// cells. A `Map` would keep every key on the heap, where each full garbage collection would visit it.
 
 import { hashText } from "../../../base/core/members/fingerprint.js";
 import { BUCKET_HASH, hashKeyIn, hasKey, NEXT_IN_BUCKET } from "./record-cell.js";
@@ -47,7 +47,10 @@ export class KeyIndex {
     this.#add(this.#hashOf(key), cell);
   }
 
-  /** Adds a cell whose key is in Latin-1. Returns false, and adds nothing, if a key with the same hash is present. */
+  /**
+   * Adds the record at the address `cell`, whose key must be in Latin-1. Returns false, and adds nothing, if a key with
+   * the same hash is present.
+   */
   tryAdd(cell: Address): boolean {
     const hash = hashKeyIn(this.#slabs, cell, this.#seed);
     if (this.firstWith(hash) !== NOWHERE) return false;

@@ -9,7 +9,7 @@ test.each([
   [1_100, 4_096, 1_000],
   [16_384, 4_096, 2_000],
 ])(
-  "with %i MiB of free memory and a heap limit of %i MiB, the guard checks every %i ms",
+  "with %i MiB of free memory and a heap limit of %i MiB, the stores' memory guard checks memory every %i ms",
   (free, heap, everyMs) => {
     const guard = new MemoryGuard({
       resident: () => ({ usedBytes: 0, limitBytes: free * MIB }),

@@ -9,11 +9,12 @@ import { nextTickMs } from "../../../base/core/timing/ticks.js";
 
 const MIB = 1_024 * 1_024;
 /**
- * The unit in which headroom below the container's limit is measured. Small stores need little headroom, however large
- * the container is.
+ * Defines the unit in which free memory below the container's limit is measured: the smaller of a fraction of the limit
+ * and a fraction of the stores' size, clamped to a range. Small stores need little headroom, however large the
+ * container is.
  */
 const STEP = { ofLimit: 0.05, ofStores: 0.25, leastBytes: 8 * MIB, mostBytes: 64 * MIB };
-/** Each measure starts when the headroom falls below this many units of `STEP`. */
+/** For each reaction to low memory, the headroom below which it starts, in units of `STEP`. */
 const HEADROOM = { announce: 5, evict: 3, refuseWrites: 2, refuseCopies: 1.5, refuseAll: 1 };
 /** Above this fraction of the heap limit, V8 aborts the process after a few garbage collections that free little. */
 const SHORT_HEAP_SHARE = 0.8;
@@ -31,13 +32,13 @@ const CHECK = { everyBytes: MIB, everyMs: 250 };
  */
 const SLACK = { perBytes: 256 * MIB, most: 8 };
 
-/** The memory that the guard allows one store at this member. */
+/** How much memory one store may use at this member, as set by the process's memory guard. */
 export interface Allowance {
   /** The size to which an evicting store's copies may grow, or must shrink. */
   readonly maxBytes: number;
   readonly refusesWrites: boolean;
   readonly refusesCopies: boolean;
-  /** The store size at which the guard would start to evict or refuse. */
+  /** The store size at which the memory guard would start to evict values or refuse writes. */
   readonly roomBytes: number;
   /** The store's size as a fraction of `roomBytes`. */
   readonly fullness: number;
@@ -158,7 +159,8 @@ export class MemoryGuard {
     this.isExhausted = roomAbove(HEADROOM.refuseAll) < 0;
     this.isHeapShort = this.isExhausted || heapRoom < 0;
     this.#maxCallBytes = maxCallBytesOf(heap, roomAbove(0));
-    // Keep checking even after this member has released all its copies, so that it notices when memory is free again.
+    // Keep checking memory even after this member has dropped all its copies, so that it notices when memory is free
+    // again.
     this.#hasKeptCopies ||= storeBytes > 0;
     this.#isWatching = this.isHeapShort || (tightest.limitBytes < Infinity && this.#hasKeptCopies);
     for (const store of stores) {
@@ -180,8 +182,8 @@ function freeOf({ limitBytes, usedBytes }: MemoryLimit): number {
 }
 
 /**
- * The factor by which checks are spaced out. Infinite free memory gives no slack, because it may only mean that the
- * limits could not be read this time.
+ * The factor by which the interval between memory checks grows with free memory. Infinite free memory gives the factor
+ * 1, because it may only mean that the limits could not be read this time.
  */
 function slackOf(roomBytes: number): number {
   if (roomBytes === Infinity) return 1;
@@ -205,8 +207,8 @@ function maxCallBytesOf(heap: HeapUse, freeResidentBytes: number): number {
 }
 
 /**
- * Returns the common cap on the `sizes` that changes their sum by `room`. With a common cap, the largest cache shrinks
- * first.
+ * Returns a single cap for all the cache `sizes`, chosen so that their total changes by `room` bytes. With one common
+ * cap, the largest cache shrinks first.
  */
 function commonCapOf(sizes: readonly number[], room: number): number {
   const largestFirst = sizes.toSorted((a, b) => b - a);

@@ -1,5 +1,6 @@
-// The packed format in which a resync carries values. They are copied from cell to cell as bytes, without creating
-// objects or strings. The format is described at `Store.packed_values` in proto/gossip/v1/gossip.proto.
+// The packed format in which a resync carries values. They are copied as bytes from the sender's off-heap memory to the
+// receiver's, without creating objects or strings. The format is described at `Store.packed_values` in
+// proto/gossip/v1/gossip.proto.
 //
 // Invariant: bytes that pass `checkPacked` unpack to records that would also have been valid if sent individually.
 
@@ -25,8 +26,8 @@ const AT = {
 const MAX_KEY_LENGTH = MAX_KEY_BYTES / 2;
 
 /**
- * Whether a record can be packed. Tombstones, values without a term, and keys that are very long or not in Latin-1 are
- * sent as ordinary records.
+ * Whether a record can be sent as raw bytes in a resync. Tombstones, values written by library version 0.3.0 (`term`
+ * 0), and keys that are very long or not in Latin-1 are sent as ordinary records.
  */
 export function isPackable(slabs: Slabs, cell: Address): boolean {
   const shape = slabs.integer(cell, cells.KEY_SHAPE);
@@ -60,7 +61,10 @@ export function pack(slabs: Slabs, all: readonly Address[], size: number): Packe
   return { bytes, count: all.length, shiftMs: 0 };
 }
 
-/** Validates packed values. Throws if a value is malformed, or has a stamp above `highestStamp`. */
+/**
+ * Validates values that arrived as raw bytes in a resync. Throws if a value is malformed, or has a timestamp above
+ * `highestStamp`.
+ */
 export function checkPacked(bytes: Uint8Array, highestStamp: number): PackedValues {
   const view = viewOf(bytes);
   let count = 0;
@@ -88,7 +92,10 @@ function isValid(view: DataView, at: number, highestStamp: number): boolean {
   return true;
 }
 
-/** Allocates and returns a cell for each value. The cells have no hashes yet, and are not in any list. */
+/**
+ * Copies each packed value into a newly allocated block of off-heap memory (a cell), and returns the addresses. The
+ * cells have no hashes yet, and are not in any list.
+ */
 export function unpack(slabs: Slabs, { bytes, shiftMs }: PackedValues, owner: number): Address[] {
   const { buffer, byteOffset } = bytes;
   const view = viewOf(bytes);

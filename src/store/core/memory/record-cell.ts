@@ -1,4 +1,4 @@
-// The layout of a record in a cell: eight integers, six floats, the key and the value.
+// The layout of a record in its block of off-heap memory (its cell): eight integers, six floats, the key and the value.
 
 import { hashBytes } from "../../../base/core/members/fingerprint.js";
 import type { RecordName } from "../model/store-frames.js";
@@ -9,18 +9,19 @@ import type { Address, Slabs } from "./slabs.js";
 export const STORED_KINDS = ["value", "deleted", "expired"] as const;
 export type StoredKind = (typeof STORED_KINDS)[number];
 
-// The indexes of the integers.
+// The indexes of a stored record's header fields, in units of 32-bit integers.
 export const PREVIOUS = 1;
 export const NEXT = 2;
 export const NEXT_IN_BUCKET = 3;
 export const BUCKET_HASH = 4;
 export const KEY_HASH = 5;
-/** The key's length times two, plus one if the key is stored as UTF-16. */
+/** The index of the header field that stores the key's length times two, plus one if the key is stored as UTF-16. */
 export const KEY_SHAPE = 6;
-/** The value's length times four, plus the index of the record's kind. */
+/** The index of the header field that stores the value's length times four, plus the index of the record's kind. */
 export const VALUE_SHAPE = 7;
 
-// The indexes of the floats. Packed values have them in the same order.
+// The indexes of a stored record's header fields, in units of 64-bit floats. The packed wire format has these fields in
+// the same order.
 export const STAMP = 4;
 const TOUCHED = 5;
 export const TERM = 6;
@@ -45,7 +46,9 @@ export function writeKey(slabs: Slabs, cell: Address, key: string): void {
     page.bytes[start + index] = key.charCodeAt(index);
 }
 
-/** Writes everything but the key. The cell must already contain the record's key. */
+/**
+ * Writes all of a record's fields except the key to the off-heap memory at `cell`, which must already contain the key.
+ */
 export function writeVersion(slabs: Slabs, cell: Address, record: StoreRecord): void {
   const { kind, value = "" } = record;
   const { floats, page } = slabs.slabOf(cell);
@@ -139,7 +142,7 @@ export function nameIn(slabs: Slabs, cell: Address): RecordName {
   };
 }
 
-/** The record's contribution to its copy's digest. It must match what release 0.3.0 computes. */
+/** The record's contribution to its copy's digest. It must match what library version 0.3.0 computes. */
 export function digestIn(slabs: Slabs, cell: Address): number {
   const keyHash = slabs.integer(cell, KEY_HASH);
   const version = (slabs.float(cell, STAMP) | 0) ^ Math.imul(slabs.float(cell, TOUCHED) | 0, 31);

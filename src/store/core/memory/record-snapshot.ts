@@ -1,8 +1,9 @@
 // The records that a table had when a resync began, grouped by the form in which they are sent. The snapshot stores
-// hashes instead of cell addresses, because cells move. It stores few keys, because creating strings costs more than
-// the rest of a transfer.
+// hashes instead of memory addresses, because compaction moves records. It stores few keys, because creating strings
+// costs more than the rest of a transfer.
 //
-// Invariant: each of those records is either named, packed, listed in `keys`, or has since been removed.
+// Invariant: each of those records is either sent as a hash (`names`), packed as raw bytes, listed in `keys`, or has
+// since been removed.
 
 import type { PackedValues, RecordName } from "../model/store-frames.js";
 import type { KeyIndex } from "./key-index.js";
@@ -13,10 +14,14 @@ import { NOWHERE } from "./slabs.js";
 
 /** The records that one resync has to send. */
 export class RecordSnapshot {
-  /** The names of the records that the receiver should already have, by digest. */
+  /**
+   * The hashes and expiry times that are sent in place of records that the receiver should already have, by record
+   * digest.
+   */
   readonly names = new Map<number, RecordName>();
   /**
-   * The keys of the records that cannot be packed. The set is complete only after all other records have been packed.
+   * The keys of the records that cannot be sent as raw bytes (packed). The set is complete only after all other records
+   * have been packed.
    */
   readonly keys = new Set<string>();
   readonly #slabs: Slabs;
@@ -59,8 +64,8 @@ export class RecordSnapshot {
   }
 
   /**
-   * Returns the only cell with this hash, if it can be packed. Otherwise adds the keys with this hash to `keys`, so
-   * that they are sent as ordinary records.
+   * Returns the address of the only record with this key hash, if that record can be sent as raw bytes. Otherwise adds
+   * the keys with this hash to `keys`, so that they are sent as ordinary records.
    */
   #packableWith(hash: number): Address {
     const index = this.#index;

@@ -15,7 +15,7 @@ const step = fc.tuple(
   fc.constantFrom(0, 1, 9, 200, 210, 3_000),
 );
 
-test("tables that share slabs keep their records in order, and release all memory when discarded", () => {
+test("record tables that share a slab allocator keep their records in order, and release all memory when discarded", () => {
   const holds = fc.property(fc.array(step, { maxLength: 400, size: "max" }), (steps) => {
     const slabs = new Slabs({ ...PROCESS_MEMORY, pageBytes: 1_024 }, () => {});
     const tables = [0, 1].map(() => new RecordTable(0, { slabs, hashSeed: 1 }, () => {}));

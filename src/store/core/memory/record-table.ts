@@ -16,7 +16,10 @@ import { RecordSnapshot } from "./record-snapshot.js";
 import type { Address, Slabs } from "./slabs.js";
 import { NOWHERE } from "./slabs.js";
 
-/** The minimum pause between two scans for expired values is this long for each value in the table. */
+/**
+ * Throttles the scans for expired values: the minimum interval between two scans is this many milliseconds times the
+ * number of values in the table.
+ */
 const EXPIRY_PAUSE_MS = 0.05;
 
 /** The memory in which all tables of one store keep their records. */
@@ -66,7 +69,7 @@ export class RecordTable {
     return 1 + (this.#digest >>> 0);
   }
 
-  /** The stamp of the last use of the least recently used value, or Infinity if there are no values. */
+  /** The timestamp of the last use of the least recently used value, or Infinity if there are no values. */
   get oldestUse(): number {
     return this.valueCount === 0 ? Infinity : this.#useOf(this.#values.first);
   }
@@ -92,7 +95,8 @@ export class RecordTable {
   }
 
   /**
-   * Takes a snapshot for a resync. Records that `seenBy` has seen are only named, unless they are expired at `clockMs`.
+   * Takes a snapshot of the records to send in a resync. A record that the receiver's version vector `seenBy` covers is
+   * sent only as a hash, unless it is expired at `clockMs`.
    */
   snapshot(
     seenBy: { hasSeen(version: RecordVersion): boolean } | undefined,
@@ -111,8 +115,8 @@ export class RecordTable {
   }
 
   /**
-   * Calls `visit` with each record's name, and a function that reads its key on demand. The tombstone of an expired
-   * value has no name.
+   * Calls `visit` with each record's hashes and expiry time (`name`), and a function that reads its key on demand. For
+   * the tombstone of an expired value, `name` is undefined.
    */
   eachName(visit: (name: RecordName | undefined, key: () => string) => void): void {
     let cell = NOWHERE;
@@ -125,8 +129,8 @@ export class RecordTable {
   }
 
   /**
-   * Iterates over the records of one kind. Finish within one step, and during the iteration remove only the record that
-   * was just yielded.
+   * Iterates over the records of one kind. Finish the iteration synchronously, and during it remove only the record
+   * that was just yielded.
    */
   *all(kind: StoredKind): Generator<StoreRecord> {
     const list = this.#listOf(kind);
@@ -175,7 +179,10 @@ export class RecordTable {
     else if (prefixIn(key) !== undefined) this.#prefixLengths.add(key.length - 1);
   }
 
-  /** Adds the values whose keys are certainly new, and returns the others. */
+  /**
+   * Adds those of the packed values whose keys are certainly not in the table yet. Returns the remaining values as
+   * records.
+   */
   addPacked(packed: PackedValues, onAdded?: (record: StoreRecord) => void): StoreRecord[] {
     const slabs = this.#slabs;
     const others: StoreRecord[] = [];
@@ -199,7 +206,8 @@ export class RecordTable {
   }
 
   /**
-   * Marks a value as most recently used. Returns the stamp of its previous use, or undefined if the key has no value.
+   * Marks a value as most recently used. Returns the timestamp of its previous use, or undefined if the key has no
+   * value.
    */
   use(key: string, stamp: number): number | undefined {
     const cell = this.#index.find(key);
@@ -211,8 +219,8 @@ export class RecordTable {
   }
 
   /**
-   * Restores the order of use, because transfers and merges add values out of order. Use stamps from other members'
-   * clocks are capped at `stamp`.
+   * Sorts the values into LRU order, because transfers and merges add values out of order. Last-use times from other
+   * members' clocks are capped at the timestamp `stamp`.
    */
   sortByUse(stamp: number): void {
     const values = this.#values;
@@ -281,7 +289,7 @@ export class RecordTable {
     return cells.recordIn(this.#slabs, cell, this.#shard, key);
   }
 
-  /** Returns a new or reused cell that contains the record's key and is not in any list. */
+  /** Returns a new or reused block of off-heap memory that contains the record's key and is not in any list. */
   #cellFor(record: StoreRecord): Address {
     const { key } = record;
     const slabs = this.#slabs;
@@ -305,7 +313,9 @@ export class RecordTable {
     this.#slabs.free(cell);
   }
 
-  /** Adds the cell to the digest and byte counts, or subtracts it. Returns the list for the cell's kind. */
+  /**
+   * Adds the record at `cell` to the digest and byte counts, or subtracts it. Returns the list for the record's kind.
+   */
   #count(cell: Address, sign: 1 | -1): CellList {
     const list = this.#listWith(cell);
     const growth = sign * cells.countedBytesIn(this.#slabs, cell);

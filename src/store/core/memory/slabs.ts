@@ -5,20 +5,20 @@
 
 import type { Memory, MemoryPage } from "../../../base/core/memory.js";
 
-/** The address of a cell: its slab's id, and its index within that slab. */
+/** The address of a slab allocator's block (a cell): its slab's id, and its index within that slab. */
 export type Address = number;
 export const NOWHERE: Address = 0;
 
 const CELL_BITS = 12;
 const CELL_MASK = 2 ** CELL_BITS - 1;
-/** The first integer of each cell: its owner's id, or 0 if it is free. */
+/** The index of each allocated block's first integer, which stores its owner's id, or 0 if the block is free. */
 const OWNER = 0;
 /**
  * Compaction starts when free cells exceed `bytes` plus the fraction `share` of all cells. Until then they are kept for
  * reuse.
  */
 const KEPT_FREE = { bytes: 1_024 * 1_024, share: 1 / 64 };
-/** The maximum work of one compaction step. */
+/** The maximum number of blocks (cells) and bytes that one call of `compact` moves. */
 const MOVED = { cells: 2_048, bytes: 4 * 1_024 * 1_024 };
 
 export type OnMoved = (from: Address, to: Address) => void;
@@ -35,7 +35,7 @@ interface Slab {
   readonly firstIndex: number;
 }
 
-/** The cells of one size. */
+/** A size class of the slab allocator: all blocks (cells) of one size. */
 interface SizeClass {
   readonly cellBytes: number;
   readonly cellsInSlab: number;
@@ -45,7 +45,7 @@ interface SizeClass {
   count: number;
 }
 
-/** Allocates the cells of one store. */
+/** A slab allocator for the off-heap blocks (cells) that contain one store's records. */
 export class Slabs {
   /** The total size of all cells, including free cells. `freeBytes` is the size of the free cells. */
   bytes = 0;
@@ -149,7 +149,7 @@ export class Slabs {
     return sizeClass;
   }
 
-  /** Adds a cell, and returns its index. */
+  /** Adds a block (cell) to the size class, allocating a new slab if necessary, and returns the block's index. */
   #grow(sizeClass: SizeClass): number {
     const { cellBytes, cellsInSlab, slabs, count } = sizeClass;
     if (count === slabs.length * cellsInSlab) {

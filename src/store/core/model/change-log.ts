@@ -7,10 +7,13 @@ import type { Receipt, Summary } from "./store-frames.js";
 import type { StoreRecord } from "./store-record.js";
 
 export type CopyChange =
-  /** `commit` also raises the mark of the record's term. */
+  /** A change to one record. `commit` stores the record like `put`, and also advances the version vector to it. */
   | { readonly type: "put" | "commit" | "remove" | "forget"; readonly record: StoreRecord }
   | { readonly type: "receipt"; readonly receipt: Receipt }
-  /** Replaces the version vector and drops all receipts. The receipts that remain valid are logged again after it. */
+  /**
+   * Replaces the copy's version vector and drops all its stored write results. The results that remain valid are logged
+   * again after this entry.
+   */
   | { readonly type: "summary"; readonly shard: number; readonly summary: Summary }
   | { readonly type: "release"; readonly shard: number };
 

@@ -1,5 +1,5 @@
-// The notice that a holder publishes in the registry, so that all holders plan from the same facts. A holder has no
-// entry while all fields have their default values.
+// The status (notice) that a holder publishes in the registry, such as its capacity and its shard moves, so that all
+// holders plan from the same facts. A holder has no entry while all fields have their default values.
 
 import { fieldsIn, fieldsText } from "../../../base/core/json-fields.js";
 
@@ -10,7 +10,7 @@ export interface Room {
 }
 
 export interface HolderNotice {
-  /** Whether the holder has been running for less than the probation period, by its own clock. */
+  /** Whether the holder has been running for less than three minutes (`PROBATION_MS`), by its own clock. */
   readonly isNew: boolean;
   /** Whether the holder is new, and an older holder has left or failed since it started. */
   readonly isReplacement: boolean;
@@ -32,7 +32,7 @@ export const NO_NOTICE: HolderNotice = {
   successors: new Map(),
 };
 
-/** Encodes a notice as JSON, in which Infinity becomes null. */
+/** Encodes a holder's published status as JSON, in which Infinity becomes null. */
 export function textOfNotice(notice: HolderNotice): string {
   const { isNew, room, silent, isMoving, successors, isReplacement } = notice;
   const { inMemory, inMaxBytes } = room;

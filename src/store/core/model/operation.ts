@@ -4,7 +4,10 @@
 export interface OperationTraits {
   /** The operation's code on the wire. */
   readonly code: number;
-  /** Whether the operation gets a receipt, and is answered only after the backup has acknowledged it. */
+  /**
+   * Whether the operation's result is stored to deduplicate retries, and is sent only after the backup has acknowledged
+   * it.
+   */
   readonly isWrite: boolean;
   /** Whether the operation may replace or remove values, as opposed to only changing their lifetimes. */
   readonly changesValue: boolean;
@@ -22,9 +25,9 @@ export const OPERATIONS = {
   keys: { code: 6, isWrite: false, changesValue: false, isScan: true },
   take: { code: 7, isWrite: true, changesValue: true, isScan: false },
   deleteIf: { code: 8, isWrite: true, changesValue: true, isScan: false },
-  /** A `get` that also acquires the token to load the key if it is absent. */
+  /** A `get` that, if the key is absent, also acquires the permission to run the `getOrSet` loader for it. */
   reserve: { code: 9, isWrite: false, changesValue: false, isScan: false },
-  /** Stores a loaded value, and releases the load token. */
+  /** Stores the value that a `getOrSet` loader returned, and releases the permission to load the key. */
   fill: { code: 10, isWrite: true, changesValue: true, isScan: false },
 } as const satisfies Record<string, OperationTraits>;
 
@@ -39,13 +42,16 @@ export interface Operation {
   /** The hash of the key. */
   readonly hash: number;
   /**
-   * The value to write. For `increment` it is the amount as text, and for `keys` the last key of the previous page, as
+   * The value to write. For `increment` it is the amount as text, and for `keys` the last key of the previous batch, as
    * JSON.
    */
   readonly value: string | undefined;
   /** The value's lifetime, or 0 if it never expires. */
   readonly ttlMs: number;
-  /** The version that the key must have. For `reserve` and `fill`, it is the load token's id instead. */
+  /**
+   * The version that the key must have. For `reserve` and `fill`, which implement `getOrSet`, it instead identifies the
+   * caller's permission to load the key.
+   */
   readonly ifVersion: number | undefined;
   /**
    * The maximum age of an acceptable cached answer. A conditional touch may have extended the key's lifetime since the

@@ -8,13 +8,13 @@ import type { StoreRecord } from "./store-record.js";
 export const MAX_VALUE_BYTES = 1_048_576;
 /** A hundred years. */
 export const MAX_TTL_MS = 100 * 365 * 86_400_000;
-/** No more items are added to a frame after it has reached this size. */
+/** No more calls, answers or records are added to a frame after it has reached this size. */
 export const FRAME_BYTES = 60_000;
 /** A call with a shorter timeout could fail while it waits for a lease to expire. */
 export const SHORT_TIMEOUT_MS = 1_000;
-/** The maximum number of keys in one `uses` frame. */
+/** The maximum number of keys in one `uses` frame, which reports reads for the eviction order. */
 export const MAX_USES = 512;
-/** The maximum number of record names in one page. */
+/** The maximum number of record hashes (`RecordName`) in one frame of a resync. */
 export const MAX_NAMES = 4_000;
 
 /** An operation as it is sent to a holder. */
@@ -33,8 +33,8 @@ export interface Call {
   /** The lowest id of the caller's pending calls to this shard. */
   readonly oldestId: number;
   /**
-   * If a write follows unanswered reads of its key, the id of the last such read, and otherwise 0. The write stores the
-   * old value as a receipt under that id, and retried reads are answered from that receipt.
+   * If a write follows the caller's unanswered reads of its key, the id of the last such read, and otherwise 0. The
+   * write stores the key's old value under that id, and retries of those reads are answered with that value.
    */
   readonly readId: number;
   /** Whether the caller requests permission to cache the answer. */
@@ -52,11 +52,11 @@ export interface Answer {
     | "more-keys"
     | "full"
     | "no-number";
-  /** The value. For `keys`, it is a page of keys as JSON. */
+  /** The value that was read. For `keys`, it is a batch of keys as JSON. */
   readonly value: string | undefined;
   readonly version: number;
   readonly expiresAtMs: number;
-  /** Whether the caller may cache the answer until it is revoked. */
+  /** Whether the caller may keep the answer in its near cache until the holder invalidates it. */
   readonly isGranted: boolean;
 }
 
@@ -70,18 +70,24 @@ export interface Caller {
 export interface Receipt extends Caller {
   readonly shard: number;
   readonly answer: Answer;
-  /** True at the holder until the write is committed. A pending receipt is sent only to backups. */
+  /** True at the holder until the write is committed. While it is true, this stored result is sent only to backups. */
   isPending?: boolean;
-  /** The time since the caller's latest write to the shard. Set only while the receipt is transferred with its copy. */
+  /**
+   * The time since the caller's latest write to the shard. Set only while this stored result is transferred with its
+   * copy to another member.
+   */
   readonly ageMs?: number | undefined;
 }
 
-/** One entry of a version vector: what a copy has seen of one term. */
+/**
+ * One entry of a version vector: how much a copy has seen of one term, which is one holder's uninterrupted run of
+ * writes.
+ */
 export interface TermMark {
   readonly term: number;
-  /** The copy has received every change of the term up to this stamp. */
+  /** The copy has received every change of this entry's run of writes up to this timestamp. */
   readonly seen: number;
-  /** The stamp of the term's latest delete whose tombstone is forgotten, or 0. */
+  /** The timestamp of the latest delete in this entry's run of writes whose tombstone has been purged, or 0. */
   readonly forgotten: number;
 }
 
@@ -93,26 +99,29 @@ export interface VectorSummary {
   readonly wasLost: boolean;
   readonly isOld: boolean;
   readonly foldedUntil: number;
-  /** Undefined if the sender's release has no terms, and in the pages between the first and the last page. */
+  /**
+   * The entries of the version vector. Undefined if the sender runs library version 0.3.0, which has none, and in all
+   * frames of a transfer except the first and the last.
+   */
   readonly marks: readonly TermMark[] | undefined;
 }
 
-/** A copy's description of its own state. */
+/** The description of a copy that members exchange: its version vector, digest and flags. */
 export interface Summary extends VectorSummary {
   /** A checksum that is equal for copies with the same records. Undefined if the copy's expiry times are unreliable. */
   readonly digest: number | undefined;
   readonly highestStamp: number;
   /**
-   * Set in a resync: the holder's current term. `openStamp` is the stamp of that term's latest change, whether
-   * acknowledged or not.
+   * Set in a resync: the ID of the holder's current run of writes. `openStamp` is the timestamp of that run's latest
+   * change, whether acknowledged or not.
    */
   readonly openTerm: number;
   readonly openStamp: number;
   /** Whether the copy was loaded from disk and has not served since. */
   readonly isRecovered: boolean;
   /**
-   * Whether the marks cover all of the copy's records, so that a holder with later marks need not pull it. Set only in
-   * the answer to an adoption.
+   * Whether the version vector covers all of the copy's records, so that a holder with a later vector need not fetch
+   * the copy. Set only in the answer to an `adopt` frame.
    */
   readonly isAllSeen: boolean;
 }
@@ -124,10 +133,16 @@ export interface MissingHolder {
   readonly missingForMs: number;
 }
 
-/** Identifies one adoption of one copy. */
+/**
+ * Identifies one request of a holder to take control of another member's copy (an `adopt` frame). Later frames about
+ * that copy repeat these fields.
+ */
 export interface Adoption {
   readonly shard: number;
-  /** Increases with each adoption within an epoch. */
+  /**
+   * The sequence number of the holder's `adopt` frame. It increases with each such frame while the shard stays open at
+   * that holder.
+   */
   readonly round: number;
 }
 
@@ -135,7 +150,10 @@ export interface CallsFrame {
   readonly kind: "calls";
   readonly from: Caller;
   readonly calls: Call[];
-  /** Receipts without a real answer. Each only releases the caller's earlier receipts at its shard. */
+  /**
+   * Entries in the form of stored write results, but without a real answer. Each only lets one shard drop the results
+   * for which the caller no longer waits.
+   */
   readonly releases: readonly Receipt[];
 }
 
@@ -144,33 +162,42 @@ export interface AnswersFrame {
   readonly answers: Answer[];
 }
 
-/** Sent by a holder to adopt a member's copy. From then on the copy refuses all other holders. */
+/** Sent by a holder to take control of a member's copy. From then on the copy refuses all other holders (fencing). */
 export interface AdoptFrame extends Adoption {
   readonly kind: "adopt";
   readonly holderEpoch: number;
   readonly missing: readonly MissingHolder[];
 }
 
-/** Accepts an adoption. */
+/** A member's reply to an `adopt` frame: it accepts the sender as the holder of its copy, and describes that copy. */
 export interface SummaryFrame extends Adoption {
   readonly kind: "summary";
-  /** The round of the copy's previous adoption. Undefined if no other member had adopted it. */
+  /**
+   * The sequence number (`round`) of the previous `adopt` frame that the copy accepted. Undefined if no other member
+   * controlled the copy.
+   */
   readonly previousRound: number | undefined;
   readonly summary: Summary;
-  /** The copy's receipts. Undefined if they do not fit in the frame, in which case the holder must pull the copy. */
+  /**
+   * The copy's stored write results. Undefined if they do not fit in the frame, in which case the holder must fetch the
+   * whole copy.
+   */
   readonly receipts: readonly Receipt[] | undefined;
   readonly missing: readonly MissingHolder[];
 }
 
 /**
- * Rejects a frame, for example because another holder has adopted the copy. `write-refused` is used for the frames that
- * carry no adoption round: `writes` and `keep`.
+ * Rejects a frame, for example because another holder has taken control of the copy. `write-refused` is the reply to
+ * the frames that have no `round` field: `writes` and `keep`.
  */
 export type RefusalFrame =
   | (Adoption & { readonly kind: "refusal" })
   | { readonly kind: "write-refused"; readonly shard: number };
 
-/** Sent by the holder: `pull` requests the contents of an adopted copy, and `release` lets the member drop the copy. */
+/**
+ * Sent by the holder to a member whose copy it controls: `pull` requests the copy's contents, and `release` lets the
+ * member drop the copy.
+ */
 interface OrderFrame extends Adoption {
   readonly kind: "pull" | "release";
 }
@@ -194,7 +221,10 @@ export interface PackedValues {
   shiftMs: number;
 }
 
-/** A part of a copy. Names come first and receipts last. Only a resync has names and packed values. */
+/**
+ * One batch of a copy that is being transferred. Record hashes (`names`) are sent in the first batches, and stored
+ * write results (`receipts`) in the last. Only a resync uses `names` and `packed`.
+ */
 export interface Page {
   readonly shard: number;
   readonly summary: Summary;
@@ -207,12 +237,16 @@ export interface Page {
 }
 
 /**
- * A page in transit. `page` answers a pull, `resync` goes to a backup, `same` is a resync without records for a copy
- * that is already equal, and `keep` goes to an heir.
+ * A frame with one batch of a copy. `page` answers a holder's request for the copy, `resync` goes to a backup, `same`
+ * is a resync without records for a copy that is already equal, and `keep` hands a leaving member's last copy to a
+ * member that has not opened the store.
  */
 export interface PageFrame extends Page {
   readonly kind: "page" | "resync" | "same" | "keep";
-  /** The round of the adoption. Undefined in a page for an heir or a file. */
+  /**
+   * The sequence number of the `adopt` frame with which the holder took control of the copy. Undefined in a `keep`
+   * frame and in a file.
+   */
   readonly round?: number | undefined;
 }
 
@@ -223,31 +257,39 @@ export interface WritesFrame {
   readonly receipts: Receipt[];
 }
 
-/** Acknowledges a page or a `writes` frame. Acknowledgements are sent in the order of the frames. */
+/**
+ * Acknowledges one batch of a copy transfer, or a `writes` frame. Acknowledgements are sent in the order of the frames.
+ */
 export interface AckFrame {
   readonly kind: "ack";
-  /** True if the copy lacks a record that the resync only named, so the holder must send all records. */
+  /**
+   * True if the copy lacks a record for which the resync sent only a hash, so the holder must send all records in full.
+   */
   readonly needsAll?: boolean | undefined;
 }
 
 /**
- * `renew` requests a lease, and uses the request time as its id. `revoked` acknowledges a `revoke` whose id is not 0.
+ * A frame from a near cache to a holder. `renew` requests a lease, and uses the request time as its id. `revoked`
+ * acknowledges a cache invalidation (`revoke`) whose id is not 0.
  */
 interface ReaderFrame {
   readonly kind: "renew" | "revoked";
   readonly id: number;
 }
 
-/** Answers a `renew`. */
+/** A holder's answer to a lease request (`renew`). */
 export interface LeaseFrame {
   readonly kind: "lease";
   readonly id: number;
   readonly allowsCache: boolean;
-  /** True if the granting holder knows of no successor to any shard that the requester holds. */
+  /**
+   * True if the requester may serve reads of its own shards, because the granting holder knows of no member that has
+   * taken over any of them.
+   */
   readonly allowsOwn: boolean;
 }
 
-/** The reader must drop the entries whose keys have these hashes. */
+/** Invalidates near-cache entries: the receiver must drop the entries whose keys have these hashes. */
 interface RevokeFrame {
   readonly kind: "revoke";
   readonly id: number;
@@ -299,7 +341,7 @@ export function clockAt(now: number): number {
   return 2 ** 42 + Math.floor(now);
 }
 
-/** Converts an item's expiry time from one clock to another, in place. */
+/** Converts the expiry time of a record or answer from one member's clock to another's, in place. */
 export function shift(item: { expiresAtMs: number }, byMs: number): void {
   item.expiresAtMs = shifted(item.expiresAtMs, byMs);
 }
@@ -308,7 +350,10 @@ export function shifted(expiresAtMs: number, byMs: number): number {
   return expiresAtMs === 0 ? 0 : Math.min(2 ** 46, Math.max(1, expiresAtMs + byMs));
 }
 
-/** Converts all expiry times in a frame, in place. The frame's items must not be shared with other frames. */
+/**
+ * Converts all expiry times in a frame to another clock, in place. The frame's records and answers must not be shared
+ * with other frames.
+ */
 export function shiftFrame(body: FrameBody, byMs: number): void {
   switch (body.kind) {
     case "answers":

@@ -1,8 +1,8 @@
 // Defines a record, which is one version of a key, and how versions are ordered.
 
-/** The memory overhead of an item, in addition to its key and value. */
+/** The memory overhead that is counted for each record, call or stored result, in addition to its key and value. */
 export const ITEM_BYTES = 100;
-/** How long a delete's tombstone is kept while no copy is missing. */
+/** How long a delete's tombstone is kept while no member with a copy is absent. */
 export const TOMBSTONE_MS = 600_000;
 /**
  * The first character in the key of the tombstone that `clear` writes for its prefix. It is a lone surrogate, which no
@@ -21,20 +21,27 @@ export interface StoreRecord {
   readonly kind: "value" | TombstoneKind | "forgotten" | "touched";
   readonly shard: number;
   readonly key: string;
-  /** Orders the writes of a key: the time of day in microseconds, raised above all earlier stamps of the shard. */
+  /**
+   * The write's hybrid logical timestamp, which orders the writes of a key: the wall-clock time in microseconds, raised
+   * above all earlier timestamps of the shard.
+   */
   readonly stamp: number;
   /**
-   * The stamp of the latest `touch`, or 0. It only orders records that have the same `stamp`, so a touch cannot undo a
-   * delete.
+   * The timestamp of the latest `touch`, or 0. It only orders records that have the same `stamp`, so a touch cannot
+   * undo a delete.
    */
   readonly touched: number;
-  /** In an evicting store, the stamp of the latest use if that is after the last change. Otherwise 0. */
+  /** In an evicting store, the timestamp of the latest use if that is after the last change. Otherwise 0. */
   readonly used: number;
-  /** The term in which the record was last written or touched. */
+  /**
+   * The ID of the holder's run of writes in which the record was last written or touched. It is the record's key in
+   * version vectors.
+   */
   readonly term: number;
   /**
-   * Marks a write as a guess. If the write replaced a value from before a fork, this is the fork's stamp. If it relied
-   * on the key's absence, this is the stamp at which its copy opened empty. Otherwise it is 0.
+   * Nonzero if the write relied on data that may be wrong, so that a merge may undo it. If the write replaced a value
+   * in a copy that was serving although outdated, this is the timestamp at which that copy forked. If it relied on the
+   * key's absence, this is the timestamp at which its copy opened empty.
    */
   readonly guessedSince: number;
   /** The value's bytes as a Latin-1 string. The first byte identifies the encoding. Set only if the kind is `value`. */

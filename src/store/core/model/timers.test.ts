@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Timers } from "./timers.js";
 
-test("due timers fire exactly once, in the order in which their names are declared", () => {
+test("a store's due timers fire exactly once, in the order in which their names are declared", () => {
   const [timers, fired] = [new Timers(), []];
   for (const [name, atMs] of [
     ["sweep", 1],

@@ -10,8 +10,8 @@ const TIMER_NAMES = [
   "hit-report",
   "call-timeout",
   "receipt-release",
-  // These two fire when a lease expires: that of a reader which has not acknowledged a revocation, and that of a
-  // replaced holder.
+  // These two fire when a lease expires: `revocation` for a reader that has not acknowledged a cache invalidation, and
+  // `succession` for a holder that has been replaced.
   "revocation",
   "succession",
   // The wait for absent journals ends.
@@ -21,7 +21,7 @@ const TIMER_NAMES = [
   "sweep",
   // Recomputes the placement plan.
   "plan",
-  // These two continue work that was too large for one step.
+  // These two timers continue LRU sorting and eviction when the work was too large to do at once.
   "sorting",
   "eviction",
 ] as const;

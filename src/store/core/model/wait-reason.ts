@@ -6,7 +6,7 @@ export const WAIT_REASONS = [
   "holder",
   // The link between the caller and the holder is missing or congested.
   "link",
-  // Earlier calls fill the window to the holder, or are waiting for the holder's backups.
+  // Earlier calls fill the flow-control window to the holder, or are waiting for the holder's backups.
   "queue",
   // The holder lacks the shard's data, which is still being transferred, is on the disks of absent members, or does not
   // fit in memory.
@@ -17,7 +17,7 @@ export const WAIT_REASONS = [
   "lease",
   // Near caches still have the key.
   "readers",
-  // The receipts of earlier writes use too much memory.
+  // The results of earlier writes, which are stored to deduplicate retries, use too much memory.
   "receipts",
   // A write is waiting for the backup's acknowledgement, or for the cluster to reach `minMembers`.
   "backup",

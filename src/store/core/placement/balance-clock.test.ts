@@ -15,22 +15,16 @@ test("constantly changing holders postpone rebalancing by at most five minutes",
 });
 
 test.each([
-  ["three members", 3, [], 0],
-  ["a member that was slow", 3, [1], 5_000],
-  ["many members", 10, [], 10_000],
-])(
-  "rebalancing a small store is delayed by the expected time with %s",
-  (_, length, unreachable, dueMs) => {
-    const clock = new BalanceClock();
-    const sites = Array.from({ length }, (_, address) => ({ address, unreachable: [] }));
-    clock.onSites(sites.with(0, { address: 0, unreachable }), 0);
-    clock.onSites(sites, 0);
-    expect([dueMs - 1, dueMs].map((now) => clock.scopeAt(now, true))).toEqual([
-      "nothing",
-      "copies",
-    ]);
-  },
-);
+  ["is immediate with three members", 3, [], 0],
+  ["waits 5 s after a silent member answers again", 3, [1], 5_000],
+  ["waits 10 s with ten members", 10, [], 10_000],
+])("rebalancing a small store %s", (_, length, unreachable, dueMs) => {
+  const clock = new BalanceClock();
+  const sites = Array.from({ length }, (_, address) => ({ address, unreachable: [] }));
+  clock.onSites(sites.with(0, { address: 0, unreachable }), 0);
+  clock.onSites(sites, 0);
+  expect([dueMs - 1, dueMs].map((now) => clock.scopeAt(now, true))).toEqual(["nothing", "copies"]);
+});
 
 test("rebalancing is not postponed by reordered holders, or by a holder that stays silent", () => {
   const clock = new BalanceClock();
@@ -43,7 +37,7 @@ test("rebalancing is not postponed by reordered holders, or by a holder that sta
   expect([299_999, 300_000].map((now) => clock.scopeAt(now, true))).toEqual(["nothing", "copies"]);
 });
 
-test("the copies of a large store are not rebalanced while any holder is outgoing", () => {
+test("the copies of a large store are not rebalanced while a deploy may be about to kill its older holders", () => {
   const clock = new BalanceClock();
   clock.onSites([{ address: 0, unreachable: [], isOutgoing: true }], 0);
   expect([false, true].map((isEager) => clock.scopeAt(60_000, isEager))).toEqual([

@@ -12,13 +12,13 @@ export const QUIET_MS = 60_000;
 /** The maximum delay before rebalancing. Without it, constantly changing holders would never be balanced. */
 const LONGEST_WAIT_MS = 300_000;
 /**
- * The pause after a silent member answers again. Without it, a member that keeps going silent would get shards back
- * immediately, and their calls would stall again.
+ * How long rebalancing pauses after a silent member answers again. Without the pause, a member that keeps going silent
+ * would get shards back immediately, and their calls would stall again.
  */
 const AFTER_SILENCE_MS = 5_000;
 /**
- * The pause after a change among many holders. Every move is announced to every member, so without it a large deploy
- * would cost far more frames.
+ * How long rebalancing pauses after a holder joins, leaves or changes state in a store with many holders. Every move is
+ * announced to every member, so without the pause a large deploy would cost far more frames.
  */
 const SETTLING_MS = 10_000;
 
@@ -40,8 +40,8 @@ export class BalanceClock {
     if (now >= this.#firstChangedAtMs + LONGEST_WAIT_MS) return "copies";
     if (now < this.#pausedUntilMs) return "nothing";
     if (isEager) return "copies";
-    // While there are outgoing holders, only half of the copies could move, and the next rebalancing would move them
-    // again.
+    // While a deploy may be about to kill the older holders, only half of the copies could move, and the next
+    // rebalancing would move them again.
     return now >= this.#dueAtMs && !this.#hasOutgoing ? "copies" : "holders";
   }
 
@@ -49,7 +49,10 @@ export class BalanceClock {
     return Math.min(...[this.#pausedUntilMs, this.#dueAtMs].filter((atMs) => atMs > now));
   }
 
-  /** Records the current holders. The end of a probation counts as a change, because it allows more copies to move. */
+  /**
+   * Records the current holders. A holder ceasing to count as new (`isOnProbation`) is a change too, because it allows
+   * more copies to move.
+   */
   onSites(sites: readonly Site[], now: number): void {
     const silent = new Set(
       sites.flatMap((site) => (site.isSilent ? site.address : site.unreachable)),

@@ -9,7 +9,7 @@ test.each([
   [25, 50, false, LIGHT],
   [25, 51, false, HEAVY],
 ])(
-  "loads are compared by weight, with a tolerance: %i at weight 1 and %i at weight 2",
+  "members' copy counts are compared relative to their weights, with a tolerance: %i copies at weight 1 and %i at weight 2",
   (light, heavy, isUneven, fullest) => {
     const loads = new Loads();
     loads.add(LIGHT, light);

@@ -1,8 +1,8 @@
-// Counts copies or shards by member, and compares the members' shares.
+// Counts copies or shards by member, and compares the counts relative to the members' weights.
 
 import type { Site } from "../model/site.js";
 
-/** A smaller difference between two shares is not worth a move. */
+/** If two members' weighted copy counts differ by less than this fraction, no copy or shard moves to even them out. */
 const TOLERANCE = 0.08;
 
 type Weighted = Pick<Site, "hash" | "weight">;
@@ -19,7 +19,9 @@ export class Loads {
     this.#counts.set(site, this.of(site) + count);
   }
 
-  /** Whether moving one item from `from` to `to` would improve the balance. If so, moving it back would not. */
+  /**
+   * Whether moving one copy or shard from `from` to `to` would improve the balance. If so, moving it back would not.
+   */
   isUneven(from: Weighted, to: Weighted): boolean {
     return (this.of(to) + 1) / to.weight < ((1 - TOLERANCE) * this.of(from)) / from.weight;
   }
@@ -56,7 +58,7 @@ export function leastOf<Item>(
   return least;
 }
 
-/** Distributes all shards over the sites in proportion to their weights. */
+/** Distributes all shards over the members in proportion to their weights. */
 export function deal<Member extends Weighted>(
   sites: readonly Member[],
   shardCount: number,

@@ -1,4 +1,4 @@
-// Computes the next step that moves one shard towards its plan: first copy, then hand over.
+// Decides what a holder should do next to move one shard towards its planned placement: first copy, then hand over.
 //
 // Invariant: a backup that is in sync and responsive is kept until the members that replace it are in sync.
 
@@ -12,11 +12,14 @@ export interface Progress {
   /** The members to which the shard's writes are replicated. */
   readonly backups: readonly Site[];
   isInSync(site: Site): boolean;
-  /** Whether an additional copy may start now. A shard without a backup is not subject to this limit. */
+  /**
+   * Whether the limit on concurrent shard transfers allows another transfer now. A shard without a backup is not
+   * subject to this limit.
+   */
   mayCopy(): boolean;
 }
 
-/** What the holder should do now. */
+/** What the holder should do now for one shard: which backups to replicate to, and whether to hand the shard over. */
 export interface Step {
   readonly backups: readonly Site[];
   /** The member that may take the shard over. */
@@ -34,7 +37,7 @@ export function nextStep(plan: ShardPlan, progress: Progress): Step {
   );
   if (!kept.some(isInSync)) return { backups: firstBackup(plan, progress, kept) };
 
-  // A departing holder leaves it to its successor to make the second new copy.
+  // A departing holder sends a new copy only to the shard's next holder, which then creates the new backup itself.
   const isGoing = !own.mayHold && plan.holder !== own;
   const needed = planned.filter((site) => !isGoing || site === plan.holder || copies.has(site));
   if ([...kept, ...needed].every(isInSync))

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { outgoingOf } from "./outgoing.js";
 
 /**
- * Returns the indexes of the outgoing workers. Each letter is a worker, oldest first: `e` is established, `p` is on
- * probation, and `r` is a replacement on probation.
+ * Returns the indexes of the holders that a deploy is assumed to be about to kill. Each letter is a holder, oldest
+ * first: `e` is established, `p` is new (on probation), and `r` is new and has seen an older holder go.
  */
 function outgoingAmong(letters) {
   const workers = [...letters].map((letter, index) => ({
@@ -16,11 +16,31 @@ function outgoingAmong(letters) {
 }
 
 test.each([
-  ["no worker is outgoing while there are fewer new workers than old workers", "eeepp", ""],
-  ["the old workers are outgoing when there are as many new workers", "eeeppp", "012"],
-  ["an old worker is outgoing even if it has restarted recently", "eerppp", "012"],
-  ["the replicas of a recent deploy are outgoing in the next deploy", "errppp", "012"],
-  ["in a rolling deploy, only the established workers are outgoing", "eerrrp", "01"],
+  [
+    "no holder counts as about to be killed by a deploy while there are fewer new holders than old holders",
+    "eeepp",
+    "",
+  ],
+  [
+    "the old holders count as about to be killed by a deploy when there are as many new holders",
+    "eeeppp",
+    "012",
+  ],
+  [
+    "a holder in the older half counts as about to be killed by a deploy even if it has restarted recently",
+    "eerppp",
+    "012",
+  ],
+  [
+    "the holders started by a recent deploy count as about to be killed by the next deploy",
+    "errppp",
+    "012",
+  ],
+  [
+    "in a rolling deploy, only the long-running holders count as about to be killed",
+    "eerrrp",
+    "01",
+  ],
 ])("%s", (_, letters, expected) => {
   expect(outgoingAmong(letters)).toBe(expected);
 });

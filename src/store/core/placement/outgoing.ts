@@ -14,22 +14,26 @@ export interface Worker {
   readonly isReplacement: boolean;
 }
 
-/** The shards that would be lost if all outgoing holders were killed, now or after the planned moves. */
+/**
+ * How many shards would be lost if a deploy killed all older (outgoing) holders together, now or after the planned
+ * moves.
+ */
 export interface Exposure {
   readonly shardCount: number;
-  /** Whether the plan gives at least one exposed shard a copy at a new holder. */
+  /** Whether the placement plan gives at least one of the endangered shards a copy at a new holder. */
   readonly canShrink: boolean;
 }
 
 export const NO_EXPOSURE: Exposure = { shardCount: 0, canShrink: false };
 
 /**
- * Returns the addresses of the outgoing holders. There are none until at least half of the workers are on probation.
+ * Returns the addresses of the outgoing holders: the older holders that a deploy may be about to kill together. There
+ * are none until at least half of the holders are new (on probation).
  *
- * An old replica may be on probation too, after a recent deploy or restart. So if the younger half has joined without
- * replacing any holder, the entire older half is outgoing. In a rolling deploy the younger half has replaced other
- * holders, and only established workers are outgoing. Otherwise the first new replicas would count as outgoing, and
- * their copies would move again.
+ * A holder from the previous deploy may still count as new, after a recent deploy or restart. So if the younger half
+ * has joined without replacing any holder, the entire older half is outgoing. In a rolling deploy the younger half has
+ * replaced other holders, and only holders that are not new are outgoing. Otherwise the first new holders would count
+ * as outgoing, and their copies would move again.
  */
 export function outgoingOf(workers: readonly Worker[]): Set<string> {
   const half = Math.floor(workers.length / 2);
@@ -48,8 +52,8 @@ export function exposureOf(situation: Situation): Exposure {
   const plans = planOf(situation);
   const shards = situation.shards.map(({ copies }, shard) => ({
     isSafe: [...copies].some(([site, copy]) => copy === "whole" && isIncoming(site)),
-    // Check the plan too. A new holder can measure its capacity only after it has copies, and may then have to give
-    // some up.
+    // Check the placement plan too, and not only the current copies. A new holder can measure its capacity only after
+    // it has copies, and may then have to drop some.
     willBeSafe: plans[shard]?.sites.some(isIncoming) === true,
   }));
   return {

@@ -4,15 +4,15 @@ import { OwnRoom } from "./own-room.js";
 const MIB = 2 ** 20;
 
 test.each([
-  ["a full store of which it has the larger copies", 1.05, Infinity],
-  ["a store that is too large", 1.3, 44],
-])("computes how many copies fit in maxBytes for %s", (_, size, count) => {
+  ["unlimited if its own copies suggest a store only 5 % above maxBytes", 1.05, Infinity],
+  ["limited if its own copies suggest a store 30 % above maxBytes", 1.3, 44],
+])("a member estimates the number of copies that it can keep as %s", (_, size, count) => {
   const shortage = { allowance: { roomBytes: Infinity } };
   const room = new OwnRoom({ shardCount: 64, rules: { maxBytes: 64 }, shortage });
   expect(room.measure(Array(43).fill(size), 0).inMaxBytes).toBe(count);
 });
 
-test("the capacity for copies drops immediately, and recovers only after a stable minute", () => {
+test("a member's estimated capacity for copies drops immediately, and rises only after it has been stable for a minute", () => {
   const allowance = { roomBytes: 0 };
   const room = new OwnRoom({
     shardCount: 64,

@@ -10,12 +10,15 @@ import type { Room } from "../model/holder-notice.js";
 import { NO_NOTICE } from "../model/holder-notice.js";
 import { QUIET_MS } from "./balance-clock.js";
 
-/** Copies move before the limit is reached, because they keep growing during the move. */
+/**
+ * The fraction of a memory limit that copies may fill before they move to other members. They must move before the
+ * limit is reached, because they keep growing during the move.
+ */
 const USABLE_SHARE = 0.9;
 
 type Context = Pick<StoreContext, "shardCount" | "rules" | "shortage">;
 
-/** The capacity of this member for one store. */
+/** Estimates how many copies of one store's shards this member can keep. */
 export class OwnRoom {
   /** The store's total size, extrapolated from the copies that this member has, or last had. */
   storeBytes = 0;
@@ -35,18 +38,19 @@ export class OwnRoom {
     if (sizes.length > 0) this.storeBytes = (shardCount * ownBytes) / sizes.length;
     const countIn = (bytes: number): number =>
       Math.floor((USABLE_SHARE * bytes * shardCount) / this.storeBytes);
-    // The guard allows `HARMLESS_BYTES` even when there is no free memory, so treat that much as zero.
+    // The memory guard allows `HARMLESS_BYTES` even when there is no free memory, so treat that much as zero.
     const inMemory = roomBytes > HARMLESS_BYTES ? countIn(roomBytes) : 0;
     const fitsMemory = this.storeBytes <= USABLE_SHARE * roomBytes;
-    // Count the copies that this member lacks at half the estimate, because they may be much smaller. Probation needs
-    // capacity for all copies, even in a full store.
+    // Count the copies that this member lacks at half their estimated size, because they may be much smaller. While all
+    // other holders are new, an older member needs capacity for a copy of every shard, even in a full store.
     const fitsMaxBytes = ownBytes + (this.storeBytes - ownBytes) / 2 <= rules.maxBytes;
     const measured = {
       inMemory: fitsMemory ? Infinity : inMemory,
       inMaxBytes: fitsMaxBytes ? Infinity : countIn(rules.maxBytes),
     };
     const room = now < this.#mayRiseAtMs ? lesserOf(measured, this.#room) : measured;
-    // Restart the one-minute delay unless the estimate is unchanged and below the measured capacity.
+    // Restart the one-minute delay before the estimate may rise, unless the estimate is unchanged and below the
+    // measured capacity.
     if (isSame(room, measured) || !isSame(room, this.#room)) this.#mayRiseAtMs = now + QUIET_MS;
     this.#room = room;
     return room;

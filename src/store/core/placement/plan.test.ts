@@ -46,30 +46,36 @@ test.each([
   ["max-bytes", [NEW, { room: { ...ROOM, inMaxBytes: 0 } }, NEW], [0, 2]],
   ["outgoing", [OUTGOING, { ...OUTGOING, machine: "machine 2" }, NEW], [0, 2]],
   ["probation", [NEW, NEW, { machine: "machine 0" }], [1, 2]],
-])("a copy moves to avoid the risk '%s'", (reason, traits, expected) => {
-  const sites = sitesOf(traits);
-  const [plan] = planOf({ sites, shards: [shardAt(sites[0], sites[1])] });
-  expect([plan.reason, addressesOf(plan)]).toEqual([reason, expected]);
-});
+])(
+  "the placement plan moves a shard's copy to avoid the risk named '%s'",
+  (reason, traits, expected) => {
+    const sites = sitesOf(traits);
+    const [plan] = planOf({ sites, shards: [shardAt(sites[0], sites[1])] });
+    expect([plan.reason, addressesOf(plan)]).toEqual([reason, expected]);
+  },
+);
 
 test.each([
   ["a member joins", [{}, {}, {}]],
-  ["no member is fit", [{}, NO_MEMORY, { ...IDLE, zone: "b" }]],
+  ["every other member lacks memory or takes no work", [{}, NO_MEMORY, { ...IDLE, zone: "b" }]],
   ["all members leave", [LEAVING, LEAVING, LEAVING]],
-  ["a leaver's copy finds no room", [{}, LEAVING, { refusesCopies: true }]],
-])("without rebalancing, copies stay in place if %s", (_, traits) => {
+  [
+    "a backup is leaving, but the only other member refuses copies",
+    [{}, LEAVING, { refusesCopies: true }],
+  ],
+])("without rebalancing, the placement plan moves no copy if %s", (_, traits) => {
   const sites = sitesOf(traits);
   const plan = planOf({ sites, shards: range(8).map(() => shardAt(sites[0], sites[1])) });
   expect(loadsOf(plan, sites)).toEqual([8, 8, 0]);
 });
 
-test("a member that returns with its copies keeps its share, even without rebalancing", () => {
+test("a member that returns with its copies keeps a fair number of them, even without rebalancing", () => {
   const sites = sitesOf([{}, {}, { status: "starting", mayHold: false }]);
   const plan = planOf({ sites, shards: range(60).map(() => shardAt(...sites)) });
   expect(loadsOf(plan, sites)).toEqual([40, 40, 40]);
 });
 
-test("each member's share of the copies is proportional to its weight", () => {
+test("after rebalancing, the number of copies at each member is proportional to its weight", () => {
   const sites = sitesOf([{}, {}, {}, { weight: 2 }]);
   const shards = range(20).map(() => shardAt(sites[0], sites[1]));
   expect(loadsOf(planOf({ sites, shards, balances: "copies" }), sites)).toEqual([8, 8, 8, 16]);
@@ -121,37 +127,37 @@ const FIXED = { areHoldersFixed: true };
 
 test.each([
   [
-    "the last remaining member gets all shards",
+    "the last member that is not leaving gets all shards",
     [LEAVING, {}],
     "0 01",
     {},
     "1 of 1 leaving, 1 of 1",
   ],
   [
-    "a last remaining member that cannot be a holder becomes a backup",
+    "the last member that is not leaving becomes a backup if it cannot be a holder",
     [LEAVING, IDLE],
     "0",
     {},
     "0 of 01 missing",
   ],
-  ["a lone idle member keeps its shard", [IDLE], "0", COPIES, "0 of 0"],
+  ["a store's only member keeps its shard even if it takes no work", [IDLE], "0", COPIES, "0 of 0"],
   ["a shard without a holder or copies gets no copy", [IDLE, IDLE], "-", HOLDERS, "undefined of"],
   [
-    "a missing copy goes to the least loaded member",
+    "a shard's missing second copy goes to the least loaded member",
     [{}, {}, {}],
     "01 0",
     HOLDERS,
     "0 of 01, 0 of 02 missing",
   ],
   [
-    "a missing copy is placed according to the members' weights",
+    "a shard's missing second copy is placed according to the members' weights",
     [{}, HEAVY, {}],
     "01 0",
     {},
     "0 of 01, 0 of 01 missing",
   ],
   [
-    "a shard with several reasons to move reports the first",
+    "the plan for a shard with several reasons to move reports the first reason",
     [LEAVING, {}, QUIET],
     "0",
     {},
@@ -165,57 +171,63 @@ test.each([
     "0 of 02 no-memory, 0 of 01",
   ],
   [
-    "at least one of a shard's two members must be able to hold it",
+    "a shard's copy moves if neither of its two members is able to be the holder",
     [IDLE, QUIET, NO_MEMORY],
     "01",
     {},
     "2 of 12 no-holder",
   ],
-  ["a starting member gets no new copy", [{}, IDLE, { status: "starting" }], "01", {}, "0 of 01"],
   [
-    "a member with capacity for one copy gets only one",
+    "a member that is still starting gets no new copy of a shard",
+    [{}, IDLE, { status: "starting" }],
+    "01",
+    {},
+    "0 of 01",
+  ],
+  [
+    "a member with capacity for one shard's copy gets only one copy",
     [{}, IDLE, { room: { ...ROOM, inMemory: 1 } }],
     "01 01",
     {},
     "0 of 02 unfit, 0 of 01",
   ],
   [
-    "dropping a third copy does not change the holder unless rebalancing is allowed",
+    "dropping a shard's third copy does not change its holder unless rebalancing is allowed",
     [{}, { weight: 2 }, HEAVY],
     "012",
     {},
     "0 of 02",
   ],
   [
-    "rebalancing may drop the holder's copy when a shard has three",
+    "rebalancing may drop the holder's copy when a shard has three copies",
     [{}, { weight: 2 }, HEAVY],
     "012",
     HOLDERS,
     "2 of 12",
   ],
   [
-    "a member with a complete copy is preferred as successor to a member with a partial copy",
+    "a leaving holder's shard goes to a member with a complete copy rather than to a member with a partial copy",
     [LEAVING, {}, HEAVY],
     "012~",
     {},
     "1 of 12",
   ],
   [
-    "a member with a partial copy is preferred as successor to a member without a copy",
+    "a leaving holder's shard goes to a member with a partial copy rather than to a member without a copy",
     [LEAVING, {}, HEAVY],
     "01~",
     {},
     "1 of 12 leaving",
   ],
   [
-    "a holder that is fixed by hash keeps its copy",
+    "a holder chosen by hash, as older versions require, keeps its copy in the placement plan",
     [IDLE, {}, HEAVY],
     "012 01",
     FIXED,
     "0 of 02, 0 of 01",
   ],
   [
-    "holders do not change unless rebalancing is allowed",
+    "an uneven distribution of shards does not change their holders unless rebalancing is allowed",
     [{}, {}],
     "01 01",
     {},
@@ -230,7 +242,7 @@ test.each([
     "0 of 01, 1 of 01",
   ],
   [
-    "rebalancing does not make a silent member the holder",
+    "rebalancing does not make an unresponsive member the holder",
     [{}, { isSilent: true }],
     "01 01",
     HOLDERS,
@@ -244,7 +256,7 @@ test.each([
     "0 of 02 balance",
   ],
   [
-    "rebalancing moves no copy to an unfit member",
+    "rebalancing moves no copy to a member that takes no work",
     [{}, IDLE, { ...IDLE, ...HEAVY }],
     "01",
     COPIES,
@@ -265,8 +277,8 @@ function randomSituation(random, traits) {
 }
 
 /**
- * Applies plans until nothing moves, and returns the final plan. Each round applies only a random part of the plan,
- * because some holders are slower than others.
+ * Applies placement plans until nothing moves, and returns the final plan. Each iteration applies only a random part of
+ * the plan, because some holders are slower than others.
  */
 function restOf(situation, random) {
   const { shards } = situation;
@@ -304,7 +316,7 @@ const TRAITS = [
   ...[{ room: { ...ROOM, inMemory: 9 } }, { room: { ...ROOM, inMaxBytes: 9 } }],
 ];
 
-test("all members compute the same plan, and repeated planning converges", () => {
+test("the placement plan does not depend on the order of the members, and repeated planning converges", () => {
   for (const seed of range(150)) {
     const random = forkRandom(seed, "plan");
     const situation = randomSituation(random, TRAITS);
@@ -323,7 +335,7 @@ test("all members compute the same plan, and repeated planning converges", () =>
   }
 });
 
-test("after all moves, each shard spans two zones and has a copy at an established member, where possible", () => {
+test("after all planned moves, each shard spans two zones and has a copy at a member that is not new, where possible", () => {
   for (const seed of range(100)) {
     const random = forkRandom(seed, "plan");
     const situation = randomSituation(random, FIT_TRAITS);
@@ -336,7 +348,7 @@ test("after all moves, each shard spans two zones and has a copy at an establish
   }
 });
 
-test("after all moves, equal members have about equal shares", () => {
+test("after all planned moves, equal members have about the same number of copies", () => {
   for (const seed of range(50)) {
     const random = forkRandom(seed, "plan");
     const situation = randomSituation(random, [{}]);
@@ -345,7 +357,7 @@ test("after all moves, equal members have about equal shares", () => {
   }
 });
 
-test("a shard with a copy at a new replica that is still starting does not count as at risk in a deploy", () => {
+test("a shard with a copy at a new member that is still starting does not count as at risk in a deploy", () => {
   const sites = sitesOf([OUTGOING, NEW, { ...NEW, status: "starting", mayHold: false }]);
   const shards = [shardAt(sites[0], sites[2])];
   const situation = { sites, shards, balances: "nothing", areHoldersFixed: false };

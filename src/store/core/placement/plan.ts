@@ -11,7 +11,7 @@ import { compareRisks, isFit, isSevere, risksOf, unavoidableRisks } from "./risk
 
 /** The current state of one shard. */
 export interface ShardState {
-  /** Undefined if no member can hold it. */
+  /** The shard's holder. Undefined if no member can hold the shard. */
   readonly holder: Site | undefined;
   /**
    * The members that have a copy. A copy that is still being transferred is `partial`. The holder is always included.
@@ -25,7 +25,10 @@ export interface Situation {
   readonly shards: readonly ShardState[];
   /** What may move purely to balance the load. `copies` implies `holders`. */
   readonly balances: "nothing" | "holders" | "copies";
-  /** True while an older release is present. A hash then chooses the holders, and the plan cannot change them. */
+  /**
+   * True while a holder runs an older library version. A hash then chooses the holders, and the plan cannot change
+   * them.
+   */
   readonly areHoldersFixed: boolean;
 }
 
@@ -82,8 +85,8 @@ class Planner {
   }
 
   /**
-   * Assigns the shard to the only member that stays. Leaving members would otherwise wait for a second member that does
-   * not exist.
+   * Assigns the shard to the only member that is not leaving. Leaving members would otherwise wait for a second member
+   * that does not exist.
    */
   #leaveTo(sole: Site, draft: Draft): void {
     this.#assign(draft, [sole]);
@@ -91,8 +94,8 @@ class Planner {
   }
 
   /**
-   * Keeps the best two of three or more copies. An extra copy comes from a move or from a member that has returned, and
-   * choosing it costs almost no transfer.
+   * Keeps the best two of a shard's three or more copies. An extra copy comes from a move or from a member that has
+   * returned, and choosing it costs almost no transfer.
    */
   #dropSurplus(draft: Draft): void {
     if (draft.sites.length <= 2) return;
@@ -114,7 +117,10 @@ class Planner {
     if (draft.sites.length === 2) draft.reason = "missing";
   }
 
-  /** Replaces one copy if that lowers the shard's risk, and returns whether it did. */
+  /**
+   * Moves one of the shard's two copies to another member if that makes the placement safer (see `RISKS`). Returns
+   * whether it did.
+   */
   #lowerRisk(draft: Draft): boolean {
     const present = this.#pairOf(draft);
     if (present === undefined) return false;
@@ -202,7 +208,7 @@ class Planner {
     }
   }
 
-  /** Returns the pairs of `kept` with each other member that could get a copy. */
+  /** Returns the possible placements of a shard's two copies that combine the member `kept` with one other member. */
   #pairsWith(kept: Site, draft: Draft): Pair[] {
     const first = this.#optionOf(kept, draft);
     return this.#staying
@@ -236,7 +242,10 @@ class Planner {
   }
 }
 
-/** Copy states, ordered by how long such a copy takes to become current. */
+/**
+ * The states of a member's copy, from the quickest to the slowest to bring in sync. Undefined means that the member has
+ * no copy.
+ */
 const LAGS = ["whole", "partial", undefined] as const;
 
 function hasHolder(pair: Pair, { holder }: Draft): boolean {
@@ -247,7 +256,7 @@ function canServe({ mayHold, isSilent }: Site): boolean {
   return mayHold && !isSilent;
 }
 
-/** Returns the safest pair. Ties go to the least loaded pair. */
+/** Returns the safest pair of members for a shard's two copies. Ties go to the least loaded pair. */
 function bestOf(pairs: readonly Pair[], shard: number): Pair | undefined {
   const loadOf = ([a, b]: Pair): number => a.load / a.site.weight + b.load / b.site.weight;
   const lotsOf = ([a, b]: Pair): number =>

@@ -2,51 +2,59 @@
 
 import type { Site } from "../model/site.js";
 
-/** A candidate site for one shard's copy. */
+/** A member that is being considered for one shard's copy. */
 export interface Option {
   readonly site: Site;
-  /** The site's existing copy of that shard, if any. */
+  /** The state of the member's existing copy of that shard, if it has one. */
   readonly copy: "whole" | "partial" | undefined;
-  /** The number of copies that the site would have, including this copy. */
+  /** The number of copies that the member would have, including this copy. */
   readonly load: number;
 }
 
 /**
- * The risks in order of severity. Each outweighs all later risks together. Holders that rank risks differently would
- * undo each other's moves, so a change needs a new dialect.
+ * The risks of placing a shard's copies at a pair of members, most severe first. Each outweighs all later risks
+ * together. Holders that rank risks differently would undo each other's moves, so a change needs a new protocol
+ * capability (see `Dialect`).
  */
 const RISKS = [
-  // Without this risk, a silent backup would be kept unless a fit member could replace it.
+  // A member does not answer. Without this rule, an unresponsive backup would be kept unless a working member with free
+  // capacity could replace it.
   { name: "silent", of: each(({ site }) => site.isSilent) },
-  // Without this risk, a copy would be sent to a member that has no memory to complete it.
+  // A member refuses copies and has no complete one. Without this rule, a copy would be sent to a member that has no
+  // memory to complete it.
   { name: "no-memory", of: each(({ site, copy }) => site.refusesCopies && copy !== "whole") },
-  // Without this risk, a leaving member would keep its copies unless a fit member could take them.
+  // A member is leaving. Without this rule, it would keep its copies unless a working member with free capacity could
+  // take them.
   { name: "leaving", of: each(({ site }) => site.status === "leaving") },
-  // Without this risk, other holders would pair two members that cannot reach each other.
+  // The two members cannot reach each other. Without this rule, other holders would still plan a shard's two copies at
+  // such a pair.
   {
     name: "cut",
     of: both((a, b) => a.unreachable.includes(b.address) || b.unreachable.includes(a.address)),
   },
-  // Without this risk, both copies could stay at members that would not claim the shard.
+  // Neither member is willing to hold the shard. Without this rule, both copies could stay at members that would not
+  // claim it.
   { name: "no-holder", of: both((a, b) => !a.mayHold && !b.mayHold) },
-  // Without this risk, a member that is cordoned or low on memory would keep its copies.
+  // A member takes no work or lacks capacity. Without this rule, a member that is cordoned or low on memory would keep
+  // its copies.
   { name: "unfit", of: each((option) => !isFit(option)) },
   // With both copies in one zone, losing that zone loses keys.
   { name: "zone", of: both((a, b) => a.zone === b.zone) },
   // With both copies on one machine, losing that machine loses keys.
   { name: "machine", of: both((a, b) => a.machine === b.machine) },
-  // Without this risk, the probation rule would fill the last established member beyond its `maxBytes`.
+  // A member would exceed its `maxBytes`. This outranks the rule against two copies at new members, which would
+  // otherwise overfill the last older member.
   { name: "max-bytes", of: each(({ site, load }) => Math.max(0, load - site.room.inMaxBytes)) },
-  // With both copies at new replicas, keys are lost if those replicas crash together.
+  // With both copies at members that have only just started, keys are lost if those members crash together.
   { name: "probation", of: both((a, b) => a.isOnProbation && b.isOnProbation) },
-  // With both copies at old replicas, keys are lost if a deploy kills all old replicas together.
+  // With both copies at older members, keys are lost if a deploy kills all older members together.
   { name: "outgoing", of: both((a, b) => a.isOutgoing && b.isOutgoing) },
 ] as const;
 
 export type Risk = (typeof RISKS)[number]["name"];
 export type Pair = readonly [Option, Option];
 
-/** These risks justify a move even to a member that is not fit. */
+/** These risks justify moving a copy even to a member that takes no work or lacks capacity (see `isFit`). */
 const SEVERE_RISKS: readonly Risk[] = ["silent", "no-memory", "leaving", "no-holder"];
 
 export function isSevere(risk: Risk): boolean {
@@ -54,15 +62,18 @@ export function isSevere(risk: Risk): boolean {
 }
 
 /**
- * Whether the site takes work, is responsive, and has capacity. A starting member is fit only for the complete copies
- * that it already has.
+ * Whether the member is a good location for the copy: it takes work, is responsive, and has capacity. A starting member
+ * qualifies only for the complete copies that it already has.
  */
 export function isFit({ site, copy, load }: Option): boolean {
   const isWilling = site.status === "working" || (site.status === "starting" && copy === "whole");
   return isWilling && !site.isSilent && !site.refusesCopies && load <= site.room.inMemory;
 }
 
-/** Returns the most severe risk in which two pairs differ. `order` is negative if the first pair is safer. */
+/**
+ * Compares two pairs of members as locations for a shard's copies, and returns the most severe risk in which they
+ * differ. `order` is negative if the first pair is safer.
+ */
 export function compareRisks(a: Pair, b: Pair): { risk: Risk; order: number } | undefined {
   for (const { name, of } of RISKS) {
     const order = of(a) - of(b);
@@ -75,7 +86,10 @@ export function risksOf(pair: Pair): Risk[] {
   return RISKS.filter(({ of }) => of(pair) > 0).map(({ name }) => name);
 }
 
-/** The risks that every pair of these sites has. The planner need not search for a pair without them. */
+/**
+ * The placement risks that every pair of these members has, such as sharing a zone. The planner need not search for a
+ * pair without them.
+ */
 export function unavoidableRisks(sites: readonly Site[]): Risk[] {
   const traits = ["zone", "machine"] as const;
   return traits.filter((trait) => sites.every((site) => site[trait] === sites[0]?.[trait]));

@@ -32,31 +32,87 @@ const SERVING = { holder: "a", copies: { a: SERVED, b: BACKUP } };
 const OPENING = { claims: { c: "wanted" }, copies: { b: BACKUP } };
 
 test.each([
-  ["is new", {}, "c"],
-  ["is new, at a full member", { full: "c" }, undefined],
-  ["has no taker", { ...SERVING, takers: "" }, undefined],
-  ["is shared with an older release", { isOlder: true }, undefined],
-  ["serves at a leaver", { ...SERVING, takers: "bc" }, "a"],
-  ["has a successor", { ...SERVING, successor: "b" }, "b"],
-  ["has a successor that takes nothing", { ...SERVING, successor: "x" }, "a"],
-  ["has an excluded holder", { ...SERVING, excluded: "a", claims: { a: "open" } }, "b"],
-  ["opens at a whole copy", { holder: "a", copies: { a: WHOLE, b: BACKUP } }, "a"],
-  ["opens at a partial copy", { holder: "a", copies: { a: PARTIAL, b: WHOLE } }, "b"],
-  ["has its copy at no taker", { holder: "a", copies: { x: BACKUP } }, "a"],
-  ["has two backups", { copies: { a: BACKUP, b: LATER, c: WHOLE } }, "b"],
-  ["has one current copy", { copies: { a: SERVED, b: WHOLE, c: WHOLE } }, "a"],
-  ["is given away", { claims: { a: "wanted", b: "moving" } }, "b"],
-  ["has been taken", { claims: { b: "moving", a: "open" } }, "a"],
-  ["is opening", { ...OPENING, copies: {} }, "c"],
-  ["lists its first backup early", OPENING, "c"],
-  ["is opening at a full member", { ...OPENING, full: "c" }, "b"],
-  ["is opening beside an earlier copy", { ...OPENING, copies: { b: WHOLE } }, "b"],
-  ["is wanted by a partial copy", { ...OPENING, copies: { b: BACKUP, c: PARTIAL } }, "b"],
-])("chooses the expected target holder for a shard that %s", (_, facts, target) => {
+  ["a new shard goes to the member with the highest weight", {}, "c"],
+  ["a new shard gets no target if its preferred member refuses copies", { full: "c" }, undefined],
+  ["a shard gets no target if no member takes work", { ...SERVING, takers: "" }, undefined],
+  ["a shard gets no target while a holder runs an older version", { isOlder: true }, undefined],
+  [
+    "a serving shard stays at a holder that takes no work, until it names the next holder",
+    { ...SERVING, takers: "bc" },
+    "a",
+  ],
+  [
+    "a shard goes to the next holder that its current holder has named",
+    { ...SERVING, successor: "b" },
+    "b",
+  ],
+  ["a shard stays if the named next holder takes no work", { ...SERVING, successor: "x" }, "a"],
+  [
+    "a shard goes to its backup if its holder is excluded as blocked",
+    { ...SERVING, excluded: "a", claims: { a: "open" } },
+    "b",
+  ],
+  [
+    "a shard stays at a holder that is opening it with a complete copy",
+    { holder: "a", copies: { a: WHOLE, b: BACKUP } },
+    "a",
+  ],
+  [
+    "a shard goes to a member with a complete copy if its holder has only a partial copy",
+    { holder: "a", copies: { a: PARTIAL, b: WHOLE } },
+    "b",
+  ],
+  [
+    "a shard stays at its holder if the only copy is at a member that takes no work",
+    { holder: "a", copies: { x: BACKUP } },
+    "a",
+  ],
+  [
+    "a shard without a holder goes to the most recently added backup",
+    { copies: { a: BACKUP, b: LATER, c: WHOLE } },
+    "b",
+  ],
+  [
+    "a shard without a holder goes to the member with the only up-to-date copy",
+    { copies: { a: SERVED, b: WHOLE, c: WHOLE } },
+    "a",
+  ],
+  [
+    "a shard that is being handed over stays with the old holder while the new claim is not open",
+    { claims: { a: "wanted", b: "moving" } },
+    "b",
+  ],
+  [
+    "a shard that is being handed over goes to the member that has opened it",
+    { claims: { b: "moving", a: "open" } },
+    "a",
+  ],
+  ["a new shard stays at the member that is opening it", { ...OPENING, copies: {} }, "c"],
+  [
+    "a new shard stays at the member that is opening it, even if its backup's copy is listed first",
+    OPENING,
+    "c",
+  ],
+  [
+    "a shard goes to its backup if the member that is opening it refuses copies",
+    { ...OPENING, full: "c" },
+    "b",
+  ],
+  [
+    "a shard goes to a member with an earlier complete copy rather than to the member that is opening it",
+    { ...OPENING, copies: { b: WHOLE } },
+    "b",
+  ],
+  [
+    "a shard goes to its backup if the member that wants it has only a partial copy",
+    { ...OPENING, copies: { b: BACKUP, c: PARTIAL } },
+    "b",
+  ],
+])("choosing a shard's target holder: %s", (_, facts, target) => {
   expect(targetsOf(facts).targets.targetOf(0)).toBe(target);
 });
 
-test("ties between members are broken deterministically, so that different releases agree", () => {
+test("ties between equally suitable holders for a shard are broken in a fixed way, so that different library versions agree", () => {
   const dealtWith = (copies) => {
     const { targets } = targetsOf({ copies, weightOfC: 1 });
     return Array.from({ length: 12 }, (_, shard) => targets.targetOf(shard)).join("");
@@ -65,7 +121,7 @@ test("ties between members are broken deterministically, so that different relea
   expect(dealtWith({ a: WHOLE, b: WHOLE })).toBe("abbababbabaa");
 });
 
-test("a cached target is recomputed when its shard, the takers or the shortages change, and whenever the shard has two claims", () => {
+test("a shard's cached target holder is recomputed when the shard, the members that take work or their memory shortages change, and whenever the shard has two claims", () => {
   const facts = { claims: { a: "wanted" } };
   const { targets, directory } = targetsOf(facts);
   const targetWith = (holder) => {
@@ -92,12 +148,15 @@ test.each([
   ["willHandOver", { full: "ab" }, "x"],
   ["willHandOver", { full: "abc" }, ""],
   ["willHandOver", { isOlder: true }, ""],
-])("%s with %j is true for the members '%s'", (question, facts, members) => {
-  const { targets } = targetsOf(facts);
-  expect([..."abcx"].filter((at) => targets[question](at, 0))).toEqual([...members]);
-});
+])(
+  "ShardTargets.%s() with the cluster state %j is true for exactly the members '%s'",
+  (question, facts, members) => {
+    const { targets } = targetsOf(facts);
+    expect([..."abcx"].filter((at) => targets[question](at, 0))).toEqual([...members]);
+  },
+);
 
-test("a shard stays in the arriving set until it is marked as arrived", () => {
+test("a shard counts as still arriving at its holder until setArriving() marks it as arrived", () => {
   const { targets } = targetsOf({});
   for (const shard of [1, 2]) targets.setArriving(shard, true);
   targets.setArriving(1, false);

@@ -1,7 +1,7 @@
 // Decides, for the claim protocol, which member should hold each shard of a store. It reads only the registry, so all
 // members reach the same answer.
 //
-// Invariant: a serving shard stays where it is until its holder names a successor.
+// Invariant: a serving shard stays where it is until its holder names the member that is to take it over.
 
 import type { Placement } from "../../../shards/core/placement.js";
 import { isHeld } from "../../../shards/core/shard-entries.js";
@@ -17,10 +17,16 @@ export class ShardTargets implements Placement {
   readonly arriving = new Set<number>();
   readonly #directory: StoreDirectory;
   readonly #shardCount: number;
-  /** The initial assignment of a new store's shards, and the takers for which it was computed. */
+  /**
+   * The initial holder of each shard of a new store, and the set of members willing to take shards (`takers`) for which
+   * that assignment was computed.
+   */
   #dealt: { takers: ReadonlySet<string>; addresses: (string | undefined)[] } | undefined;
 
-  /** Cached targets by shard. The cache is valid only for these takers and shortages. */
+  /**
+   * The cached target holder of each shard. The cache is valid only while the members willing to take shards (`takers`)
+   * and their memory shortages are unchanged.
+   */
   #cachedTargets:
     | { takers: unknown; shortages: unknown; targets: Map<number, string | undefined> }
     | undefined;
@@ -39,7 +45,10 @@ export class ShardTargets implements Placement {
     else this.arriving.delete(shard);
   }
 
-  /** Invalidates a shard's cached target. Called when its claims, copies or successor change. */
+  /**
+   * Invalidates a shard's cached target holder. Called when the shard's claims, its copies or its named next holder
+   * change.
+   */
   onShardChanged(shard: number): void {
     this.#cachedTargets?.targets.delete(shard);
   }
@@ -68,7 +77,7 @@ export class ShardTargets implements Placement {
     const whole = [...copies].filter(([at, { state }]) => state !== "partial" && takers.has(at));
     if (whole.some(([address]) => address === claimant)) return claimant;
     const [best, listing] = leastOf(whole, (a, b) => this.#compare(a, b, shard)) ?? [];
-    // The first backup of a new shard may be listed before its holder's copy is.
+    // The registry may list the first backup's copy of a new shard before it lists the holder's own copy.
     const opener = this.#dealtTo(shard) ?? "";
     const isOpening = !copies.has(opener) && directory.claimOf(shard, opener) !== undefined;
     if (isOpening && listing?.state === "current" && !directory.lacksRoom(opener, shard))

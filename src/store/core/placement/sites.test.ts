@@ -3,7 +3,10 @@ import { StoreDirectory } from "../cluster/store-directory.js";
 import { probationNoticeOf } from "../compat/hashed-probation.js";
 import { changedSites, isNewMember, surveyOf } from "./sites.js";
 
-/** Surveys the given members. Each has an age in seconds, and optionally a zone and a weight. */
+/**
+ * Returns the placement code's snapshot of the given holders. Each has an age in seconds, and optionally a zone and a
+ * weight.
+ */
 function survey(members, wallMs = 0) {
   const candidates = new Map(
     Object.entries(members).map(([name, { weight = 1 }]) => [name, { weight }]),
@@ -29,12 +32,12 @@ function survey(members, wallMs = 0) {
 }
 
 test.each([
-  ["beside an old holder", [600, 179, 179], 1, ["other", "own"]],
-  ["after three minutes", [600, 1, 181], 1, ["other"]],
-  ["if all have started together", [20, 12, 11], 1, []],
-  ["if the oldest takes no work", [600, 60, 1], 0, ["own"]],
+  ["young members that joined an old holder count as new", [600, 179, 179], 1, ["other", "own"]],
+  ["a member stops counting as new after three minutes", [600, 1, 181], 1, ["other"]],
+  ["no member counts as new if all have started together", [20, 12, 11], 1, []],
+  ["the oldest member is ignored if it takes no work", [600, 60, 1], 0, ["own"]],
 ])(
-  "identifies the members on probation despite clock errors, %s",
+  "placement identifies new holders regardless of clock errors: %s",
   (_, [old, other, own], weight, expected) => {
     const members = { old: { age: old, weight }, other: { age: other }, own: { age: own } };
     for (const clockErrorMs of [-3_600_000, 0, 3_600_000]) {
@@ -44,7 +47,7 @@ test.each([
   },
 );
 
-test("in a cluster with an older release, a new member declines shards if all members in other zones are new", () => {
+test("in a cluster with an older library version, a new member declines shards if all members in other zones are new", () => {
   const noticeWithOldIn = (zone) => {
     const { directory, own, sites } = survey({
       old: { age: 600, zone },
@@ -91,14 +94,17 @@ test.each([
   [{ isQuiet: true }, { mayHold: false }, ["other"]],
   [{ isSilent: true }, { isSilent: true }, ["other"]],
   [{ isExcluded: true }, { isSilent: true }, ["other"]],
-])("when a working member's state changes to %j, its site has %j", (traits, site, changed) => {
-  const before = surveyOf(contextOf(), undefined, 2_000);
-  const after = surveyOf(contextOf(traits), before, 2_000);
-  expect(after.sites.get("other")).toMatchObject(site);
-  expect([...changedSites(before, after)]).toEqual(changed);
-});
+])(
+  "when a working holder's state changes to %j, placement describes that holder with %j",
+  (traits, site, changed) => {
+    const before = surveyOf(contextOf(), undefined, 2_000);
+    const after = surveyOf(contextOf(traits), before, 2_000);
+    expect(after.sites.get("other")).toMatchObject(site);
+    expect([...changedSites(before, after)]).toEqual(changed);
+  },
+);
 
-test("a survey omits an excluded member that is blocked, unless it is the surveying member", () => {
+test("placement leaves out a holder that is excluded and has announced that it is blocked, unless it is the local member", () => {
   const blocked = { isExcluded: true, isBlocked: true };
   const without = surveyOf(contextOf(blocked, blocked), undefined, 0);
   const back = surveyOf(contextOf(), without, 0);
@@ -121,7 +127,7 @@ test("a member that takes no work counts as starting for one minute, and as new 
   expect([180_999, 181_000].map((now) => isNewMember(context, now))).toEqual([true, false]);
 });
 
-test("members that start within ten seconds of each other count as a joint start", () => {
+test("placement treats members that start within ten seconds of each other as having started together", () => {
   const isJoint = (startMs) => surveyOf(contextOf({ startMs }), undefined, 20_000).isJointStart;
   expect([11_000, 11_001].map(isJoint)).toEqual([true, false]);
 });
@@ -130,7 +136,7 @@ test.each([
   [199_999, true],
   [200_000, false],
 ])(
-  "the probation and capacity of a member with an older release are estimated, at %i ms",
+  "placement estimates the capacity of a holder with an older library version, and whether it is still new, at %i ms",
   (now, isOnProbation) => {
     const context = contextOf(
       { startMs: 20_000, room: { inMemory: 3 } },

@@ -8,8 +8,8 @@ import type { Site } from "../model/site.js";
 import { outgoingOf } from "./outgoing.js";
 
 /**
- * How long a new holder is on probation. Replicas of a bad release tend to crash soon after they start, so a shard's
- * two copies must not both be at new holders.
+ * How long a holder counts as new (on probation). The processes of a bad application release tend to crash soon after
+ * they start, so a shard's two copies must not both be at new holders.
  */
 export const PROBATION_MS = 180_000;
 /** Members that start within this time of the oldest member count as having started together with it. */
@@ -17,7 +17,7 @@ const SAME_START_MS = 10_000;
 /** A member that still takes no work at this age counts as idle instead of starting. */
 const STARTING_MS = 60_000;
 
-/** Up to this many holders, all are neighbours of each other, and a move costs the cluster little. */
+/** With up to this many holders, all are neighbours of each other, and moving a shard costs the cluster little. */
 export const FEW_HOLDERS = 9;
 
 type Context = Pick<StoreContext, "mesh" | "directory" | "silence">;
@@ -29,7 +29,10 @@ export interface Survey {
   readonly own: Site;
   /** Whether all holders have just started together. */
   readonly isJointStart: boolean;
-  /** The next time at which a member's increasing age changes the survey. */
+  /**
+   * The next time at which this snapshot becomes stale because a member gets older, and stops counting as starting or
+   * as new.
+   */
   readonly validUntilMs: number;
 }
 
@@ -38,7 +41,7 @@ export function siteHashOf({ group }: StoreDirectory, address: string): number {
 }
 
 /**
- * Takes a snapshot of the holders. The `earlier` survey distinguishes a member that is still starting from a member
+ * Takes a snapshot of the holders. The `earlier` snapshot distinguishes a member that is still starting from a member
  * that has stopped taking work.
  */
 export function surveyOf(context: Context, earlier: Survey | undefined, now: number): Survey {
@@ -99,7 +102,8 @@ export function changedSites(before: Survey, after: Survey): Set<string> {
 }
 
 /**
- * Returns the survey as it will be when all holders answer again. A replica is often briefly silent while it starts.
+ * Returns the snapshot of the holders as it will be when all of them answer again. A member is often briefly
+ * unresponsive while it starts.
  */
 export function withoutSilence(survey: Survey): Survey {
   const sites = new Map<string, Site>();
@@ -137,8 +141,8 @@ function markOutgoing(
 }
 
 /**
- * Returns each holder's age. An excluded member is omitted only if it has announced that it is blocked. Any other
- * excluded member will soon either answer or fail.
+ * Returns each holder's age. A holder that is excluded from holding shards is omitted only if it has itself announced
+ * that it is blocked. Any other excluded holder will soon either answer or fail.
  */
 function agesOf({ directory, mesh }: Context, now: number): Map<string, number> {
   const { membership, blocked } = mesh;
