@@ -8,7 +8,9 @@ export interface CallRequest {
   readonly address: string;
   /** The gRPC path, such as `/GossipService/Ping`. */
   readonly method: string;
-  /** The messages to send before our side closes. Do not modify them until the call ends. */
+  /**
+   * The request messages to send, after which our side of the stream is closed. Do not modify them until the call ends.
+   */
   readonly messages: readonly Uint8Array[];
   /** How long the whole call may take, including the time for a connection to be made. */
   readonly timeoutMs: number;
@@ -21,24 +23,24 @@ export type CallOutcome =
   | {
       readonly type: "answered";
       readonly messages: readonly Uint8Array[];
-      /** The number of dropped messages. */
+      /** The number of answer messages that were dropped because they exceeded the limits on count or size. */
       readonly dropped: number;
     }
-  /** The error's code is one of the CALL_ codes, or STOPPED. */
+  /** The call failed. The error's code is STOPPED, or one of the codes that start with `CALL_`. */
   | { readonly type: "failed"; readonly error: GossipError };
 
-/** An inbound call. */
+/** A gRPC call that this peer has received, with all of its request messages. */
 export interface IncomingCall {
   readonly method: string;
   /** The messages received before the caller closed its side, went away or timed out. */
   readonly messages: readonly Uint8Array[];
-  /** The number of dropped messages. */
+  /** The number of request messages that were dropped because they exceeded the limits on count or size. */
   readonly dropped: number;
 }
 
 /**
- * Answers a call with these messages and the status OK. Only the first answer counts, and only
- * while the caller is still there.
+ * Answers an inbound call with these messages and the gRPC status OK. It has no effect if the call has already been
+ * answered, or if the caller has disconnected.
  */
 export type Respond = (messages: readonly Uint8Array[]) => void;
 
@@ -49,7 +51,7 @@ export type CallHandler = (call: IncomingCall, respond: Respond) => void;
 export interface ListenOptions {
   /** `host:port`; port 0 is any free one. */
   readonly address: string;
-  /** The paths that are served; a call of any other is answered with UNIMPLEMENTED. */
+  /** The gRPC paths that `handler` serves. A call to a path that is not served is answered with UNIMPLEMENTED. */
   readonly methods: readonly string[];
   readonly handler: CallHandler;
   /** Maximum number of messages to keep per call (CallInbox also limits their bytes). The rest are dropped and counted. */
@@ -71,13 +73,16 @@ export interface ListenOptions {
   readonly streams?: readonly StreamService[] | undefined;
 }
 
-/** Answers the calls of one method, message by message. */
+/**
+ * Serves a streaming gRPC method, such as health checks or reflection. It reads requests and yields answers one at a
+ * time.
+ */
 export interface StreamService {
   /** The gRPC path. */
   readonly method: string;
   /**
-   * Yields answers until it returns, or until the signal reports that the caller is gone. Returns a refusal to end the
-   * call with an error.
+   * Serves one call. The generator yields answer messages until it is done, or until `signal` reports that the client
+   * has disconnected. To end the call with an error, the generator returns a `StreamRefusal`.
    */
   serve(
     requests: AsyncIterable<Uint8Array>,
@@ -101,13 +106,13 @@ export interface LinkService {
 
 /** How a link ended. */
 export type LinkEnd =
-  /** The other side closed it. */
+  /** The remote peer closed the link cleanly. */
   | { readonly type: "closed" }
   /** The other side refused the link. */
   | { readonly type: "refused"; readonly reason: string }
   /** The server at that address does not serve links. */
   | { readonly type: "unserved" }
-  /** There was no connection, or it broke. */
+  /** No connection could be made, or the connection broke. */
   | { readonly type: "broken"; readonly error: GossipError }
   /** The other side sent nothing before the timeout. */
   | { readonly type: "timed-out"; readonly error: GossipError };
@@ -118,9 +123,14 @@ export interface Link {
   send(frame: Uint8Array): void;
   /** The size of the frames that are still queued because the network or the reader is slow. */
   readonly unsentBytes: number;
-  /** The identity in the other side's certificate, once a frame has arrived; undefined without TLS. */
+  /**
+   * The identity in the remote peer's certificate. It is set once a frame has arrived, and stays undefined without TLS.
+   */
   readonly holder?: CertificateHolder | undefined;
-  /** The name under which this link's resource use is accounted. Set only on a real network. */
+  /**
+   * The name under which the remote side counts against the per-client resource limits, derived from its certificate or
+   * its address. It is not set on a simulated network.
+   */
   readonly caller?: string | undefined;
   /** The remote IP address, once a frame has arrived. Set only on a real network. */
   readonly remoteIp?: string | undefined;
@@ -134,11 +144,14 @@ export interface Link {
 export interface CertificateHolder {
   /** The peer addresses (`host:port`) that the certificate names. Empty if it names only hosts. */
   readonly peerIds: readonly string[];
-  /** Why the holder may not act as the peer at this address; undefined if it may. */
+  /** Returns why this certificate is not valid for the peer at `address`, or undefined if it is valid for that peer. */
   claimFault(address: string): string | undefined;
 }
 
-/** Receives a link's events. None is delivered before the call that supplies the listener has returned. */
+/**
+ * Receives a link's events. No event is delivered until `openLink` or `onLink`, through which the listener is supplied,
+ * has returned.
+ */
 export interface LinkListener {
   onFrame(frame: Uint8Array): void;
   /** Called each time the network takes frames from the queue. */
@@ -152,7 +165,7 @@ export interface LinkListener {
   onEnd(end: LinkEnd): void;
 }
 
-/** A link to open. */
+/** The parameters for opening an outbound link. */
 export interface LinkRequest {
   /** The `host:port` to link to. */
   readonly address: string;
@@ -166,7 +179,7 @@ export interface LinkRequest {
   readonly graceMs?: number | undefined;
 }
 
-/** Whether a port is open: `silent` when nothing came back in time. */
+/** The result of probing a TCP port: it accepted the connection, refused it, or gave no response in time (`silent`). */
 export type PortProbeOutcome = "accepted" | "refused" | "silent";
 
 /** A network endpoint: it can call others, and listen for calls. */
@@ -188,9 +201,9 @@ export interface Transport {
    */
   openLink(request: LinkRequest, listener: LinkListener): Link;
   /**
-   * Checks whether the port is open, without sending data. `onEnd` is called once, never before `probePort` returns,
-   * and not at all after the transport closes.
-   * With `holdMs`, a connection that the other end closes sooner counts as refused.
+   * Checks whether the TCP port at `address` is open, without sending data. `onEnd` is called once, never before
+   * `probePort` returns, and not at all after the transport closes. With `holdMs`, the probe keeps its connection open
+   * for that long, and counts the port as refused if the remote side closes the connection earlier.
    */
   probePort(
     address: string,
@@ -200,7 +213,7 @@ export interface Transport {
   ): void;
   /** Whether the next call to this address would use a connection that is already open or opening. */
   isConnectedTo(address: string): boolean;
-  /** How many connections to others are open, or being made. */
+  /** The number of outbound connections that are open or being established. */
   readonly connectionCount: number;
   /** Ends all calls and connections without notice, and stops listening. Safe to call twice. */
   close(): Promise<void>;

@@ -1,5 +1,5 @@
-// Tests random runs against a deliberately broken core: a run fails, it is shrunk to the faults that matter, and the
-// printed command reproduces the shrunk run exactly.
+// Tests random simulations against a deliberately broken membership protocol. A simulation must fail, be shrunk to the
+// faults that matter, and be reproduced exactly by the printed command.
 
 import { describe, expect, test, vi } from "vitest";
 import type * as DialQueueModule from "../membership/core/discovery/dial-queue.js";
@@ -36,13 +36,13 @@ describe("a random run that fails", async () => {
   const smallest = await shrink(failed);
   const invariant = failed.violations[0]?.invariant;
 
-  test("is shrunk to a subset of its faults and peers that breaks the same invariant", () => {
+  test("a failing random simulation is shrunk to a subset of its faults and peers that breaks the same invariant", () => {
     expect(failed.faults).toEqual(expect.arrayContaining([...smallest.faults]));
     expect(smallest.violations[0]?.invariant).toBe(invariant);
     expect(smallest.peers).toBeLessThanOrEqual(failed.peers);
   });
 
-  test("stops breaking that invariant if any fault that remains after shrinking is removed", async () => {
+  test("a shrunk failing simulation stops breaking its invariant if any one of its remaining faults is removed", async () => {
     const { seed, peers, faults, faultsForMs } = smallest;
     for (const left of faults) {
       const fewer = faults.filter((fault) => fault !== left);
@@ -51,7 +51,7 @@ describe("a random run that fails", async () => {
     }
   });
 
-  test("is reproduced exactly, with the same trace hash, by its replay command", async () => {
+  test("the replay command of a shrunk failing simulation reproduces it exactly, with the same trace hash", async () => {
     const command =
       /^gossip simulate --seed (\d+) --peers (\d+) --faults (none|[\d,]+)(?: --faults-for (\d+)ms)?$/;
     const flags = command.exec(replayCommand(smallest));
@@ -66,7 +66,7 @@ describe("a random run that fails", async () => {
     expect(again.traceHash).toBe(smallest.traceHash);
   });
 
-  test("is reported as a story that lists its faults and ends with the violation", async () => {
+  test("a failing random simulation is reported as a log of fewer than 50 lines that ends with the violation", async () => {
     const story = await storyOf(smallest);
     const [violation] = smallest.violations;
     expect(story.at(-1)).toContain(`BROKEN: ${invariant}: ${violation?.message}`);
@@ -75,7 +75,7 @@ describe("a random run that fails", async () => {
   });
 });
 
-test("a run without a violation has no story", async () => {
+test("a random simulation without a violation has an empty failure log", async () => {
   const sound = await runRandom({ seed: 3, faults: [], peers: 2 });
   expect({ ...sound, violations: [] }).toEqual(sound);
   expect(await storyOf(sound)).toEqual([]);

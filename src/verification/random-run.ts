@@ -28,13 +28,19 @@ import { ShardApplications } from "./workloads/shard-applications.js";
 import { StoreApplications } from "./workloads/store-applications.js";
 import { playStoreRun, type StoreRunResult } from "./workloads/store-run.js";
 
-/** Larger runs have no shards, because shards would triple their cost. */
+/**
+ * The largest cluster in which a random simulation also uses shards. Larger clusters leave shards out, because shards
+ * would triple the simulation's cost.
+ */
 const MOST_PEERS_WITH_SHARDS = 12;
-/** Only one seed in this many gets a store run, because a store run takes about a second. */
+/**
+ * Only one seed in this many is followed by a separate simulation of a store under faults, because that simulation
+ * takes about a second.
+ */
 const SEEDS_PER_STORE_RUN = 4;
 const OPERATOR_RUNS = { period: 8, firstSeed: 6 };
 
-/** Identifies a run. Anything that is not given is drawn from the seed. */
+/** The options that identify one random simulation. Any setting that is not given is drawn from the seed. */
 export interface RandomRunOptions {
   readonly seed: number;
   readonly peers?: number | undefined;
@@ -49,7 +55,10 @@ export interface RandomRunOptions {
   readonly faultsForMs?: number | undefined;
   /** Whether the run's applications use shards, a singleton and a store. Default: only in small runs. */
   readonly hasShards?: boolean | undefined;
-  /** Whether a store run follows, if the seed has one and nothing has failed. Default: no. */
+  /**
+   * Whether to also run the seed's separate simulation of a store under faults. It runs only if this seed has such a
+   * simulation, and the main simulation has passed. Default: no.
+   */
   readonly hasStoreRun?: boolean | undefined;
   /** The simulated CPU time and bytes of each operation. Default: `MEASURED_COSTS`. */
   readonly costs?: Costs | undefined;
@@ -70,7 +79,10 @@ export interface RandomRunResult {
   readonly failureDetection: FailureDetection;
   /** How many faults the plan has; their numbers begin at 0. */
   readonly planned: number;
-  /** The numbers of the planned faults that were scheduled in this run. */
+  /**
+   * The numbers of the planned faults that were scheduled in this simulation. The options `faults` and `faultsForMs`
+   * may have excluded other faults of the plan.
+   */
   readonly faults: readonly number[];
   /** The `faultsForMs` option, if it was given. */
   readonly faultsForMs: number | undefined;
@@ -78,9 +90,13 @@ export interface RandomRunResult {
   readonly violations: readonly Violation[];
   /** The exception that ended the run, or undefined if the run completed. */
   readonly thrown: ThrownInRun | undefined;
-  /** The log of the store run, if the store run failed. */
+  /**
+   * The event log of the separate store simulation that followed this one. It is set only if that simulation failed.
+   */
   readonly storeStory?: readonly string[];
-  /** The number of removals of running members that some peers could reach, but most could not. */
+  /**
+   * The number of times that a running member was removed while some peers could still reach it, but most could not.
+   */
   readonly doubtfulRemovals: number;
   readonly traceHash: string;
   readonly steps: number;
@@ -157,7 +173,7 @@ function playStoreRunOf(seed: number): Promise<StoreRunResult> | undefined {
     : undefined;
 }
 
-/** A run's configuration, and the time at which its faults end. */
+/** A random simulation's configuration, the time at which its faults end, and whether it uses shards. */
 interface RunTime {
   readonly shape: RunShape;
   readonly untilMs: number;
@@ -184,8 +200,9 @@ class RandomWorld {
     this.#untilMs = untilMs;
     const { peers, originals, strangers, pingPeriodMs } = shape;
     const ours = peers - strangers;
-    // The seeds are the first and the last process. They know each other and all others know both, so a peer that
-    // restarts without state has both a native and a legacy seed if the run has legacy peers. A twin is never a seed.
+    // Use the first and the last process as seeds. They know each other, and all other processes know both. If the
+    // simulation has legacy peers, the last process is one, so a peer that restarts without state has both a native and
+    // a legacy seed. A peer that advertises another peer's address (a twin) is never a seed.
     const last = originals > 0 ? peers + originals - 1 : ours - 1 - (shape.hasTwin ? 1 : 0);
     this.#seeds = [[0, last], [ours]];
     this.sim = this.#simulator(seed, costs);
@@ -216,7 +233,10 @@ class RandomWorld {
     this.sim.observe(this.#stores);
   }
 
-  /** Starts the processes as the shape says: already converged, all at once, or at random times. */
+  /**
+   * Starts the processes in the way that the simulation's configuration specifies: already converged, all at once, or
+   * at random times.
+   */
   start(): void {
     const random = forkRandom(this.#seed, "start");
     const { startOverMs, startsConverged } = this.#shape;
@@ -233,7 +253,10 @@ class RandomWorld {
     }
   }
 
-  /** Runs the fault phase, then the checks of recovery and convergence, and then the epilogue. */
+  /**
+   * Runs the simulation: first the faults, then the checks of recovery and convergence, and finally a few actions that
+   * the recovered cluster must handle.
+   */
   async play(): Promise<void> {
     const { checkers } = this;
     const { pingPeriodMs } = this.#shape;
@@ -249,8 +272,8 @@ class RandomWorld {
     checkers.checkRecovery();
     const withinMs = Math.max(AGREEMENT_WITHIN_MS, AGREEMENT_PERIODS * pingPeriodMs);
     if (checkers.checkAgreement(withinMs) === undefined) return;
-    // The applications' `report` calls stay in effect for `OUTCOME_KEPT_MS` after the last call, so wait for them to
-    // expire.
+    // The outcomes that the applications have passed to `report` stay in effect for `OUTCOME_KEPT_MS` after the last
+    // call. Wait for them to expire before checking the idle cluster.
     const reportsMs = this.#applications === undefined ? 0 : OUTCOME_KEPT_MS;
     await this.#runFor(reportsMs + SETTLE_PERIODS * pingPeriodMs);
     // Check agreement again: during the wait, a peer may have been removed because a middlebox had forgotten its
@@ -264,8 +287,8 @@ class RandomWorld {
   }
 
   /**
-   * No detection times are guaranteed on crowded machines, but the cluster must be idle again a minute after the last
-   * fault.
+   * The final check for a simulation in which the peers share overloaded machines. No detection times are guaranteed
+   * there, but the cluster must be idle again a minute after the last fault.
    */
   #checkOverloadEnds(): void {
     const { sim, checkers } = this;
@@ -289,7 +312,7 @@ class RandomWorld {
     else await this.sim.runForAsync(durationMs);
   }
 
-  /** Ends all faults, and restarts the seeds, since other peers may know nobody else. */
+  /** Ends all faults, and restarts any seed that is stopped. Some peers may know no member other than the seeds. */
   #endFaults(): void {
     const { sim } = this;
     sim.heal();

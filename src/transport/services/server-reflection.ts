@@ -5,7 +5,7 @@ import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { NativeFields } from "../../base/protobuf/native-fields.js";
 
-/** The gRPC paths of reflection. */
+/** The gRPC paths of the server reflection method, in both versions of its protocol. */
 export const REFLECTION_METHODS: readonly string[] = [
   "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
   "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",
@@ -14,17 +14,17 @@ export const REFLECTION_METHODS: readonly string[] = [
 /** A proto file, as reflection describes it. */
 export interface ReflectedFile {
   readonly name: string;
-  /** The names of the files that it imports. */
+  /** The names of the proto files that this file imports. */
   readonly imports: readonly string[];
-  /** The services in it, with their package. */
+  /** The fully qualified names of the services that this file defines. */
   readonly services: readonly string[];
-  /** Its fully qualified symbols: services, methods, messages, fields and enums. */
+  /** The fully qualified names of everything that this file defines: services, methods, messages, fields and enums. */
   readonly symbols: readonly string[];
-  /** Its `FileDescriptorProto`, in base64. */
+  /** The file's serialized `FileDescriptorProto`, in base64. */
   readonly descriptor: string;
 }
 
-/** The tags of `ServerReflectionRequest`. */
+/** The protobuf field tags of `ServerReflectionRequest`. */
 const REQUEST = {
   fileByName: 0x1a,
   fileBySymbol: 0x22,
@@ -33,7 +33,8 @@ const REQUEST = {
   listServices: 0x3a,
 } as const;
 /**
- * The tags of `ServerReflectionResponse`. The three constants after it are the tags of fields in its nested messages.
+ * The protobuf field tags of `ServerReflectionResponse`. `FIRST_TEXT`, `SECOND_TEXT` and `FIRST_NUMBER` below are the
+ * tags of fields in its nested messages.
  */
 const RESPONSE = {
   request: 0x12,
@@ -50,7 +51,9 @@ const FIRST_NUMBER = 0x08;
 const NOT_FOUND = 5;
 const INVALID_ARGUMENT = 3;
 
-/** What one request asks for. If it sets several fields, the last wins, as in any protobuf oneof. */
+/**
+ * What one reflection request asks for. If the request sets several fields, the last wins, as in any protobuf oneof.
+ */
 interface Question {
   readonly tag: number;
   /** A file or symbol name. For an extension, the name of the extended message. */
@@ -63,7 +66,7 @@ export class ServerReflection {
   readonly #filesByName = new Map<string, ReflectedFile>();
   readonly #filesBySymbol = new Map<string, ReflectedFile>();
 
-  /** `files` must include everything that they import. */
+  /** Indexes the proto files by name and by symbol. `files` must also include every file that one of them imports. */
   constructor(files: readonly ReflectedFile[]) {
     this.#services = files.flatMap(({ services }) => services).sort();
     for (const file of files) {
@@ -137,7 +140,10 @@ export class ServerReflection {
   }
 }
 
-/** Throws if the bytes are not protobuf. */
+/**
+ * Decodes a reflection request. Returns undefined if it asks for nothing, and throws if the bytes are not valid
+ * protobuf.
+ */
 function readQuestion(message: Uint8Array): Question | undefined {
   const reader = new ByteReader(message);
   let question: Question | undefined;

@@ -6,14 +6,14 @@ import { connect, type TLSSocket } from "node:tls";
 import { keysDecision, TLS_REFUSAL_REASONS, type TlsDecision } from "./tls-refusal.js";
 import { MORE_KEYS, RUNTIME_FAULT, type SharedKey, type TransportKeys } from "./transport-keys.js";
 
-/** The key to offer, and whether another is left to try. */
+/** The shared key to offer in a TLS handshake, and whether it is the last key that is left to try. */
 export interface KeyOffer {
   readonly keys: TransportKeys;
   readonly key: SharedKey;
   readonly isLast: boolean;
 }
 
-/** The other side does not have the key that was offered. */
+/** The error of a TLS handshake that failed because the server does not have the shared key that we offered. */
 export class KeyRefusedError extends Error {}
 
 const NO_KEY: TlsDecision = { cause: "no-key", reason: TLS_REFUSAL_REASONS["no-key"] };
@@ -49,7 +49,7 @@ export function secureByKey(
   secure.on("error", (error: NodeJS.ErrnoException) => {
     if (isSecured) return;
     if (RUNTIME_FAULT && !isOffered) return onFailure(new Error(RUNTIME_FAULT, { cause: error }));
-    // We aborted the handshake, or the connection was never established.
+    // If we aborted the handshake ourselves, or TCP never connected, pass the error on without reporting a TLS refusal.
     if (error.name === "AbortError" || socket.bytesWritten === 0) return onFailure(error);
     const { cause, reason } = decisionOf(error);
     if (isLast || cause !== "wrong-key") {

@@ -14,14 +14,17 @@ import {
 import { KEYS_CONTEXT, MORE_KEYS, TransportKeys } from "./transport-keys.js";
 import type { TransportTls } from "./transport-tls.js";
 
-/** A normal handshake takes milliseconds, or a second from a distant or busy machine. */
+/**
+ * The time limit for an inbound TLS handshake. A normal handshake takes milliseconds, or a second from a distant or
+ * busy machine.
+ */
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 
 /** The handshake settings of a listening port. */
 export interface TlsAcceptorOptions {
   /**
-   * Either certificates or shared keys, never both: a server configured with both would admit a caller that has
-   * neither.
+   * The certificates or the shared keys that clients are checked against. A server never has both, because it would
+   * then admit a client that has neither.
    */
   readonly tls: TransportTls | TransportKeys;
   /** Maximum number of concurrent handshakes. Beyond it, the oldest is aborted. */
@@ -30,7 +33,10 @@ export interface TlsAcceptorOptions {
   /** True if a client certificate is required, and false if it is optional. */
   readonly isMutual: boolean;
   readonly protocols: readonly string[];
-  /** `holder` is undefined if the caller presented no valid certificate. */
+  /**
+   * Called when a handshake has succeeded. `holder` is the identity in the client's certificate, or undefined if the
+   * client presented no valid certificate.
+   */
   onSecure(socket: TLSSocket, holder: TlsIdentity | undefined): void;
 }
 
@@ -41,7 +47,7 @@ export class TlsAcceptor {
   readonly #unfollow: () => void = () => {};
   /** Connections still in their handshake, oldest first, by remote address. */
   readonly #pending = new Map<string, Socket>();
-  /** The authorities that were trusted when each handshake began. */
+  /** For each socket, the certificate authorities that were trusted when its handshake began. */
   readonly #trusted = new WeakMap<Socket, unknown>();
   /** The name of the shared key that each caller offered. */
   readonly #offers = new WeakMap<TLSSocket, string>();
@@ -71,7 +77,7 @@ export class TlsAcceptor {
     socket.once("close", () => {
       if (this.#pending.get(name) === socket) this.#pending.delete(name);
     });
-    // The TLS server reports handshake errors.
+    // Ignore errors of the TCP socket here, because the TLS server reports handshake errors through `tlsClientError`.
     socket.on("error", () => {});
     names.set(socket, name);
     this.#server.emit("connection", socket);
@@ -87,8 +93,8 @@ export class TlsAcceptor {
   }
 
   /**
-   * Returns the shared key that the caller offered, or null. It must never throw, because on Node before 20.20 that can
-   * end the process.
+   * Returns the bytes of the shared key that the client named in `offer`, or null if we do not have that key. This
+   * callback must never throw, because on Node before 20.20 that can end the process.
    */
   #keyFor(keys: TransportKeys, socket: TLSSocket, offer: string): Uint8Array | null {
     try {
@@ -122,7 +128,7 @@ export class TlsAcceptor {
     if (tls instanceof TransportKeys && !tls.isProven(socket)) socket.destroy();
     const certificate = socket.authorized ? socket.getPeerX509Certificate() : undefined;
     const holder = certificate === undefined ? undefined : new TlsIdentity(certificate);
-    // The socket may also have just been aborted or closed.
+    // Also drop the connection if its socket was aborted or closed just as the handshake finished.
     if (isOutdated || socket.destroyed || socket.remoteAddress === undefined) socket.destroy();
     else this.#options.onSecure(socket, holder);
   }
@@ -133,10 +139,11 @@ export class TlsAcceptor {
     const raw = rawSocketOf(socket);
     if (raw === undefined || aborted.has(raw)) return;
     const refused = refusedFor(socket);
-    // The caller sent nothing, so it only checked whether the port is open.
+    // A client that disconnected without sending anything only checked whether the port is open. Do not report it as a
+    // failed handshake.
     if (refused === undefined && raw.bytesRead === 0 && error.code === "ECONNRESET") return;
     const decision = this.#keyDecision(error, socket) ?? tlsDecision(error, refused);
-    // Do not report a refusal if the caller has another key to offer.
+    // Do not report that we refused a shared key if the client has indicated that it has another key to try.
     if (decision.cause === "wrong-key" && this.#offers.get(socket)?.endsWith(MORE_KEYS)) return;
     this.#reportFailure(names.get(raw) ?? "a caller", decision);
   }

@@ -23,8 +23,8 @@ export class TlsDial {
   readonly #tls: TransportTls;
   readonly #target: TlsTarget;
   /**
-   * Set if the other side rejected our certificate with an alert, which arrives after our side of the handshake has
-   * finished.
+   * Set if the server rejected our certificate with a TLS alert. Such an alert arrives after our side of the handshake
+   * has finished.
    */
   #receivedAlert: TlsDecision | undefined;
   #isSecured = false;
@@ -57,8 +57,8 @@ export class TlsDial {
   }
 
   /**
-   * Reports that the other side closed the connection before sending anything, and returns the reason. Returns
-   * undefined if there was no handshake, or if it failed and was already reported.
+   * Call this when the server closed the connection before sending any data. It reports that as a TLS failure, and
+   * returns the reason. Returns undefined if the handshake never happened, or if it failed and was already reported.
    */
   tellEnded(): string | undefined {
     if (!this.#isSecured) return undefined;
@@ -89,7 +89,7 @@ export class TlsDial {
   }
 
   #refuse(error: NodeJS.ErrnoException, socket: Socket): Error {
-    // We aborted the handshake, or the connection was never established.
+    // If we aborted the handshake ourselves, or TCP never connected, return the error without reporting a TLS refusal.
     if (error.name === "AbortError" || socket.bytesWritten === 0) return error;
     const decision: TlsDecision =
       error instanceof WrongNameError
@@ -113,10 +113,10 @@ function faultOf({ code }: NodeJS.ErrnoException): string | undefined {
   return code;
 }
 
-/** The authorities that were trusted when each connection's handshake began. */
+/** For each outbound socket, the certificate authorities that were trusted when its handshake began. */
 const trusted = new WeakMap<TLSSocket, string>();
 
-/** The identity in the other side's verified certificate. */
+/** Returns the identity in the remote side's certificate, or undefined if that side has no verified certificate. */
 export function holderOf(socket: TLSSocket): TlsIdentity | undefined {
   const certificate = socket.authorized ? socket.getPeerX509Certificate() : undefined;
   return certificate === undefined ? undefined : new TlsIdentity(certificate, trusted.get(socket));

@@ -22,7 +22,7 @@ async function identityWith(...extensions: Extension[]): Promise<TlsIdentity> {
   return new TlsIdentity(new X509Certificate(made.toString("pem")));
 }
 
-test("a certificate's hosts and peer ids come from its alternative names", async () => {
+test("a certificate's hosts and peer addresses are read from its subject alternative names", async () => {
   const identity = await identityWith(
     new SubjectAlternativeNameExtension([
       { type: "ip", value: "127.0.0.1" },
@@ -39,10 +39,19 @@ test("a certificate's hosts and peer ids come from its alternative names", async
 describe("a certificate identifies no peer", () => {
   test.each([
     ["without alternative names", undefined],
-    ["with an empty list of alternative names", [0x30, 0x00]],
-    ["with a truncated list of alternative names", [0x30, 0x05, 0x82]],
-    ["with an alternative name of an unknown kind", [0x30, 0x03, 0x9f, 0x01, 0x00]],
-    ["with an alternative-names extension that is not a list", [0xff, 0xff, 0xff]],
+    ["a certificate with an empty list of alternative names identifies no peer", [0x30, 0x00]],
+    [
+      "a certificate with a truncated list of alternative names identifies no peer",
+      [0x30, 0x05, 0x82],
+    ],
+    [
+      "a certificate whose only alternative name is of an unknown kind identifies no peer",
+      [0x30, 0x03, 0x9f, 0x01, 0x00],
+    ],
+    [
+      "a certificate whose alternative-names extension is not a list identifies no peer",
+      [0xff, 0xff, 0xff],
+    ],
   ])("%s", async (_, bytes) => {
     const names =
       bytes === undefined ? [] : [new Extension(ALTERNATIVE_NAMES, false, Uint8Array.from(bytes))];

@@ -1,14 +1,20 @@
-// What a certificate says about its holder: its hosts, its peer addresses and its validity.
+// Reads the identity in a TLS certificate: the hosts and peer addresses that it is valid for, and its validity period.
 
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { parseAddress } from "../../base/core/members/address.js";
 
-/** A certificate names one peer by a URI made of this prefix and the advertised address. */
+/**
+ * A certificate can name one specific peer with a URI among its alternative names. The URI is this prefix followed by
+ * the peer's advertised address.
+ */
 export const PEER_ID_PREFIX = "gossip://";
-/** One alternative name as Node formats it. A value that contains a comma is quoted. */
+/**
+ * Matches one entry in a certificate's `subjectAltName` string, as Node formats it. A value that contains a comma is
+ * quoted.
+ */
 const NAME = /(DNS|IP Address|URI):("(?:[^"\\]|\\.)*"|[^,]*)/g;
-/** Maximum number of names listed in a message. */
+/** The maximum number of a certificate's names that are listed in an error message. */
 const MAX_LISTED_NAMES = 5;
 
 /** The identity in a certificate: the hosts and peer addresses that it is valid for. */
@@ -22,8 +28,8 @@ export class TlsIdentity {
   readonly notBeforeMs: number;
   readonly expiresAtMs: number;
   /**
-   * The authorities (PEM) that were trusted when the certificate was presented. If undefined, the current authorities
-   * are assumed.
+   * The certificate authorities, as PEM, that were trusted when this certificate was presented. If undefined, the
+   * currently trusted authorities are assumed.
    */
   readonly trustedBy: string | undefined;
   readonly #certificate: X509Certificate;
@@ -40,7 +46,10 @@ export class TlsIdentity {
       .map(({ value }) => value.slice(PEER_ID_PREFIX.length));
   }
 
-  /** A short name for the holder that survives certificate renewal. */
+  /**
+   * A short name for the certificate's owner, made of its peer addresses or else its hosts. It stays the same when the
+   * certificate is renewed.
+   */
   get name(): string {
     return (this.peerIds.length > 0 ? this.peerIds : this.hosts).join();
   }
@@ -59,7 +68,7 @@ export class TlsIdentity {
     return certificate.checkHost(host.replace(/\.$/, ""), options) !== undefined;
   }
 
-  /** Why the holder may not act as the peer at this address; undefined if it may. */
+  /** Returns why this certificate is not valid for the peer at `address`, or undefined if it is valid for that peer. */
   claimFault(address: string): string | undefined {
     const host = parseAddress(address)?.host;
     if (host === undefined || !this.namesHost(host)) {
@@ -70,12 +79,15 @@ export class TlsIdentity {
   }
 }
 
-/** Whether that authority has signed the certificate. */
+/** Whether the certificate was issued and signed directly by `authority`. */
 export function isSignedBy(certificate: X509Certificate, authority: X509Certificate): boolean {
   return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
 }
 
-/** Treats unreadable alternative names as empty: some versions of Node throw, and others return "". */
+/**
+ * Returns the certificate's subject alternative names as text, or "" if they are unreadable. For unreadable names, some
+ * versions of Node throw and others return "".
+ */
 function alternativeNames(certificate: X509Certificate): string {
   try {
     return certificate.subjectAltName ?? "";
@@ -95,7 +107,7 @@ function unquoted(text: string): string {
   try {
     return String(JSON.parse(text));
   } catch {
-    // An unreadable name matches nothing.
+    // Return an empty string for an unreadable name, so that it matches no host or peer.
     return "";
   }
 }

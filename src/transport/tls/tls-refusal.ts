@@ -22,25 +22,25 @@ export const TLS_REFUSAL_CAUSES = [
 /** One of {@link TLS_REFUSAL_CAUSES}. */
 export type TlsRefusalCause = (typeof TLS_REFUSAL_CAUSES)[number];
 
-/** A failed handshake. */
+/** Describes a failed TLS handshake: who refused it, why, and with which remote address. */
 export interface TlsFailure {
   /** Why this side refused, or `by-other` if the other side did. */
   readonly cause: TlsRefusalCause | "by-other";
   /** `inbound` if the other side opened the connection. */
   readonly direction: "inbound" | "outbound";
-  /** The other side, `host:port` where it is known. */
+  /** The address of the remote side, as `host:port` if that is known. */
   readonly from: string;
   /** A human-readable description of what is wrong and what to do. */
   readonly reason: string;
 }
 
-/** The cause of a refusal, and its message. */
+/** The classified cause of a failed TLS handshake, and the message that explains it. */
 export interface TlsDecision {
   readonly cause: TlsFailure["cause"];
   readonly reason: string;
 }
 
-/** Refusal causes by OpenSSL certificate error, as Node reports it. */
+/** Maps the code of each OpenSSL certificate error, as Node reports it, to our cause for refusing the handshake. */
 const CERTIFICATE_CAUSES: Readonly<Record<string, TlsRefusalCause>> = {
   CERT_HAS_EXPIRED: "expired",
   CERT_NOT_YET_VALID: "not-yet-valid",
@@ -65,7 +65,8 @@ const PROTOCOL_CAUSES: Readonly<Record<string, TlsRefusalCause>> = {
   ERR_SSL_HTTP_REQUEST: "no-tls",
   ERR_SSL_PACKET_LENGTH_TOO_LONG: "no-tls",
   ERR_SSL_UNSUPPORTED_PROTOCOL: "old-version",
-  // The other side sends this alert, but the cause is that we require a newer version.
+  // Although the remote side sends this alert, it counts as our refusal: the handshake fails because we require a newer
+  // TLS version.
   ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION: "old-version",
   ERR_TLS_HANDSHAKE_TIMEOUT: "too-slow",
 };
@@ -91,7 +92,10 @@ export const TLS_REFUSAL_REASONS: Readonly<Record<TlsRefusalCause, string>> = {
 const HINT =
   "it may not trust our certificate, or not find its own name in ours; its log and the metric gossip_tls_refused_total there say why";
 
-/** Classifies a handshake error. `refused` is the fault that Node found in the certificate. */
+/**
+ * Classifies a TLS handshake error. `refused` is the code of the verification error that Node found in the remote
+ * certificate, if any.
+ */
 export function tlsDecision(
   error: Error & { code?: string | undefined },
   refused?: string | undefined,
@@ -120,7 +124,7 @@ export function keysDecision(error: Error & { code?: string | undefined }): TlsD
   return { cause: "by-other", reason };
 }
 
-/** The result for a connection that the other side closed right after the handshake. */
+/** Returns the cause and the message for a connection that the remote side closed right after the TLS handshake. */
 export function endedByOther(): TlsDecision {
   return {
     cause: "by-other",
@@ -128,7 +132,10 @@ export function endedByOther(): TlsDecision {
   };
 }
 
-/** Uses the error code, because Node's message for an alert includes OpenSSL's file names and line numbers. */
+/**
+ * Describes a TLS error by its code. Node's own message for a TLS alert is unsuitable, because it includes OpenSSL's
+ * file names and line numbers.
+ */
 function describeError({ code, message }: NodeJS.ErrnoException): string {
   const alert = /^ERR_SSL_(?:SSLV3|TLSV1|TLSV13)_ALERT_(\w+)$/.exec(code ?? "")?.[1];
   if (alert !== undefined) return `it says: ${alert.toLowerCase().replaceAll("_", " ")}`;

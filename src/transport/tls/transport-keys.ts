@@ -1,4 +1,5 @@
-// Shared keys as TLS 1.3 pre-shared keys: the options of both directions, and the connections made with each key.
+// Implements the cluster's shared keys as TLS 1.3 pre-shared keys. Holds the TLS options for inbound and outbound
+// connections, and tracks which key each connection uses.
 
 import { constants, createHmac } from "node:crypto";
 import type { Socket } from "node:net";
@@ -23,23 +24,23 @@ export const RUNTIME_FAULT: string | undefined =
   `${RUNTIME} has no TLS pre-shared keys, which the option keys needs: use the option tls, or Node.js`;
 
 /**
- * A suffix on the offered key's identity, meaning that the caller has another key to try. The server then does not
- * report refusing this key.
+ * A client appends this suffix to the name of the shared key that it offers, to signal that it has another key to try.
+ * The server then does not report a failure if it refuses this key.
  */
 export const MORE_KEYS = "+";
 
-/** A key, and the public name by which a handshake offers it. */
+/** A shared key's secret bytes, and the public ID by which a TLS handshake names that key. */
 export interface SharedKey {
   readonly id: string;
   readonly bytes: Uint8Array;
 }
 
-/** A transport's shared keys. */
+/** Holds the shared keys that secure a transport's connections, and closes a connection when its key is removed. */
 export class TransportKeys {
   readonly onFailure: (failure: TlsFailure) => void;
   /** The secure context for outbound connections. @internal */
   readonly context: SecureContext = createSecureContext(KEYS_CONTEXT);
-  /** The id of each connection's key, from the start of its handshake. */
+  /** For each connection, the ID of the shared key that it uses. The entry is made when the handshake starts. */
   readonly #sockets = new Map<Socket, string>();
   /** The current keys, in the order in which they are offered when dialling. */
   all: readonly SharedKey[] = [];

@@ -64,8 +64,8 @@ export class TransportTls {
   }
 
   /**
-   * Calls `onInvalid` when the other side's certificate expires, or when its authority is no longer trusted. The
-   * returned function ends the watch.
+   * Calls `onInvalid` when the remote certificate `holder` expires, or when the authority that signed it is no longer
+   * trusted. Returns a function that stops watching.
    * @internal
    */
   watch(holder: TlsIdentity, onInvalid: () => void): () => void {
@@ -74,12 +74,13 @@ export class TransportTls {
     const check = (changed: ContextOptions): void => {
       if (changed.ca === ca) return;
       ca = String(changed.ca);
-      // A certificate signed by an intermediate authority also fails this check. The next handshake then determines
-      // whether it is still trusted.
+      // A certificate that an intermediate authority signed also fails this check, because only direct signatures are
+      // tested. Its connection is closed, and the next handshake determines whether the certificate is still trusted.
       if (!holder.isSignedByOneOf(certificatesOf(ca))) onInvalid();
     };
     const unfollow = this.follow(check);
-    // The authorities may have changed since the handshake. Deferred so that the caller can cancel the watch.
+    // Check once at the start, because the trusted authorities may have changed since the handshake. The check is
+    // deferred, so that the caller first receives the function that stops the watch.
     queueMicrotask(() => check(this.#options));
     return () => {
       stopAlarm();
@@ -87,7 +88,7 @@ export class TransportTls {
     };
   }
 
-  /** Calls `onChange` at each change. The returned function unsubscribes. */
+  /** Calls `onChange` whenever the certificates are replaced. Returns a function that unsubscribes. */
   follow(onChange: (options: ContextOptions) => void): () => void {
     this.#onChange.add(onChange);
     return () => this.#onChange.delete(onChange);

@@ -1,16 +1,22 @@
-// Determines which processes a confirmation must cover (its audience): those that the caller listed as live for the
-// whole wait.
+// Determines which processes must have confirmed when a wait such as `flush` or `ready` resolves. These processes (the
+// wait's audience) are those that the waiting peer listed as live for the whole wait.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 
-/** Tracks the audience of each wait that is in progress. */
+/**
+ * For each confirmation that a simulated peer is waiting for, tracks which other processes must confirm: those that it
+ * lists as live throughout the wait.
+ */
 export class Audiences {
-  /** The audiences of the waits in progress, by caller. */
+  /**
+   * For each waiting peer, one set for each of its pending waits. The set holds the processes that must still be
+   * covered by that wait's confirmation.
+   */
   readonly #open = new Map<SimPeer, Set<Set<SimPeer>>>();
 
   /**
-   * Starts tracking a wait. The returned function ends it, and returns the processes that stayed live and listed
-   * throughout.
+   * Starts tracking a wait in which `caller` awaits confirmation from `others`. The returned function ends the
+   * tracking. It returns those of `others` that kept running and stayed in the caller's member list throughout.
    */
   begin(caller: SimPeer, others: readonly SimPeer[]): () => SimPeer[] {
     const lives = new Map([caller, ...others].map((each) => [each, each.host.life]));

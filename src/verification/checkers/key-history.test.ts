@@ -31,47 +31,62 @@ function violationOf(steps: Step[]): string | undefined {
 
 test.each<[string, Step[], Step, Step]>([
   [
-    "a read cannot return an older value than an earlier read did",
+    "the linearizability checker rejects a read that returns an older value than an earlier read did",
     [sets(1), fails(set(2)), reads(1), reads(2)],
     reads(2),
     reads(1),
   ],
-  ["a failed write takes effect at most once", [fails(increment(1))], reads(1), reads(2)],
   [
-    "a failed write cannot take effect after the cluster has become idle",
+    "the linearizability checker lets a failed increment take effect once, but not twice",
+    [fails(increment(1))],
+    reads(1),
+    reads(2),
+  ],
+  [
+    "the linearizability checker does not let a failed write take effect after the cluster has become idle",
     [fails(set(1)), rest, reads()],
     reads(),
     reads(1),
   ],
   [
-    "only one take returns a value",
+    "the linearizability checker rejects a second take that returns the same value",
     [sets(1), gives(take, 1)],
     gives(take, undefined),
     gives(take, 1),
   ],
   [
-    "a conditional write whose condition fails changes nothing",
+    "the linearizability checker rejects a read that sees a conditional write whose condition failed",
     [gives(onlyIf(1, set(2)), false)],
     reads(),
     reads(2),
   ],
   [
-    "getOrSet does not replace an existing value",
+    "the linearizability checker rejects a getOrSet that replaces an existing value",
     [sets(1)],
     gives(getOrSet(2, [2]), 1),
     gives(getOrSet(2, [2]), 2),
   ],
-  ["a key does not expire early", [sets(1, 2_000)], reads(1), reads()],
-  ["a key expires", [sets(1, 500), ...Array(5).fill(rest)], reads(), reads(1)],
-  ["an expired key stays absent", [sets(1, 500), reads()], reads(), reads(1)],
   [
-    "after an excused loss, reads must be correct again once the key is written",
+    "the linearizability checker rejects a read that finds a key expired before its TTL has passed",
+    [sets(1, 2_000)],
+    reads(1),
+    reads(),
+  ],
+  ["a key expires", [sets(1, 500), ...Array(5).fill(rest)], reads(), reads(1)],
+  [
+    "the linearizability checker rejects a read that finds a key again after it had expired",
+    [sets(1, 500), reads()],
+    reads(),
+    reads(1),
+  ],
+  [
+    "after a permitted data loss, the linearizability checker requires correct reads again once the key has been rewritten",
     [sets(1), loss, reads(), sets(2)],
     reads(2),
     reads(1),
   ],
   [
-    "a power cut does not lose writes that were synced to disk",
+    "after a power cut, the linearizability checker rejects a read of a value older than the last write that was synced to disk",
     [sets(1), sets(2), sets(3), powerCut],
     reads(2),
     reads(1),
@@ -81,7 +96,7 @@ test.each<[string, Step[], Step, Step]>([
   expect(violationOf([...steps, wrong])).toMatch("not linearizable");
 });
 
-test("a violation report lists only the calls near the violation", () => {
+test("a report of a linearizability violation lists only the calls near the violation", () => {
   const writes = Array.from({ length: 50 }, (_, value) => sets(value));
   const lines = violationOf([...writes, reads(7), ...writes])?.split("\n");
   expect(lines).toHaveLength(9);

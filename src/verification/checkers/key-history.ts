@@ -1,5 +1,5 @@
-// Records the calls to one key of a store, and checks that they are linearizable. It allows for the incidents that
-// docs/start/guarantees.md excuses.
+// Records the calls to one key of a store, and checks that they are linearizable. It allows for the data losses that
+// docs/start/guarantees.md permits, such as after a power cut.
 
 import type { KeyOperation, KeyValue, Outcome } from "./key-model.js";
 import { type Call, findDeadEnd } from "./linearizability.js";
@@ -15,15 +15,18 @@ interface State {
   readonly value?: KeyValue;
   /** The key expires at an unknown moment between `fromMs` and `untilMs`. */
   readonly expiry?: { readonly fromMs: number; readonly untilMs: number } | undefined;
-  /** Set after an excused loss. Any result is then accepted until a write determines the value again. */
+  /**
+   * Set after a data loss that the store's guarantees permit. The checker then accepts any result, until a write
+   * determines the key's value again.
+   */
   readonly isDoubtful?: boolean;
   /** The state last synced to disk, which the next power cut restores. */
   readonly synced?: State | undefined;
 }
 
 /**
- * How a call ended. A failed call may still take effect later, and a refused call has no effect. A stale call takes
- * effect, but any result is accepted for it.
+ * How a store call ended. A `failed` call may still take effect later, and a `refused` call has no effect. Otherwise
+ * the call returned `result`. If `isStale` is set, the call takes effect, but the checker accepts any result for it.
  */
 export type Ending =
   | "failed"
@@ -51,7 +54,10 @@ export class KeyHistory {
     this.#now = now;
   }
 
-  /** The number of failed calls that may still take effect. The search time may grow exponentially with it. */
+  /**
+   * The number of failed calls that may still take effect. The time for the linearizability search may grow
+   * exponentially with this number.
+   */
   get failedCount(): number {
     return this.#failed.length;
   }
@@ -101,7 +107,10 @@ export class KeyHistory {
     this.#failed = [];
   }
 
-  /** Records an excused loss: earlier writes may be lost, and overwritten values may reappear. */
+  /**
+   * Records a data loss that the store's guarantees permit. Earlier writes may then be lost, and overwritten values may
+   * reappear.
+   */
   onLoss(): void {
     if (this.#lossTick === this.#tick) return;
     this.#addIncident("an excused loss", this.#nextTick(), () => ({ isDoubtful: true }));
@@ -116,7 +125,10 @@ export class KeyHistory {
     this.#addIncident("a power cut", this.#nextTick(), (state) => state.synced ?? state);
   }
 
-  /** If no order of the calls explains their results, returns the part of the history that shows it. */
+  /**
+   * Returns undefined if the history is linearizable. If no order of the calls explains their results, returns a report
+   * with the calls at which the search got stuck.
+   */
   violation(): string | undefined {
     const deadEnd = findDeadEnd<State, KeyEvent>({}, [...this.#events]);
     if (deadEnd === undefined) return undefined;
@@ -139,7 +151,10 @@ export class KeyHistory {
   }
 }
 
-/** The states that a call may find, because the key may have expired. */
+/**
+ * Returns the states in which a call may find the key. There can be two, because the key may or may not have expired by
+ * then.
+ */
 function statesDuring({ startMs, endMs }: KeyEvent, state: State): State[] {
   const { expiry, synced } = state;
   if (expiry === undefined || endMs < expiry.fromMs) return [state];

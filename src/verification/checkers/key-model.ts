@@ -15,10 +15,15 @@ export interface Outcome {
   readonly ttlMs?: number;
 }
 
-/** An operation with its arguments. */
+/**
+ * One store operation with its arguments, modelled by the outcomes that it can have for each current value of the key.
+ */
 export interface KeyOperation {
   readonly text: string;
-  /** True if the operation consists of several calls, so that later calls of the same caller may overtake it. */
+  /**
+   * True if the operation is made of several store calls. The same caller's later operations may then take effect
+   * before it.
+   */
   readonly isCompound?: boolean;
   outcomes(value: KeyValue): readonly Outcome[];
   /**
@@ -67,8 +72,9 @@ export function onlyIf(expected: KeyValue, { text, outcomes }: KeyOperation): Ke
 }
 
 /**
- * Models `getOrSet`, whose loader returns `own`. A load that a write has superseded is not stored, but its value, one
- * of `loads`, is still returned to the calls that waited for it.
+ * Models a `getOrSet` call whose loader returns `own`. If the key is absent, the call may store `own`. It may also
+ * return one of the values in `loads` and store nothing. That happens when a write supersedes a load: the loaded value
+ * is discarded, but is still returned to the calls that waited for it.
  */
 export function getOrSet(own: number, loads: readonly number[]): KeyOperation {
   return {

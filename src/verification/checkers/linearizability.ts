@@ -7,10 +7,14 @@ export interface Call<State> {
   readonly end: number;
   /** True if the call's outcome is unknown: it takes effect at some point before `end`, or never. */
   readonly isOptional: boolean;
-  /** If set, the call must be ordered after the same caller's earlier calls, except optional ones. */
+  /**
+   * Identifies who made the call. If set, the call must be ordered after that caller's earlier calls, except those
+   * whose outcome is unknown.
+   */
   readonly caller?: unknown;
   /**
-   * Optional calls with the same `kind` and the same `end` are interchangeable, so the search tries only one of them.
+   * Describes the operation and its arguments. Calls with an unknown outcome that have the same `kind` and the same
+   * `end` are interchangeable, so the search tries only one of them.
    */
   readonly kind?: string;
   /**
@@ -29,13 +33,19 @@ export interface DeadEnd<Made> {
   readonly stuck: readonly Made[];
 }
 
-/** A prefix of a candidate order. `placed` and `spent` are bit sets with one bit for each call. */
+/**
+ * A partial ordering of the calls, which the linearizability search tries to extend. `placed` and `spent` are bit sets
+ * with one bit for each call.
+ */
 interface Prefix<State, Made> {
   readonly state: State;
-  /** The required calls in this prefix. */
+  /** A bit set of the calls with a known outcome that this partial ordering contains. */
   readonly placed: bigint;
   readonly placedCount: number;
-  /** The optional calls that are in this prefix, or that ended too early to be placed after it. */
+  /**
+   * A bit set of the calls with an unknown outcome that can no longer be appended. They are either in this partial
+   * ordering already, or ended too early to come after it.
+   */
   readonly spent: bigint;
   readonly last?: { readonly call: Made; readonly before: Prefix<State, Made> };
 }
@@ -43,13 +53,16 @@ interface Prefix<State, Made> {
 interface Entry<Made> {
   readonly call: Made;
   readonly bit: bigint;
-  /** The required calls that must precede this call. */
+  /** A bit set of the calls with a known outcome that must be ordered before this call. */
   readonly needs: bigint;
-  /** The optional calls that cannot be placed after this call. */
+  /** A bit set of the calls with an unknown outcome that cannot be ordered after this call. */
   readonly spends: bigint;
 }
 
-/** Returns undefined if the history is linearizable. States are compared as JSON. */
+/**
+ * Searches for an order of the calls that explains their results. Returns undefined if there is one, meaning that the
+ * history is linearizable. Otherwise returns where the search got stuck. States are compared as JSON.
+ */
 export function findDeadEnd<State, Made extends Call<State>>(
   initial: State,
   calls: readonly Made[],
@@ -58,8 +71,8 @@ export function findDeadEnd<State, Made extends Call<State>>(
   const requiredCount = calls.filter(({ isOptional }) => !isOptional).length;
   const cache = new Map<string, bigint[]>();
   let longest: Prefix<State, Made> = { state: initial, placed: 0n, placedCount: 0, spent: 0n };
-  // Each round allows one more optional call. Prefixes with fewer optional calls are therefore cached first, and prune
-  // those that use optional calls needlessly.
+  // Each pass of the outer loop lets an ordering contain one more call with an unknown outcome. Orderings with fewer
+  // such calls are therefore cached first, and prune the orderings that use such calls needlessly.
   for (let round = [longest]; round.length > 0; ) {
     const nextRound: typeof round = [];
     for (let prefix = round.pop(); prefix !== undefined; prefix = round.pop()) {
@@ -130,8 +143,9 @@ function extend<State, Made extends Call<State>>(
 }
 
 /**
- * Adds a prefix to the cache. Returns false if a cached prefix reached the same state with the same required calls, and
- * spent only a subset of this prefix's optional calls.
+ * Adds a partial ordering of the calls to the cache. Returns false if it is redundant. That is the case if a cached
+ * ordering reached the same state with the same completed calls, and used up only a subset of this ordering's calls
+ * with an unknown outcome.
  */
 function addIfNew(cache: Map<string, bigint[]>, prefix: Prefix<unknown, unknown>): boolean {
   const id = `${prefix.placed.toString(32)} ${JSON.stringify(prefix.state)}`;

@@ -1,5 +1,5 @@
-// A black-box checker for the guarantees of a map. Each write uses a unique value, and the checker knows which value it
-// replaced. It does not look at the map's internal stamps.
+// A black-box checker for the guarantees of a map. Each write uses a unique value, and the checker knows which value
+// that write replaced. It does not look at the map's internal timestamps.
 
 /** What one process reads of the map. */
 export interface MapView {
@@ -11,7 +11,7 @@ export interface MapView {
 
 /** Records the writes to one map, and checks what each process reads. */
 export class MapAccount {
-  /** By process: the values that it has overwritten or deleted, or has seen replaced. */
+  /** For each process, the values that it has overwritten or deleted, or has seen replaced by another value. */
   readonly #replaced = new Map<object, Set<string>>();
   readonly #lastRead = new Map<object, Map<string, string>>();
   /** For each key, the processes that have set it, or undefined if the key has ever been deleted. */

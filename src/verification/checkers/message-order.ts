@@ -7,7 +7,10 @@ import type { Violate } from "../../simulator/checkers/violation.js";
 import type { Simulator } from "../../simulator/world/simulator.js";
 import type { TopicEvent } from "../../topics/subscription.js";
 
-/** A new subscription is sent ahead of its member's messages for at least this long. */
+/**
+ * For at least this long after a member subscribes, the member sends the subscription ahead of its own messages and
+ * requests. The checker ignores older subscriptions.
+ */
 const RECENT_MS = 30_000;
 
 interface Subscribed {
@@ -32,8 +35,8 @@ export class PublisherOrder {
 }
 
 /**
- * Checks that a subscription made just before a message or request reaches the receiver first. The message or request
- * carries the subscription's name.
+ * Checks that when a member subscribes and then sends a message or request, the receiver learns of the subscription
+ * first. The message or request carries the subscription's name, so that the checker can match them.
  */
 export class SubscriptionOrder {
   readonly #sim: Simulator;
@@ -47,7 +50,7 @@ export class SubscriptionOrder {
 
   subscribe(peer: Peer, name: string): void {
     const { address, generation } = peer.runtime.mesh.context.membership;
-    // A pattern does not count against `limits.maxTopics`.
+    // Subscribe with a pattern, because a pattern does not count against `limits.maxTopics`.
     peer.subscribe(`${name}.*`);
     this.#subscribed.set(name, { address, generation: generation(), atMs: this.#sim.nowMs });
   }

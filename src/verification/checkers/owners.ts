@@ -1,5 +1,6 @@
 // Checks key ownership. In a settled cluster all peers agree on each key's owner, and that owner takes work. A request
-// to an owner runs at most once, at the member that owns the key at that time, and in the epoch that it was sent with.
+// to a key's owner runs at most once, and at the member that owns the key at that time. If it was sent with an epoch
+// (`peer.epoch`, which identifies one assignment of keys to owners), it runs only in that epoch.
 
 import type { Peer } from "../../peer/peer.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
@@ -7,17 +8,23 @@ import type { SimPeer } from "../../simulator/world/sim-peer.js";
 const KEY_COUNT = 16;
 const KEYS = Array.from({ length: KEY_COUNT }, (_, index) => keyOf(index));
 
-/** The key of the request with that number. */
+/** Returns the key to whose owner the request with this number is sent. */
 export function keyOf(number: number): string {
   return `key-${number % KEY_COUNT}`;
 }
 
-/** The requests to the owners of keys, by number. */
+/**
+ * Records the requests that are sent to the owners of keys, and checks where they run. Each request is identified by a
+ * number.
+ */
 export class OwnerAccount {
   readonly #violate: (message: string, address: string) => void;
-  /** Where each request ran, if it did. */
+  /** For each request number, the address of the member at which the request ran. */
   readonly #ranAt = new Map<number, string>();
-  /** For requests sent with an epoch: the epoch, and the owner in it. */
+  /**
+   * For each request that was sent with an `epoch` (an ID for one assignment of keys to owners): that epoch, and the
+   * key's owner under it.
+   */
   readonly #claims = new Map<
     number,
     { readonly epoch: string; readonly owner: string | undefined }
@@ -29,7 +36,10 @@ export class OwnerAccount {
     this.#violate = violate;
   }
 
-  /** Checks that an epoch always maps to the same owners, at all peers and at all times. */
+  /**
+   * Checks that the same value of `peer.epoch` always comes with the same owner for each key, at all peers and at all
+   * times.
+   */
   onEpoch(peer: Pick<Peer, "address" | "epoch" | "owner">): void {
     const { address, epoch } = peer;
     const owners = KEYS.map((key) => peer.owner(key)?.address).join();

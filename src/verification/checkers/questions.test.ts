@@ -1,4 +1,5 @@
-// The question account accepts the valid outcomes of a question, and reports the rest.
+// Tests the checker for questions (`QuestionAccount`): it accepts the valid outcomes of a question, and reports all
+// others as violations.
 
 import { expect, test } from "vitest";
 import type { FailureReason } from "../../base/core/errors.js";
@@ -27,7 +28,7 @@ function faultsOf(happens: (account: QuestionAccount) => void): string[] {
 
 test.each<[string, (account: QuestionAccount) => void]>([
   [
-    "it is answered",
+    "the asked member runs it and answers",
     (account) => {
       const answer = account.onServed(1, ASKED);
       account.onReply(1, answered(answer));
@@ -35,28 +36,31 @@ test.each<[string, (account: QuestionAccount) => void]>([
       account.checkEnded();
     },
   ],
-  ["it does not run, and that is said", (account) => account.onReply(1, failed("refused"))],
   [
-    "it runs, and its member is dead",
+    "the asked member refuses it and does not run it",
+    (account) => account.onReply(1, failed("refused")),
+  ],
+  [
+    "it runs at a member that was reported as failed",
     (account) => {
       account.onReply(1, failed("member-failed"));
       account.onServed(1, ASKED);
     },
   ],
   [
-    "its asker is dead",
+    "it gets no reply because its asker has died",
     (account) => {
       account.onGivenUp(1);
       account.checkEnded();
     },
   ],
-])("the checker accepts a question when %s", (_, happens) => {
+])("the simulation's checker accepts a question when %s", (_, happens) => {
   expect(faultsOf(happens)).toEqual([]);
 });
 
 test.each<[string, RegExp, (account: QuestionAccount) => void]>([
   [
-    "it runs twice",
+    "it runs twice at the same member",
     /ran twice/,
     (account) => {
       account.onServed(1, ASKED);
@@ -64,7 +68,7 @@ test.each<[string, RegExp, (account: QuestionAccount) => void]>([
     },
   ],
   [
-    "it runs where it is said not to have",
+    "it runs at a member that is then reported to have refused it",
     /is said to be "refused"/,
     (account) => {
       account.onServed(1, ASKED);
@@ -72,7 +76,7 @@ test.each<[string, RegExp, (account: QuestionAccount) => void]>([
     },
   ],
   [
-    "it runs after it is said not to",
+    "it runs at a member that was reported to have no handler for it",
     /after it was said not to/,
     (account) => {
       account.onReply(1, failed("no-handler"));
@@ -80,7 +84,7 @@ test.each<[string, RegExp, (account: QuestionAccount) => void]>([
     },
   ],
   [
-    "there are two replies",
+    "the same member replies twice",
     /replied twice/,
     (account) => {
       account.onReply(1, failed("timed-out"));
@@ -88,16 +92,27 @@ test.each<[string, RegExp, (account: QuestionAccount) => void]>([
     },
   ],
   [
-    "the answer is another's",
+    "the answer belongs to another question",
     /is another's/,
     (account) => {
       account.onServed(1, ASKED);
       account.onReply(1, answered("2 at somewhere"));
     },
   ],
-  ["nobody asked it", /nobody asked/, (account) => void account.onServed(2, ASKED)],
-  ["it ends without a reply", /without a reply of 10\.0\.0\.2/, (account) => account.onEnded(1)],
+  [
+    "a handler runs it although no peer asked it",
+    /nobody asked/,
+    (account) => void account.onServed(2, ASKED),
+  ],
+  [
+    "it ends without a reply from an asked member",
+    /without a reply of 10\.0\.0\.2/,
+    (account) => account.onEnded(1),
+  ],
   ["it never ends", /has not ended/, (account) => account.checkEnded()],
-])("the checker reports a violation for a question when %s", (_, expected, happens) => {
-  expect(faultsOf(happens).join()).toMatch(expected);
-});
+])(
+  "the simulation's checker reports a violation for a question when %s",
+  (_, expected, happens) => {
+    expect(faultsOf(happens).join()).toMatch(expected);
+  },
+);

@@ -12,7 +12,7 @@ export const NOT_RUN: ReadonlySet<FailureReason> = new Set([
   "unsupported",
 ]);
 
-/** One question, as its asker and its recipients see it. */
+/** The checker's record of one question: who asked it, which members have yet to reply, and where it ran. */
 interface Asked {
   readonly asker: string;
   /** The members that have not replied. */
@@ -24,7 +24,10 @@ interface Asked {
   readonly notRun: Set<string>;
 }
 
-/** The questions of a simulation, by number. */
+/**
+ * Records the questions that peers ask in a simulation, and checks their replies. Each question is identified by a
+ * number.
+ */
 export class QuestionAccount {
   readonly #violate: (message: string, address: string) => void;
   readonly #asked = new Map<number, Asked>();
@@ -79,7 +82,7 @@ export class QuestionAccount {
     this.#asked.get(number)?.waiting.clear();
   }
 
-  /** Call once every question's timeout has passed. */
+  /** Reports each question that still lacks a reply. Call it after the timeouts of all questions have passed. */
   checkEnded(): void {
     for (const [number, { asker, waiting }] of this.#asked) {
       if (waiting.size > 0) this.#violate(`question ${number} has not ended`, asker);

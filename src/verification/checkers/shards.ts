@@ -1,17 +1,26 @@
 // Checks the guarantees of shards and singletons. Each is open at only one member at a time, unless two members did not
-// list each other as live. A move keeps all state or reports its loss. A copy that legitimately took over wins a later
-// conflict.
+// list each other as live. A move keeps all state or reports its loss. If the larger side of a split reopens a shard,
+// its instance wins the conflict with the smaller side's stale instance after the split heals.
 
 /** A process that may hold shards. */
 export interface ShardMember {
   readonly address: string;
-  /** Whether this member does not list `other` as live, or has listed it again too recently to know its claims. */
+  /**
+   * Whether this member may be unaware of the shards that `other` holds. That is so if it does not list `other` as
+   * live, or has listed it again too recently to know its claims.
+   */
   overlooks(other: ShardMember): boolean;
-  /** Whether this member has declared `other` failed, and lists more live members than it has seen fail. */
+  /**
+   * Whether this member is on the larger side of a split from `other`. That is so if it has declared `other` failed,
+   * and lists more live members than it has seen fail.
+   */
   outnumbers(other: ShardMember): boolean;
 }
 
-/** One lineage of a shard's state: it starts when the shard opens empty, and continues through each hand-over. */
+/**
+ * One instance of a shard's state, followed across members. It is created when the shard opens empty, and keeps its
+ * identity each time the shard is handed over to another member.
+ */
 export interface Copy {
   readonly id: number;
   readonly name: string;
@@ -21,17 +30,23 @@ export interface Copy {
   /** The number of requests that this copy has served. */
   count: number;
   /**
-   * The members that had started before this copy's first holder, but that the holder did not list when it opened the
-   * copy.
+   * The members that were unknown to this copy's first holder when it opened the shard, although they had started
+   * before it. They may have held the shard at that time.
    */
   readonly overlooked: readonly ShardMember[];
   /** Other copies of the same shard that have existed at the same time as this copy. */
   readonly rivals: Set<Copy>;
-  /** The copy on the smaller side of a split that this copy took over from. */
+  /**
+   * If this copy was opened on the larger side of a split, the copy of the same shard that was still open on the
+   * smaller side.
+   */
   replaces?: Copy;
 }
 
-/** Records and checks the opens, closes and requests of one run. Shards and singletons are identified by name. */
+/**
+ * Records every open, close and request of the shards and singletons in one simulation, and checks their guarantees.
+ * Shards and singletons are identified by name.
+ */
 export class ShardAccount {
   readonly #violate: (message: string, address: string) => void;
   readonly #all: Copy[] = [];
@@ -40,7 +55,10 @@ export class ShardAccount {
   /** The running members, in the order in which they started. */
   #running: ShardMember[] = [];
   readonly #served = new Set<number>();
-  /** Hand-overs whose state did not arrive, keyed by the member that closed the shard and must report the loss. */
+  /**
+   * The hand-overs in which a shard's state did not reach the next holder. The key is the member that closed the shard,
+   * which must report the loss. The value is the violation message to use if it does not.
+   */
   readonly #losses = new Map<ShardMember, string>();
   readonly #reporters = new Set<ShardMember>();
 

@@ -1,4 +1,5 @@
-// The invariants that the files of src/store/core state, checked across the cores of one store.
+// Checks the invariants that the files in src/store/core document, on the state machines (cores) that the members of
+// one store run.
 
 import type { Copy } from "../../store/core/copy/copy.js";
 import type { StoreRecord } from "../../store/core/model/store-record.js";
@@ -6,8 +7,8 @@ import { compareVersions, lastChangeOf, sizeOf } from "../../store/core/model/st
 import type { StoreCore } from "../../store/core/store-core.js";
 
 /**
- * Checks the invariants of one core that must hold between any two steps. Returns a description of the first violation,
- * if any.
+ * Checks the invariants that one member's store core must satisfy after every event that it handles. Returns a
+ * description of the first violation, if any.
  */
 export function brokenInvariant({ copies, usage }: StoreCore): string | undefined {
   let [recordBytes, receiptBytes] = [0, 0];
@@ -31,8 +32,8 @@ export function brokenInvariant({ copies, usage }: StoreCore): string | undefine
 }
 
 /**
- * Checks the invariants that must hold across connected cores when no call or frame is in flight. Returns a description
- * of the first violation, if any.
+ * Checks the invariants that must hold across the store cores of connected members when no call or frame is in flight.
+ * Returns a description of the first violation, if any.
  */
 export function brokenInvariantAtRest(cores: readonly StoreCore[]): string | undefined {
   const locals = cores

@@ -1,20 +1,20 @@
-// Checks the simulator's invariants 3, 4 and 5 for topics: in a settled cluster, all peers hold the same messages of
-// each log.
+// Checks that in a settled cluster all peers hold the same messages of each topic log. These checks are the simulator's
+// invariants 3, 4 and 5, applied to topics.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import { BatchReader } from "../../topics/core/model/message-batch.js";
 import { type HeldLog, hashOfLogs, keyOf } from "../../topics/core/state/log-table.js";
 import type { TopicLog } from "../../topics/core/state/topic-log.js";
 
-/** A peer's address and its logs, indexed by `keyOf`. */
+/** A peer's address and its topic logs. Each log is stored under the string that `keyOf` returns for its ID. */
 interface Holder {
   readonly address: string;
   readonly logs: ReadonlyMap<string, HeldLog>;
 }
 
 /**
- * Invariant 5: reports each peer whose copy of a log lags behind the log's publisher. Logs without messages are
- * skipped, because peers forget expired heads at different times.
+ * Reports each peer whose copy of a topic log lags behind the log's publisher (the simulator's invariant 5). Logs
+ * without messages are skipped, because peers forget such expired logs at different times.
  */
 export function laggingLogs(peers: readonly SimPeer[]): string[] {
   const holders = peers.map(holderOf);
@@ -30,7 +30,10 @@ export function laggingLogs(peers: readonly SimPeer[]): string[] {
   );
 }
 
-/** Invariant 3: reports each case in which two peers hold different messages under the same ID. */
+/**
+ * Reports each case in which two peers hold different topic messages under the same message ID (the simulator's
+ * invariant 3).
+ */
 export function differingMessages(peers: readonly SimPeer[]): string[] {
   const [first, ...others] = peers.map(holderOf);
   if (first === undefined) return [];
@@ -44,8 +47,8 @@ export function differingMessages(peers: readonly SimPeer[]): string[] {
 }
 
 /**
- * Invariant 4: reports peers whose logs have the same hash but different heads. Such peers would never repair each
- * other.
+ * Reports peers whose topic logs have the same hash although they have reached different sequence numbers (the
+ * simulator's invariant 4). Such peers would never repair each other.
  */
 export function misleadingHashes(peers: readonly SimPeer[]): string[] {
   const seen = new Map<number, { readonly address: string; readonly heads: string }>();

@@ -34,8 +34,8 @@ interface Result {
   readonly lossRate: number;
   readonly calm: readonly Outcome[];
   /**
-   * The questions during which a member crashed. `isNamed` is true if that member, and no other, was reported as
-   * failed.
+   * The outcomes of the questions during which a member crashed. `isNamed` is true if the question reported that
+   * member, and no other, as failed.
    */
   readonly crashed: readonly (Outcome & { readonly isNamed: boolean })[];
   readonly numbers: RunNumbers;

@@ -12,7 +12,7 @@ import { Cluster } from "./cluster.js";
 export const ONE_WAY_MS = 0.5;
 const TOPIC = "news";
 const WARM_UP_MS = 3_000;
-/** How often a wait checks its condition and its budget. */
+/** How often, in virtual time, a wait checks whether its condition is met or the CPU budget has run out. */
 const STEP_MS = 5;
 
 /** The cluster's parameters. */
@@ -37,7 +37,7 @@ export function restingCluster({ seed, peers, lossRate = 0, budget }: AudienceOp
   return cluster;
 }
 
-/** The subscribers of a cluster. They use the API as an application does. */
+/** Subscribes every peer of a simulated cluster to one topic through the public API, and measures the deliveries. */
 export class Audience {
   readonly cluster: Cluster;
   /** The time from publication to delivery, for each delivery. */
@@ -51,7 +51,9 @@ export class Audience {
   faults = 0;
   readonly #budget: Budget;
   readonly #sent = new Map<string, Sent>();
-  /** The sender of each peer's latest frame. */
+  /**
+   * For each peer, the process that sent the latest frame that the peer received. It is used to count a message's hops.
+   */
   readonly #senders = new Map<SimPeer, SimProcess | undefined>();
 
   constructor(options: AudienceOptions) {
@@ -85,7 +87,9 @@ export class Audience {
     this.#sent.set(id, { atMs: sim.nowMs, hops: new Uint8Array(sim.peers.length) });
   }
 
-  /** Advances time for `durationMs`, or until `isDone`. Returns false if the budget ran out. */
+  /**
+   * Advances virtual time for `durationMs`, or until `isDone` returns true. Returns false if the CPU budget ran out.
+   */
   async pass(durationMs: number, isDone = (): boolean => false): Promise<boolean> {
     for (let ms = 0; ms < durationMs && !isDone(); ms += STEP_MS) {
       if (this.#budget.isSpent) return false;

@@ -1,5 +1,5 @@
-// An experiment's budget, in CPU time so that other load on the machine matters little. The clock is passed in, since
-// nothing in the simulator reads one.
+// Limits how long an experiment may run. The limit is in CPU time, so that other load on the machine matters little.
+// The clock is passed in, because the simulator's code reads no real clock.
 
 /** A budget of CPU time, which starts running when it is created. */
 export class Budget {

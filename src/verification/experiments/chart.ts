@@ -1,4 +1,4 @@
-// A chart as data. The command line draws it.
+// The data types that describe an experiment's chart. The command-line tool draws the chart from them.
 
 /** An axis of a chart. */
 export interface Axis {

@@ -19,15 +19,18 @@ const RETURN_MS = 10_000;
 const SETTLE_MS = 5_000;
 const STEADY_MS = 10_000;
 const VIRTUAL_MS = 180_000;
-/** Not a divisor of the ping period, so that periodic work is sampled at every phase. */
+/**
+ * The interval at which queue lengths are sampled. It is not a divisor of the ping period, so that periodic work is
+ * sampled at every phase.
+ */
 const SAMPLE_MS = 170;
 
 /**
- * One sample of queue lengths. A peer's length is the sum of its addresses to dial, rumors to send, pending probes and
- * suspects.
+ * The queue lengths of all peers at one moment. A peer's queue length is the total number of its addresses to dial,
+ * rumors to send, pending probes and suspected members.
  */
 interface Queues {
-  /** The mean over all peers. */
+  /** The mean queue length over all peers. */
   readonly mean: number;
   readonly longest: number;
 }
@@ -161,7 +164,7 @@ function rowsOf(result: Result): Row[] {
   ];
 }
 
-/** The longest queue at any time, and the mean over all times. */
+/** Combines samples of queue lengths into the longest queue of any sample, and the mean over all samples. */
 function summed(queues: readonly Queues[]): Queues {
   const longest = queues.reduce((most, queue) => Math.max(most, queue.longest), 0);
   return { mean: mean(queues.map((queue) => queue.mean)) ?? 0, longest };

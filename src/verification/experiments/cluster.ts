@@ -9,7 +9,7 @@ import type { Budget } from "./budget.js";
 import type { RunNumbers } from "./experiment.js";
 import { drawSome } from "./grid.js";
 
-/** How a wait ended. */
+/** The result of advancing a simulation until a condition holds: whether it was reached, and how long that took. */
 export interface Waited {
   readonly isReached: boolean;
   /** How much virtual time passed. */
@@ -18,7 +18,7 @@ export interface Waited {
   readonly cut: "virtual time" | "CPU time" | undefined;
 }
 
-/** The bounds of a wait. */
+/** The limits on virtual time and CPU time for advancing a simulation until a condition holds. */
 export interface WaitOptions {
   readonly withinMs: number;
   readonly budget: Budget;
@@ -26,15 +26,17 @@ export interface WaitOptions {
   readonly pollMs?: number | undefined;
 }
 
-/** Steps between two checks of the CPU budget. */
+/** The number of simulator steps between two checks of the CPU budget. */
 const STEPS_PER_BUDGET_CHECK = 64;
 
-/** A simulated cluster that counts its traffic and its false removals. */
+/**
+ * A simulated cluster that counts its traffic, and how often a healthy member is wrongly removed from a member list.
+ */
 export class Cluster {
   readonly sim: Simulator;
   /**
-   * The members that the experiment has made faulty. Removing one is not a false positive, and removals that they make
-   * do not count as `healthyFalsePositives`.
+   * The members that the experiment has made faulty. Removing such a member from a list is not a false positive. If
+   * such a member wrongly removes another, that does not count towards `healthyFalsePositives`.
    */
   readonly anomalous = new Set<SimPeer>();
   falsePositives = 0;
@@ -50,7 +52,7 @@ export class Cluster {
     this.sim.observe({ onRecordChange: (observer, change) => this.#onChange(observer, change) });
   }
 
-  /** Subscribes to each change of a record from now on. */
+  /** Calls `listener` whenever any peer adds, changes or removes a member record, from now on. */
   onChange(listener: (observer: SimPeer, change: RecordChange) => void): void {
     this.#listeners.push(listener);
   }
@@ -150,7 +152,10 @@ export class Cluster {
   }
 }
 
-/** Tracks when the first and the last observer removed each subject. */
+/**
+ * Measures how failures are detected: for each watched member (subject), when the first and the last of the observing
+ * peers removed it from their member lists.
+ */
 export class Removals {
   readonly #subjects: ReadonlyMap<string, SubjectRemovals>;
   readonly #observers: number;
@@ -172,10 +177,13 @@ export class Removals {
     });
   }
 
-  /** The first time at which all observers had removed all subjects. */
+  /**
+   * The time until all observing peers had removed all watched members from their lists. Undefined until that has
+   * happened.
+   */
   doneMs: number | undefined;
 
-  /** True while all observers have removed all subjects. */
+  /** Whether all watched members are currently removed from the lists of all observing peers. */
   get isDone(): boolean {
     for (const subject of this.#subjects.values()) {
       if (subject.removedBy < this.#observers) return false;
@@ -183,24 +191,32 @@ export class Removals {
     return true;
   }
 
-  /** The share of all pairs of observer and subject in which the subject is removed. */
+  /**
+   * The fraction of all pairs of an observing peer and a watched member in which the peer has removed that member from
+   * its list.
+   */
   get share(): number {
     let removed = 0;
     for (const subject of this.#subjects.values()) removed += subject.removedBy;
     return removed / (this.#subjects.size * this.#observers);
   }
 
-  /** The time of the first removal, for each subject that any observer removed. */
+  /** For each watched member that at least one peer has removed from its list, the time until the first removal. */
   get firstMs(): number[] {
     return Array.from(this.#subjects.values()).flatMap(({ firstMs }) => firstMs ?? []);
   }
 
-  /** The time of the last observer's removal, for each subject that all observers removed. */
+  /**
+   * For each watched member that all observing peers have removed from their lists, the time until the last of them did
+   * so.
+   */
   get allMs(): number[] {
     return Array.from(this.#subjects.values()).flatMap(({ allMs }) => allMs ?? []);
   }
 
-  /** The highest number of times that any one observer saw any one subject return after removing it. */
+  /**
+   * The highest number of times that a single peer added a single watched member back to its list after removing it.
+   */
   get mostReturns(): number {
     return Math.max(0, ...Array.from(this.#subjects.values(), ({ mostReturns }) => mostReturns));
   }

@@ -62,13 +62,16 @@ export const coldStart: Experiment = {
 
 /** The outcome of one cold start. */
 interface ColdStart {
-  /** The time from the last start until every peer listed every other. Undefined if that took too long. */
+  /**
+   * The time from the start of the last peer until every peer listed every other. Undefined if that took longer than
+   * `ONE_WITHIN_MS`.
+   */
   readonly oneAfterMs: number | undefined;
   /** The number of warnings about another cluster. All are false, since there is only one cluster. */
   readonly falselyWarned: number;
 }
 
-/** Runs one cold start; undefined if the budget ran out. */
+/** Simulates one cold start of a cluster. Returns undefined if the CPU budget ran out. */
 function startCold(seed: number, budget: Budget): ColdStart | undefined {
   const random = forkRandom(seed, "cold-start");
   const peers = drawSize(random);

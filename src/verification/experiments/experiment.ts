@@ -13,7 +13,10 @@ export type Unit = "ms" | "bytes" | "bytes/s" | "count" | "share";
 /** The target for a measured figure: an upper or a lower bound. */
 export type Goal = { readonly atMost: number } | { readonly atLeast: number };
 
-/** One line of the scoreboard. */
+/**
+ * One line of the experiments' results table: a measured figure, with its goal and the published figure to compare it
+ * with.
+ */
 export interface Row {
   /** What was measured, with the size of the cluster. */
   readonly what: string;
@@ -21,7 +24,7 @@ export interface Row {
   /** The published figure to compare with, or a description if no number was published. */
   readonly anchor?: number | string | undefined;
   readonly goal?: Goal | undefined;
-  /** What we measured; undefined when it did not finish within the budget. */
+  /** The figure that this experiment measured. Undefined if the run did not finish within the CPU budget. */
   readonly ours: number | undefined;
   /** For an unfinished run: a lower bound on the figure, from the part that was simulated. */
   readonly atLeast?: number | undefined;
@@ -34,7 +37,7 @@ export interface RunNumbers {
   readonly label: string;
   readonly seed: number;
   readonly peers: number;
-  /** False if the run was cut short by its budget. */
+  /** False if the simulation was cut short because its CPU budget ran out. */
   readonly isFinished: boolean;
   readonly virtualMs: number;
   /**
@@ -51,9 +54,9 @@ export interface RunNumbers {
   };
   /** The number of removals of running, healthy members. Each observer's removal counts separately. */
   readonly falsePositives: number;
-  /** The number of false positives whose observer was healthy too. */
+  /** The number of wrong removals of a healthy member in which the removing peer was healthy too. */
   readonly healthyFalsePositives: number;
-  /** How many different lengths of member lists were seen. */
+  /** The number of distinct sizes that the peers' member lists had during the run. */
   readonly listSizes: number;
   /**
    * The durations that the scenario measured, in virtual milliseconds. An entry is undefined if its event did not
@@ -85,7 +88,7 @@ export interface Experiment {
   readonly summary: string;
   /** The published result that the experiment is compared with. */
   readonly anchor: string;
-  /** Every parameter that is not a default of the peer. */
+  /** The experiment's settings, by label. They include every peer option that differs from its default. */
   readonly parameters: Readonly<Record<string, string | number | readonly number[]>>;
   /**
    * The CPU budget in seconds at the default scale, `part`. The scale `tenth` gets ten times as much, and `full` a

@@ -1,8 +1,8 @@
-// Formats the figures and rows of the scoreboard for display.
+// Formats the figures and rows of the experiments' results table for display.
 
 import type { Goal, Row, Unit } from "./experiment.js";
 
-/** A figure with its unit. */
+/** Formats a measured value with its unit, such as `1.5 s` or `12 KB`. */
 function formatFigure(value: number, unit: Unit): string {
   switch (unit) {
     case "ms":
@@ -66,7 +66,10 @@ function bytes(value: number): string {
   return `${significant(value / 1_000_000)} MB`;
 }
 
-/** Rounds values from 100 on to integers, and smaller ones to two decimals or three significant digits. */
+/**
+ * Formats a number for display. A value of 100 or more is rounded to an integer, a value from 1 to 100 to two decimals,
+ * and a smaller value to three significant digits.
+ */
 function significant(value: number): string {
   if (value >= 100) return Math.round(value).toLocaleString("en-US");
   return String(Number(value >= 1 ? value.toFixed(2) : value.toPrecision(3)));

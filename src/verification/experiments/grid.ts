@@ -1,5 +1,5 @@
-// Draws a random sample from a grid of runs, stratified by the number of faulty members. The measured counts vary a
-// hundredfold with that number, so an unstratified sample would have a high variance.
+// Draws a random sample from all parameter combinations of an experiment, stratified by the number of faulty members.
+// The measured counts vary a hundredfold with that number, so an unstratified sample would have a high variance.
 
 import { type Random, randomIndex } from "../../base/core/random.js";
 import { forkRandom } from "../../simulator/world/random.js";
@@ -15,7 +15,10 @@ export function drawSome<T>(items: readonly T[], count: number, random: Random):
   return drawn;
 }
 
-/** Draws `perStratum` items from each stratum, in an order in which every prefix is a fair sample. */
+/**
+ * Draws `perStratum` random items from each group (stratum). The groups are interleaved in the result, so that it is
+ * still a fair sample if only its first items are used.
+ */
 export function drawPart<T>(
   strata: readonly (readonly T[])[],
   perStratum: number,
@@ -32,7 +35,10 @@ export function drawPart<T>(
   ).flat();
 }
 
-/** How many of a stratum's runs are sampled at the given scale. */
+/**
+ * Returns how many simulations to sample from one group of parameter combinations at the given scale. `all` is the size
+ * of the group, and `part` is the sample size for the scale `part`.
+ */
 export function runsPerStratum(scale: Scale, all: number, part: number): number {
   return { part, tenth: Math.ceil(all / 10), full: all }[scale];
 }

@@ -109,7 +109,10 @@ function timeOf({ isReached, tookMs }: Waited): number | undefined {
   return isReached ? tookMs : undefined;
 }
 
-/** Builds the rows for one cluster size. Each row shows the worst result over all kinds of lie, and names that kind. */
+/**
+ * Builds the result rows for one cluster size. Each row shows the worst result over all kinds of false frame that the
+ * hostile member sends, and names that kind.
+ */
 function rowsOf(size: number, results: readonly Result[]): Row[] {
   const unfinished = results.filter(({ isFinished }) => !isFinished).map(({ deceit }) => deceit);
   const finished = results.filter(({ isFinished }) => isFinished);

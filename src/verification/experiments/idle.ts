@@ -18,12 +18,15 @@ import { inSeconds, runCases } from "./ladder.js";
 const SIZES = [100, 500, 1_000, 2_000, 5_000] as const;
 const PERIOD_MS = DEFAULT_TIMING.pingPeriodMs;
 const SETTLE_PERIODS = 20;
-/** Shorter than `FAR_EXCHANGE_PERIODS`, so only some peers make a far exchange within it. */
+/**
+ * The number of ping periods over which traffic is counted. It is less than `FAR_EXCHANGE_PERIODS`, so only some peers
+ * run an anti-entropy exchange with a non-neighbour in this time.
+ */
 const COUNTED_PERIODS = 60;
 const CHANGED = 10;
 /**
- * The time limit for the two peers to reconcile. It is too short for them to declare the other members, which the
- * experiment keeps silent, as failed.
+ * The time limit for two peers to reconcile their differing member lists. The experiment keeps all other members
+ * silent, and this time is too short for the two peers to declare them failed.
  */
 const PAIR_MS = 1_500;
 const VERSION = 1_000_000_000;
@@ -38,9 +41,12 @@ interface Result {
 }
 
 interface PairResult {
-  /** The bytes exchanged, excluding the changed records themselves. */
+  /** The bytes that the two peers exchanged to reconcile their lists, excluding the changed records themselves. */
   readonly bytes: number;
-  /** The round trips needed, excluding the one for the dial. */
+  /**
+   * The round trips that the two peers needed to reconcile their lists, excluding the round trip that opened the
+   * connection.
+   */
   readonly roundTrips: number;
 }
 
@@ -147,7 +153,7 @@ function runPair(size: number, seed: number): PairResult | undefined {
   const changedBytes = changed.reduce((sum, record) => sum + encodedBytes(record, codec), 0);
   // Count received bytes rather than sent bytes, which excludes what the two peers sent to the silent members.
   const received = first.host.counters.bytesReceived + second.host.counters.bytesReceived;
-  // A dial takes one round trip.
+  // Subtract the one round trip that opening the connection takes.
   const roundTrips = Math.round(tookMs / (2 * PAIR_ONE_WAY_MS)) - 1;
   return { bytes: received - changedBytes, roundTrips };
 }

@@ -7,7 +7,7 @@ import { inPercent, runCases, runLadder, unfinished } from "./ladder.js";
 
 const SIZES = [1_000, 2_000] as const;
 const SMALLER_SIZES = [250, 128] as const;
-/** The share of the budget for the main sizes. */
+/** The fraction of the CPU budget for the cluster sizes in `SIZES`. The rest is left for `SMALLER_SIZES`. */
 const SIZES_SHARE = 0.5;
 const VIRTUAL_MS = 300_000;
 const SAMPLE_MS = 100;

@@ -166,8 +166,8 @@ function killAndWait(
 }
 
 /**
- * Makes a few updates, and returns the mean fraction of the survivors that each reached. Returns undefined if the CPU
- * budget ran out before the first completed.
+ * Makes a few surviving peers update their info, one after another. Returns the mean fraction of the other survivors
+ * that an update reached. Returns undefined if the CPU budget ran out before the first update completed.
  */
 function delivery(cluster: Cluster, budget: Budget): number | undefined {
   const shares: number[] = [];

@@ -4,10 +4,16 @@
 import type { Budget } from "./budget.js";
 import type { Waited } from "./cluster.js";
 
-/** The fraction of the remaining budget that each size but the last may use. */
+/**
+ * The fraction of the remaining CPU budget that the run for one cluster size may use. The last size may use all that
+ * remains.
+ */
 const FIRST_SHARE = 0.4;
 
-/** Runs sizes until one finishes, and returns the result of each one tried. */
+/**
+ * Runs the experiment with each cluster size in turn, and stops at the first run that finishes within its CPU budget.
+ * Returns the results of all runs that were tried.
+ */
 export function runLadder<T extends { readonly isFinished: boolean }>(
   sizes: readonly number[],
   budget: Budget,
@@ -45,12 +51,12 @@ export function unfinished({ cut, tookMs }: Waited, howFar: string): string {
   return `not finished: the budget of ${cut} ended it after ${inSeconds(tookMs)} of virtual time, with ${howFar}`;
 }
 
-/** Milliseconds as seconds. */
+/** Formats a duration in milliseconds as seconds, such as `1.5 s`. */
 export function inSeconds(ms: number): string {
   return `${(ms / 1_000).toFixed(1)} s`;
 }
 
-/** A share as a percentage. */
+/** Formats a fraction from 0 to 1 as a percentage, such as `12.5 %`. */
 export function inPercent(share: number): string {
   return `${(100 * share).toFixed(1)} %`;
 }

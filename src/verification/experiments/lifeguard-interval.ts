@@ -28,7 +28,10 @@ const SWIM_BY_CONCURRENT = [
 const LIFEGUARD_FALSE_POSITIVES = 5_193;
 const SWIM_FALSE_POSITIVES = 339_002;
 const SWIM_HEALTHY_FALSE_POSITIVES = 1_326;
-/** The goal for the whole grid. It is scaled down to the fraction of the grid that was run. */
+/**
+ * The most false positives that we accept over all of the paper's parameter combinations. The goal is scaled down if
+ * only a fraction of those combinations was run.
+ */
 const GOAL_FALSE_POSITIVES = 1_000;
 const LIFEGUARD_HEALTHY_FALSE_POSITIVES = 25;
 const LIFEGUARD_BYTES_PER_SECOND = 2_300;
@@ -89,7 +92,10 @@ function cellsOf(concurrent: number, stratum: number): Cell[] {
   return cells;
 }
 
-/** Runs one cell of the grid. Returns undefined if the CPU budget runs out, because a partial run does not count. */
+/**
+ * Simulates one combination of the experiment's parameters. Returns undefined if the CPU budget runs out, because a
+ * partial run does not count.
+ */
 function runCell(cell: Cell, seed: number, budget: Budget): CellResult | undefined {
   const { concurrent, anomalousMs, normalMs } = cell;
   const { cluster, anomalous } = troubledCluster(runSeed(seed, cell.number), MEMBERS, concurrent);

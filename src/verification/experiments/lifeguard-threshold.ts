@@ -19,12 +19,15 @@ import { median, quantile } from "./statistics.js";
 
 const WARM_UP_MS = 15_000;
 /**
- * How long to keep watching after the members unblock. A call that began while a member was blocked may fail a little
- * later.
+ * How long to keep watching for removals after the blocked members resume. A call that began while a member was blocked
+ * may fail a little later.
  */
 const AFTER_MS = 5_000;
 const PART_PER_STRATUM = 3;
-/** The size of a smaller cluster to try if, with 128 members, no blocked member is detected by all healthy members. */
+/**
+ * The size of a smaller cluster that is tried as a fallback. It is used if, in the cluster of 128 members, no blocked
+ * member was detected by all healthy members.
+ */
 const SMALL_MEMBERS = 16;
 const SMALL_RUNS = 10;
 
@@ -174,8 +177,8 @@ function rowsOf(
 }
 
 /**
- * For runs in which no blocked member was detected by all: how long each member stayed blocked after it was first
- * detected.
+ * Returns how long each detected member stayed blocked after the first healthy member had detected it. It covers only
+ * the runs in which no blocked member was detected by all healthy members.
  */
 function unnoticedMs(results: readonly CellResult[]): number[] {
   return results.flatMap(({ firstMs, allMs, anomalousMs }) =>

@@ -10,7 +10,7 @@ export const MEMBERS = 128;
 export const CONCURRENT = [1, 4, 8, 12, 16, 20, 24, 28, 32] as const;
 /** The durations for which members are blocked (D in the paper). */
 export const ANOMALOUS_MS = [128, 512, 2_048, 8_192, 16_384, 32_768] as const;
-/** Times that each combination is run. */
+/** How many times each combination of parameters is simulated. */
 export const REPETITIONS = 10;
 
 /** Creates a converged cluster, and picks `concurrent` members at random to be blocked later. */
@@ -37,7 +37,7 @@ export function blockFor(
   for (const peer of peers) cluster.sim.unblock(peer);
 }
 
-/** The seed of one run of a grid. */
+/** Derives the random seed of one simulation from the experiment's seed and the number of the simulation. */
 export function runSeed(seed: number, number: number): number {
   return (Math.imul(seed, 0x9e37_79b1) + number) >>> 0;
 }

@@ -18,7 +18,7 @@ const WATCHED_MS = 2_500;
 /** The resolution of the measured times. */
 const STEP_MS = 1;
 
-/** The disagreement seen during one event. */
+/** How much, and for how long, members disagreed about the owners of keys after one membership change. */
 interface Disagreement {
   /** The largest share of keys for which two members named different owners. */
   readonly share: number;
@@ -28,12 +28,15 @@ interface Disagreement {
   readonly forMs: number;
 }
 
-/** The owner of each key; undefined if none is named. */
+/**
+ * The address of each key's owner as one member sees it, in the order of `KEYS`. An entry is undefined if the member
+ * knows no owner for that key.
+ */
 type Owners = readonly (string | undefined)[];
 
 /**
- * A method by which a member computes owners. Members with the same epoch agree, so the owners are computed only once
- * for each epoch.
+ * A method by which a member computes the owners of keys. `epoch` identifies the set of members that the computation
+ * uses. Members with the same epoch agree, so the owners are computed only once for each epoch.
  */
 type View = (peer: SimPeer) => { readonly epoch: string; ownerOf(key: string): string | undefined };
 
@@ -98,15 +101,15 @@ export const owners: Experiment = {
 };
 
 /**
- * Picks a member other than the seed that owns at least one key. In a cluster of a thousand, some members own none, and
- * removing them would show nothing.
+ * Picks a member that owns at least one of the test keys and is not the seed. In a cluster of a thousand, some members
+ * own no test key, and removing one of those would change no owner.
  */
 function someOwner(sim: Cluster["sim"]): SimPeer {
   const owning = new Set(KEYS.map((key) => sim.peer(0).peer.owner(key)?.address));
   return sim.running.findLast(({ address }) => owning.has(address)) ?? sim.peer(1);
 }
 
-/** Creates a settled cluster in which every peer runs except the newcomer. */
+/** Creates a settled cluster in which every peer runs except the peer with the index `NEWCOMER`, which joins later. */
 function calmCluster(seed: number, peers: number, budget: Budget): Cluster {
   const cluster = new Cluster({
     seed,
@@ -134,17 +137,22 @@ function startedCluster(seed: number, budget: Budget): Cluster {
   return cluster;
 }
 
-/** Triggers an event, and measures the disagreement that follows under each view. */
+/**
+ * Applies a membership change (`happen`), and measures how members then disagree about the owners of keys. Returns one
+ * result for each method of computing owners in `views`.
+ */
 function watched(
   { sim }: Cluster,
   views: readonly View[],
   budget: Budget,
   happen: () => void,
 ): (Disagreement | undefined)[] {
-  // Without budget, no virtual time has passed since the previous event, so the cluster has not settled.
+  // If the CPU budget is spent, no virtual time has passed since the previous membership change. The cluster has then
+  // not settled, so do not measure.
   if (budget.isSpent) return [];
   const seen = views.map(() => ({ share: 0, owners: 0, forMs: 0, lastMs: 0 }));
-  // Cache each member's owners until its next membership event, since they cannot change before that.
+  // Cache the key owners that each member computes until that member's next membership event, since they cannot change
+  // before then.
   const named = views.map(() => new Map<SimPeer, Owners>());
   const byEpoch = new Map<string, Owners>();
   const ownersBy = ({ epoch, ownerOf }: ReturnType<View>): Owners => {
@@ -176,7 +184,10 @@ function watched(
   return budget.isSpent ? [] : seen;
 }
 
-/** Returns the fraction of keys with more than one owner, and the highest number of owners of any key. */
+/**
+ * Compares the key owners that different members have computed. Returns the fraction of keys on which they disagree,
+ * and the highest number of different owners named for one key.
+ */
 function differing(views: readonly Owners[]): [number, number] {
   let [several, most] = [0, 0];
   for (let key = 0; key < KEYS.length; key += 1) {

@@ -17,7 +17,7 @@ import { topics } from "./topics.js";
 import { trouble } from "./trouble.js";
 import { update } from "./update.js";
 
-/** The experiments, in the order of the scoreboard. */
+/** All experiments, in the order in which they appear in the results table. */
 export const EXPERIMENTS: readonly Experiment[] = [
   lifeguardInterval,
   lifeguardThreshold,
@@ -36,7 +36,7 @@ export const EXPERIMENTS: readonly Experiment[] = [
   takenAddress,
 ];
 
-/** The experiment of that name. */
+/** Returns the experiment with the given name, or undefined if there is none. */
 export function findExperiment(name: string): Experiment | undefined {
   return EXPERIMENTS.find((experiment) => experiment.name === name);
 }

@@ -1,4 +1,5 @@
-// Statistics of samples: quantiles, means, and the extrapolation of a count from some runs to a whole grid.
+// Statistics of samples: quantiles, means, and the extrapolation of a count from a sample of runs to all runs of an
+// experiment.
 
 /** The smallest value that at least the share `q` of the values do not exceed. */
 export function quantile(values: readonly number[], q: number): number | undefined {

@@ -54,10 +54,10 @@ export const takenAddress: Experiment = {
   },
 };
 
-/** The outcome of one run. */
+/** The outcome of one simulation in which another cluster's peer reuses an address. */
 interface Taken {
   readonly isMerged: boolean;
-  /** Whether a peer of each cluster warned of the other. */
+  /** Whether at least one peer in each of the two clusters warned that it had met another cluster. */
   readonly isTold: boolean;
   /** Whether any process gave the same warning more than once. */
   readonly isRepeated: boolean;

@@ -11,8 +11,8 @@ const PEERS = 1_000;
 const FEWER_PEERS = 200;
 const SPLIT_PEERS = 16;
 /**
- * The number of messages in the single-message scenarios, and the pause between them. The first is also the first
- * message that the cluster has ever seen.
+ * How many messages the scenarios with a low message rate publish, and the pause between two messages. The first of
+ * these messages is also the first that the cluster has ever carried.
  */
 const MESSAGES = 5;
 const PAUSE_MS = 500;
@@ -37,7 +37,10 @@ interface Setting {
   readonly budget: Budget;
 }
 
-/** The scenarios by name. The most expensive comes last, so that a small budget omits only that one. */
+/**
+ * The scenarios by name. The most expensive scenario comes last, so that it is the only one left unfinished if the CPU
+ * budget is too small.
+ */
 const SCENARIOS: Readonly<Record<string, (setting: Setting) => Promise<Measured>>> = {
   "1 KiB to 1,000 peers": (setting) => small(setting, 0, 10),
   "1 KiB to 1,000 peers, 25 % loss": (setting) => small(setting, 0.25, 20),

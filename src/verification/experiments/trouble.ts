@@ -17,8 +17,8 @@ const HEALING_MS = 60_000;
 type Trouble = "reset" | "firewall" | "split";
 const TROUBLES: readonly Trouble[] = ["reset", "firewall", "split"];
 /**
- * Each fault's share of the CPU budget. The split gets most, because simulating an hour is expensive even with few
- * peers.
+ * Each fault's relative share of the CPU budget. The network split gets the most, because simulating an hour is
+ * expensive even with few peers.
  */
 const WEIGHTS: Readonly<Record<Trouble, number>> = { reset: 1, firewall: 1, split: 10 };
 
@@ -57,7 +57,10 @@ const WHAT: Readonly<Record<Exclude<Trouble, "split">, string>> = {
     "a firewall refuses dials to one live peer for half of the others, and its links are reset",
 };
 
-/** Applies a link reset or a firewall to one peer, and counts the live members that any peer removes. */
+/**
+ * Resets all of one peer's links, or puts a firewall in front of that peer. Then counts how often any peer removes a
+ * live member.
+ */
 function watch(kind: Exclude<Trouble, "split">, seed: number, budget: Budget): Result {
   const cluster = new Cluster({ seed, peers: PEERS, start: "converged" });
   cluster.pass(WARM_UP_MS, budget);

@@ -25,17 +25,17 @@ interface Case {
 }
 
 interface Result extends Case {
-  /** Every peer's arrival times, for the updates that reached all. */
+  /** The time that each peer took to receive each update. Only updates that reached all peers are included. */
   readonly timesMs: readonly number[];
   readonly updates: number;
-  /** A description of how far the first incomplete update got. */
+  /** If an update did not reach all peers in time, a description of how far it got. */
   readonly came: string | undefined;
-  /** How long that incomplete update was observed. */
+  /** If an update did not reach all peers in time, how long it was observed. */
   readonly cameMs: number | undefined;
   readonly numbers: RunNumbers;
   /**
-   * The mean number of rumors that a peer received per update. Undefined if the CPU budget ran out before all had
-   * arrived.
+   * The mean number of rumors that a peer received per update. Undefined if the CPU budget ran out while rumors were
+   * still in flight.
    */
   readonly copies: number | undefined;
 }

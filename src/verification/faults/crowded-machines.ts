@@ -4,14 +4,17 @@
 import type { FaultKindSpec } from "./fault.js";
 
 /**
- * The CPU slowdown factor times the number of peers. At a random run's ping period, this value loads the fullest
- * machine's CPU to a quarter.
+ * The product of the CPU slowdown factor and the number of peers, which is kept constant across cluster sizes. At the
+ * ping period that random simulations use, this value keeps the CPU of the machine with the most peers 25 % busy.
  */
 const TOTAL_SLOWNESS = 360;
 /** The maximum CPU slowdown factor. Above it, a few dials alone would take as long as a probe's timeout. */
 const MOST_SLOWNESS = 15;
 
-/** Half of the peers are on machine 0, and a tenth on machine 2. */
+/**
+ * Returns the machine on which the peer with this index runs. Half of the peers are on machine 0, a tenth on machine 2,
+ * and the rest on machine 1.
+ */
 export function machineOf(index: number): number {
   if (index % 2 === 0) return 0;
   return index % 10 === 9 ? 2 : 1;
@@ -25,7 +28,7 @@ export function crowdedSlowness(peers: number): number {
   return Math.max(1, Math.min(MOST_SLOWNESS, TOTAL_SLOWNESS / peers));
 }
 
-/** A fault that pauses all peers on the fullest machine. */
+/** A fault that pauses all peers on machine 0, which hosts the most peers. */
 export const stalledMachine: FaultKindSpec = {
   weight: 1,
   fire({ sim }, { durationMs }) {

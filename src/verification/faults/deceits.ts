@@ -1,5 +1,5 @@
-// The lies that a hostile member can tell: well-formed protocol frames with false content. A run uses one deceit or
-// several, and each repeats its lie.
+// The lies (deceits) that a simulated hostile member can tell: well-formed protocol frames with false content. A
+// simulation uses one or several kinds of lie, and repeats each of them.
 
 import { type Random, randomIndex } from "../../base/core/random.js";
 import type { Frame } from "../../membership/core/links/frames.js";
@@ -9,7 +9,7 @@ import type { HostileMember } from "./hostile-member.js";
 
 /** One kind of lie: frames to send, a rewrite of honest frames, or both. */
 export interface Deceit {
-  /** Called repeatedly to send a lie. */
+  /** Sends false frames. It is called periodically while the member is hostile. */
   says?(liar: HostileMember, random: Random): void;
   /** Rewrites a frame that the member's normal protocol code is about to send. Returning undefined drops the frame. */
   rewrites?(frame: Frame, random: Random): Frame | undefined;
@@ -18,7 +18,7 @@ export interface Deceit {
 const HOUR_MS = 3_600_000;
 const YEAR_MS = 8_766 * HOUR_MS;
 const DAY_MINUTES = 1_440;
-/** The number of invented members per lie. */
+/** The number of non-existent members that the hostile member announces in one frame. */
 const INVENTED_AT_ONCE = 20;
 const NOWHERE = 100;
 const QUESTIONS_AT_ONCE = 40;
@@ -28,14 +28,16 @@ function pick<T>(items: readonly T[], random: Random): T | undefined {
   return items[randomIndex(items.length, random)];
 }
 
-/** Picks a random record of another member from the liar's list. */
+/** Picks a random record of another member from the hostile member's list. */
 function victimOf(liar: HostileMember, random: Random): MemberRecord | undefined {
   const { address } = liar.peer;
   const others = liar.records.filter((record) => record.address !== address);
   return pick(others, random);
 }
 
-/** An unused address, from a range small enough to keep the run fast. */
+/**
+ * Returns a random address at which no peer runs. The range of such addresses is small, to keep the simulation fast.
+ */
 function nowhere(random: Random): string {
   return `10.200.0.${1 + randomIndex(NOWHERE, random)}:7946`;
 }
@@ -59,7 +61,7 @@ function falseFingerprint(random: Random) {
   return { lanes, count: 1 + randomIndex(1_000, random) };
 }
 
-/** All deceits, by their names. */
+/** All kinds of lie that a hostile member can tell, by name. */
 const DECEITS = {
   /** Declares live members dead, as if most watchers had agreed. */
   declarations: {
@@ -68,7 +70,7 @@ const DECEITS = {
       if (victim?.status === "live") liar.tells(dead(victim, random));
     },
   },
-  /** Gives a member another name, at a higher version. */
+  /** Forges another member's record with a different name and a higher version. */
   names: {
     says(liar, random) {
       const victim = victimOf(liar, random);
@@ -78,8 +80,8 @@ const DECEITS = {
     },
   },
   /**
-   * Raises a victim's version or incarnation to the highest acceptable value, or advances its generation. The victim
-   * must then refute with a higher value.
+   * Forges another member's record with the highest acceptable version or incarnation, or with a later generation. That
+   * member must then refute the record with a higher value.
    */
   counters: {
     says(liar, random) {
@@ -94,7 +96,7 @@ const DECEITS = {
       }
     },
   },
-  /** Replays old records. */
+  /** Saves member records, and later sends them again as rumors when they may be stale. */
   replays: {
     says(liar, random) {
       const { records } = liar;
@@ -128,12 +130,12 @@ const DECEITS = {
       return { ...frame, comparison: { type: "same" } };
     },
   },
-  /** Answers only some probes. */
+  /** Drops half of the hostile member's answers to probes, at random. */
   moods: {
     rewrites: (frame, random) =>
       frame.type === "probe-answer" && random() < 0.5 ? undefined : frame,
   },
-  /** Floods the others with requests, each of which costs an answer. */
+  /** Floods the other members with probes and protocol requests, each of which they must answer. */
   questions: {
     says(liar, random) {
       for (let seq = 1; seq <= QUESTIONS_AT_ONCE; seq += 1) {
@@ -145,7 +147,7 @@ const DECEITS = {
       }
     },
   },
-  /** Casts suspicion on others by sending indirect probes about them. */
+  /** Casts suspicion on a random member, by asking the linked peers to probe it indirectly. */
   doubts: {
     says(liar, random) {
       const victim = victimOf(liar, random);
@@ -161,7 +163,7 @@ const DECEITS = {
       });
     },
   },
-  /** Claims to be busy, and suggests addresses where no peer is. */
+  /** Answers every probe by claiming to be busy, and refers the prober to addresses at which no peer runs. */
   busy: {
     rewrites(frame, random) {
       if (frame.type !== "probe-answer") return frame;
@@ -169,7 +171,10 @@ const DECEITS = {
       return { ...frame, comparison: { type: "busy", addresses } };
     },
   },
-  /** Opens extra links with false wall-clock times, and adds ten years to the clock in its normal hellos. */
+  /**
+   * Opens extra links whose hello carries a false wall-clock time. Also adds ten years to the time in the hellos of the
+   * member's normal links.
+   */
   clocks: {
     says(liar, random) {
       const victim = victimOf(liar, random);
@@ -196,7 +201,7 @@ export type DeceitName = keyof typeof DECEITS;
 
 export const DECEIT_NAMES = Object.keys(DECEITS) as readonly DeceitName[];
 
-/** Makes a hostile member deceive in these ways for as long as its process runs. */
+/** Makes a hostile member tell the named kinds of lie every `everyMs`, for as long as its process runs. */
 export function deceive(
   liar: HostileMember,
   names: readonly DeceitName[],
@@ -213,7 +218,7 @@ export function deceive(
   });
 }
 
-/** A random subset of the deceits, never empty. */
+/** Draws a random, non-empty subset of the kinds of lie that a hostile member can tell. */
 export function drawDeceits(random: Random): DeceitName[] {
   const drawn = DECEIT_NAMES.filter(() => random() < 0.2);
   return drawn.length > 0 ? drawn : [pick(DECEIT_NAMES, random) ?? "declarations"];

@@ -1,18 +1,22 @@
-// The final phase of a random run. Once the cluster has converged, a few more actions, such as a crash or an update,
-// must be seen by all peers in time. This reveals lasting damage from the earlier faults.
+// The final phase (epilogue) of a random simulation. Once the cluster has converged, a few more actions, such as a
+// crash or an update, must be seen by all peers in time. This reveals lasting damage from the earlier faults.
 
 import { type Random, randomIndex } from "../../base/core/random.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Stage } from "./fault.js";
 
-/** The number of actions in the epilogue, and the number of ping periods between them. */
+/**
+ * The number of actions, such as a crash or an update, in the final phase of a random simulation, and the number of
+ * ping periods between two actions.
+ */
 const ACTS = 3;
 const PERIODS_BETWEEN = 60;
 /** The minimum time between actions, long enough for all consequences of an action to play out. */
 const LEAST_BETWEEN_MS = 8_000;
 /**
- * The length of a pause, and of the interval after it. It is long enough for dials to become overdue, and for the
- * detection time guarantees to apply again.
+ * How long `pauseTwice` pauses two members, and how long it then lets them run before the second pause. This is long
+ * enough for dials to those members to become overdue, and afterwards for the guaranteed detection times to apply
+ * again.
  */
 const PAUSE_MS = 5_100;
 const REPEATED_PAUSE_SHARE = 1 / 5;
@@ -36,8 +40,8 @@ export function playEpilogue(stage: Stage, random: Random): void {
 }
 
 /**
- * Pauses and resumes two members, then pauses one of them again. The first pause must not delay the detection of the
- * second.
+ * Pauses and resumes two members, then pauses one of them again. The first pause must not delay the other members'
+ * detection of the second pause.
  */
 function pauseTwice({ sim }: Stage, actor: SimPeer, running: readonly SimPeer[]): void {
   const pair = [actor, ...running.filter((peer) => peer !== actor).slice(-1)];
@@ -48,7 +52,7 @@ function pauseTwice({ sim }: Stage, actor: SimPeer, running: readonly SimPeer[])
   sim.pause(actor);
 }
 
-/** An operator removes a dead member from all lists before it expires. */
+/** Acts as an operator who calls `forget` to remove a dead member from all lists before its tombstone expires. */
 function forget({ peer }: SimPeer, { address }: SimPeer): void {
   const status = peer.detail(address)?.status;
   if (status === "failed" || status === "left") peer.forget(address);

@@ -37,7 +37,10 @@ function stageOf(peers: number): Stage {
   };
 }
 
-/** Applies a plan. Returns the kinds of the faults that fired, and the times of all their actions. */
+/**
+ * Applies a fault plan to a simulation, and runs it for `untilMs`. Returns the kinds of the faults that fired, and the
+ * time of every action that those faults performed.
+ */
 function happenings(stage: Stage, plan: readonly PlannedFault[], untilMs: number) {
   const fired: PlannedKind[] = [];
   const atMs: number[] = [];
@@ -60,19 +63,19 @@ describe("a fault plan", () => {
     drawFaultPlan(seed, { endMs: END_MS, hasLiar: seed % 8 === 0, isCrowded: seed % 8 === 1 });
   const plans = Array.from({ length: SEEDS }, (_, seed) => planOf(seed));
 
-  test("is the same for the same seed, and differs between seeds", () => {
+  test("a random fault plan is the same for the same seed, and differs between seeds", () => {
     expect(drawFaultPlan(7, { endMs: END_MS })).toEqual(plans[7]);
     expect(drawFaultPlan(8, { endMs: END_MS })).not.toEqual(plans[7]);
   });
 
-  test("has the same fault kinds, targets and strengths whatever the length of the run", () => {
+  test("a seed's fault plan has the same fault kinds, targets and strengths whatever the length of the simulation", () => {
     const kindsOf = (plan: readonly PlannedFault[]) =>
       plan.map(({ kind, place, reach, strength }) => ({ kind, place, reach, strength }));
     const long = drawFaultPlan(7, { endMs: 1_000 * END_MS });
     expect(kindsOf(long)).toEqual(kindsOf(plans[7] ?? []));
   });
 
-  test("adds a lying member on request, and keeps the other faults", () => {
+  test("the option hasLiar adds one hostile member to a fault plan, and leaves the plan's other faults unchanged", () => {
     const without = drawFaultPlan(7, { endMs: END_MS });
     const plan = drawFaultPlan(7, { endMs: END_MS, hasLiar: true });
     const unnumbered = (faults: readonly PlannedFault[]) =>
@@ -82,7 +85,7 @@ describe("a fault plan", () => {
     expect(plan).toHaveLength(without.length + 1);
   });
 
-  test("has from two to fifteen faults, numbered from 0, that all end before the run does", () => {
+  test("a random fault plan has from two to fifteen faults, numbered from 0, that all end by the end of the simulation", () => {
     const lengths = new Set(plans.map(({ length }) => length));
     expect([Math.min(...lengths), Math.max(...lengths), lengths.size]).toEqual([2, 15, 14]);
     for (const plan of plans) {
@@ -99,7 +102,7 @@ describe("a fault plan", () => {
     }
   });
 
-  test("uses a subset of the fault kinds, and every kind occurs in some plan", () => {
+  test("each kind of fault occurs in more than 2 % and in fewer than half of 2,000 random fault plans", () => {
     const counts = new Map<string, number>();
     for (const plan of plans) {
       for (const kind of new Set(plan.map((fault) => fault.kind))) {
@@ -113,41 +116,47 @@ describe("a fault plan", () => {
     }
   });
 
-  test.each([1, 2, 24])("injects its faults on schedule among %i peers", (peers) => {
-    const kinds: PlannedKind[] = ["update", "pause", "clock-jump", "loss", "metadata", "crash"];
-    const plan = kinds.map((kind, step) => faultOf(kind, { atMs: 100 + 2_000 * step }));
-    const stage = stageOf(peers);
-    const fired: [kind: PlannedKind, atMs: number][] = [];
-    applyFaultPlan(stage, plan, (kind) => fired.push([kind, stage.sim.nowMs]));
-    stage.sim.runFor(20_000);
-    expect(fired).toEqual(plan.map(({ kind, atMs }) => [kind, atMs]));
-  });
+  test.each([1, 2, 24])(
+    "a fault plan injects each of its faults at the planned time in a cluster of %i peers",
+    (peers) => {
+      const kinds: PlannedKind[] = ["update", "pause", "clock-jump", "loss", "metadata", "crash"];
+      const plan = kinds.map((kind, step) => faultOf(kind, { atMs: 100 + 2_000 * step }));
+      const stage = stageOf(peers);
+      const fired: [kind: PlannedKind, atMs: number][] = [];
+      applyFaultPlan(stage, plan, (kind) => fired.push([kind, stage.sim.nowMs]));
+      stage.sim.runFor(20_000);
+      expect(fired).toEqual(plan.map(({ kind, atMs }) => [kind, atMs]));
+    },
+  );
 });
 
 describe.each(PLANNED_KINDS)("the fault %s", (kind) => {
-  test("is injected and reported", () => {
+  test("a planned fault is injected into the simulation and reported as fired", () => {
     const stage = stageOf(6);
     expect(happenings(stage, [faultOf(kind)], 1_500).fired).toEqual([kind]);
   });
 
-  test.each([0, 0.35, 0.7, 0.999])("of strength %d ends on schedule", (strength) => {
-    const fault = faultOf(kind, { strength, reach: strength });
-    const stage = stageOf(6);
-    const { atMs } = happenings(stage, [fault], 10_000);
-    expect(Math.max(...atMs)).toBeLessThanOrEqual(fault.atMs + fault.durationMs);
-    const { network, processes } = stage.sim;
-    expect(network.isWhole).toBe(true);
-    for (const { host } of processes) {
-      const { isPaused, isBlocked, cpuFactor, clockRate, bytesPerMs } = host;
-      expect({ isPaused, isBlocked, cpuFactor, clockRate, bytesPerMs }).toEqual({
-        isPaused: false,
-        isBlocked: false,
-        cpuFactor: 1,
-        clockRate: 1,
-        bytesPerMs: undefined,
-      });
-    }
-  });
+  test.each([0, 0.35, 0.7, 0.999])(
+    "a planned fault of strength %d ends within its duration, and leaves the network and all hosts back to normal",
+    (strength) => {
+      const fault = faultOf(kind, { strength, reach: strength });
+      const stage = stageOf(6);
+      const { atMs } = happenings(stage, [fault], 10_000);
+      expect(Math.max(...atMs)).toBeLessThanOrEqual(fault.atMs + fault.durationMs);
+      const { network, processes } = stage.sim;
+      expect(network.isWhole).toBe(true);
+      for (const { host } of processes) {
+        const { isPaused, isBlocked, cpuFactor, clockRate, bytesPerMs } = host;
+        expect({ isPaused, isBlocked, cpuFactor, clockRate, bytesPerMs }).toEqual({
+          isPaused: false,
+          isBlocked: false,
+          cpuFactor: 1,
+          clockRate: 1,
+          bytesPerMs: undefined,
+        });
+      }
+    },
+  );
 });
 
 describe("a fault without a target", () => {
@@ -164,14 +173,14 @@ describe("a fault without a target", () => {
     "leave",
     "narrow-line",
     "reset-links",
-  ])("is not reported as fired: %s of a stopped peer", (kind) => {
+  ])("the fault %s is not reported as fired if its target peer is stopped", (kind) => {
     const stage = stageOf(6);
     stage.sim.crash(stage.sim.peer(1));
     expect(happenings(stage, [faultOf(kind)], 1_500).fired).toEqual([]);
   });
 
   test.each<PlannedKind>(["update", "metadata", "large-metadata", "update-burst"])(
-    "is not reported as fired, and changes no member info: %s of a paused peer",
+    "the fault %s is not reported as fired, and changes no member info, if its target peer is paused",
     (kind) => {
       const stage = stageOf(6);
       stage.sim.pause(stage.sim.peer(1));
@@ -183,7 +192,7 @@ describe("a fault without a target", () => {
   );
 
   test.each<PlannedKind>(["dns-lies", "taken-address"])(
-    "is not reported as fired: %s in a run without seed IP addresses or a second cluster",
+    "the fault %s is not reported as fired in a simulation that has neither seed IP addresses in DNS nor a second cluster",
     (kind) => {
       const stage = { ...stageOf(6), otherSeeds: [], seedIps: [] };
       expect(happenings(stage, [faultOf(kind)], 1_500).fired).toEqual([]);

@@ -14,9 +14,12 @@ import { PROCESS_FAULTS } from "./process-faults.js";
 
 export type { PlannedFault, Stage } from "./fault.js";
 
-/** The kinds that a run draws its faults from. */
+/** The kinds of fault from which a random simulation draws its ordinary faults. */
 const DRAWN = { ...PROCESS_FAULTS, ...NETWORK_FAULTS, ...OPERATOR_ACTS } as const;
-/** Every kind of planned fault, by name. The last two are used only if the run's `PlanShape` asks for them. */
+/**
+ * Every kind of planned fault, by name. `hostile-member` and `stalled-machine` are used only if the simulation's
+ * `PlanShape` asks for them.
+ */
 const KINDS = {
   ...DRAWN,
   ...LONG_FAULTS,
@@ -32,13 +35,16 @@ const LONG_KINDS = Object.keys(LONG_FAULTS) as readonly PlannedKind[];
 /** All kinds of planned faults. */
 export const PLANNED_KINDS = Object.keys(KINDS) as readonly PlannedKind[];
 
-/** The probability that a kind is in the subset from which a run draws its faults. */
+/**
+ * Each simulation draws its faults from a random subset of the fault kinds. This is the probability that a given kind
+ * is in that subset.
+ */
 const KIND_SHARE = 0.4;
 /** The minimum number of faults in a run. */
 const FEWEST = 2;
-/** A run has fewer than this many faults in addition to `FEWEST`. */
+/** The number of faults in a simulation is `FEWEST` plus a random number below this value. */
 const MORE = 12;
-/** The share of the runs that have a long fault. */
+/** The fraction of simulations that get one long fault, which repeats or lasts until the end of the fault phase. */
 const LONG_SHARE = 1 / 3;
 /** The minimum duration of a fault. A very short run uses a hundredth of its length instead. */
 const SHORTEST_MS = 200;
@@ -64,8 +70,8 @@ export function drawFaultPlan(
   const plan = Array.from({ length: count }, (_, number) => {
     return drawFault(number, kinds, endMs, random);
   });
-  // The optional faults are added last and use their own random generators, so that they do not change the other
-  // faults.
+  // Add the optional faults (hostile member, long fault, stalled machine) last, each with its own random generator.
+  // Including one of them then does not change the plan's other faults.
   if (hasLiar === true) {
     plan.push(drawFault(plan.length, ["hostile-member"], endMs, forkRandom(seed, "liar")));
   }

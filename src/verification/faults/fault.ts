@@ -4,7 +4,10 @@ import type { SimProcess } from "../../simulator/world/processes.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Simulator } from "../../simulator/world/simulator.js";
 
-/** One fault of a plan. Its peers are given as fractions, so that a plan fits any cluster size. */
+/**
+ * One fault in a simulation's plan. The affected peers are specified as fractions of the peer list, so that the same
+ * plan fits any cluster size.
+ */
 export interface PlannedFault {
   /** The fault's index in the plan, by which the command line refers to it. */
   readonly number: number;
@@ -26,7 +29,10 @@ export interface Stage {
   readonly pingPeriodMs: number;
   /** No fault starts or repeats after this time. */
   readonly untilMs: number;
-  /** The seeds that peers of the other cluster start with; empty in most runs. */
+  /**
+   * The seed addresses of the simulation's second, unrelated cluster. Empty in most simulations, which have only one
+   * cluster.
+   */
   readonly otherSeeds: readonly string[];
   /** The DNS name that some peers use as their seed. */
   readonly seedName: string;
@@ -36,7 +42,7 @@ export interface Stage {
 
 /** A kind of planned fault. */
 export interface FaultKindSpec {
-  /** Its relative weight when a run's faults are drawn. */
+  /** How likely this kind is to be chosen, relative to other kinds, when a simulation's faults are drawn. */
   readonly weight: number;
   /** Triggers the fault. Returns false if there was nothing for it to affect. */
   fire(stage: Stage, fault: PlannedFault): boolean;
@@ -47,7 +53,10 @@ export function firstOf({ sim }: Stage, { place }: PlannedFault): SimPeer {
   return sim.peer(Math.min(sim.peers.length - 1, Math.floor(place * sim.peers.length)));
 }
 
-/** The consecutive peers that a fault affects; never all of them. */
+/**
+ * Returns the group of peers that a fault affects. They are consecutive in the peer list, and never include all peers
+ * of a cluster that has several.
+ */
 export function groupOf(stage: Stage, fault: PlannedFault): SimPeer[] {
   const { peers } = stage.sim;
   const { index } = firstOf(stage, fault);
@@ -61,7 +70,10 @@ export function othersOf({ sim }: Stage, group: readonly SimProcess[]): SimProce
   return sim.processes.filter((process) => !members.has(process));
 }
 
-/** A pseudo-random fraction for one step of a fault, independent of everything else in the run. */
+/**
+ * Returns a pseudo-random number from 0 to 1 for the fault and the index `step`. It uses no random generator, so it is
+ * independent of everything else in the simulation.
+ */
 export function shareOf({ strength, place }: PlannedFault, step: number): number {
   const mixed = strength * 7_919 + place * 104_729 + step * 0.618_033_988_75;
   return mixed - Math.floor(mixed);

@@ -11,7 +11,7 @@ import { HostileMember } from "./hostile-member.js";
 const SHORTEST_MS = 20;
 const LONGEST_MS = 1_000;
 
-/** A peer of the run turns hostile. */
+/** A fault that turns one peer hostile for the fault's duration, and then restarts it as an honest member. */
 export const hostileFault: FaultKindSpec = {
   weight: 1,
   fire(stage: Stage, fault: PlannedFault) {

@@ -34,7 +34,7 @@ export class HostileMember {
   #nextExtraLink = FIRST_EXTRA_LINK;
   /** Rewrites each frame that the normal protocol code sends. Returning undefined drops the frame. */
   rewrite: (frame: Frame, to: string | undefined) => Frame | undefined = (frame) => frame;
-  /** Saved member records, to be replayed once they are stale. */
+  /** Member records that the hostile member has saved, so that it can replay them once they are stale. */
   readonly heard: MemberRecord[] = [];
 
   constructor(clock: HostileClock, peer: SimPeer) {
@@ -94,7 +94,7 @@ export class HostileMember {
     return this.#core.records();
   }
 
-  /** Sends a frame on all its links, or on those that `to` selects. */
+  /** Sends a frame on all of the hostile member's links, or only to the addresses that `to` accepts. */
   says(frame: Frame, to: (address: string) => boolean = () => true): void {
     for (const [linkId, address] of this.#links) {
       if (to(address)) this.#injectedEffects.push({ type: "send", linkId, frame });
@@ -102,7 +102,7 @@ export class HostileMember {
     this.#flushEffects();
   }
 
-  /** Sends records as confirmed rumors, as if most watchers had agreed on them. */
+  /** Sends member records to all linked peers as confirmed rumors, as if most watchers had agreed on them. */
   tells(...records: readonly MemberRecord[]): void {
     const words = { records: records.map(wholeRecord), first: true, unconfirmed: false };
     this.says({ type: "rumors", ...words });
@@ -125,7 +125,7 @@ export class HostileMember {
     return record;
   }
 
-  /** Repeats an action for as long as its process runs. */
+  /** Calls `act` every `periodMs`, for as long as the hostile member's process runs. */
   every(periodMs: number, act: () => void): void {
     const again = (): void => {
       if (!this.isActive) return;
@@ -135,7 +135,10 @@ export class HostileMember {
     this.#clock.after(periodMs, again);
   }
 
-  /** Makes the driver collect the queued effects, by feeding the peer an input. */
+  /**
+   * Makes the peer carry out the injected sends and dials. The peer collects such effects only after it has handled an
+   * input, so this gives it one.
+   */
   #flushEffects(): void {
     // Adding the peer's own address as a seed is an input that changes nothing.
     this.peer.peer.addSeed(this.peer.address).catch(() => {});

@@ -10,9 +10,11 @@ import {
   type Stage,
 } from "./fault.js";
 
-/** The fraction of each round of a repeated fault during which the fault is active. */
+/**
+ * A repeated fault is switched on and off in cycles. This is the fraction of each cycle during which the fault is on.
+ */
 const FAULTY_SHARE = 0.7;
-/** The range from which a size-limited path's maximum packet size is drawn. */
+/** The range from which the `size-limit` fault draws the largest packet size that a network path still delivers. */
 const SMALLEST_PACKET_BYTES = 500;
 const LARGEST_PACKET_BYTES = 1_400;
 
@@ -27,7 +29,7 @@ function repeat(stage: Stage, fault: PlannedFault, begin: () => void, end: () =>
   }
 }
 
-/** The long faults, by the names that plans use. */
+/** The faults that repeat or last until the end of a simulation's fault phase, by the names that fault plans use. */
 export const LONG_FAULTS = {
   "repeated-split": {
     weight: 2,

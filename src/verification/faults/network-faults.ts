@@ -1,4 +1,5 @@
-// Network faults: cuts, loss, refusals, resets, forgotten connections and narrow lines.
+// The network faults of random simulations: cut paths, packet loss, refused dials, connection resets, connections that
+// a middlebox forgets, and low bandwidth.
 
 import {
   type FaultKindSpec,
@@ -13,7 +14,10 @@ import {
 const NARROWEST = 7;
 const WIDEST = 1_000;
 
-/** In the `islet` fault, a peer may first be fully isolated for up to this many ping periods. */
+/**
+ * The `islet` fault lets one peer reach only a few other peers. Before that, it may isolate the peer completely for up
+ * to this many ping periods.
+ */
 const ISLET_ALONE_PERIODS = 12;
 
 /**
@@ -48,8 +52,8 @@ export const NETWORK_FAULTS = {
     },
   },
   /**
-   * Cuts the paths between one member and a few others, in one or both directions. All remaining members still reach
-   * it.
+   * Cuts the network paths between one member and a few other processes, in one or both directions. All remaining
+   * members can still reach that member.
    */
   "path-cut": {
     weight: 2,
@@ -150,7 +154,7 @@ export const NETWORK_FAULTS = {
     },
   },
   /**
-   * The seeds' DNS name resolves wrongly: to nothing, to only one seed, to one peer's own address, or to addresses
+   * Makes the seeds' DNS name resolve wrongly: to nothing, to only one seed, to one peer's own address, or to addresses
    * outside the cluster.
    */
   "dns-lies": {

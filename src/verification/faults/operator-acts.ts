@@ -15,9 +15,12 @@ import {
 const METADATA_KEYS = ["role", "zone", "load"];
 /** The metadata key whose value is written as bytes instead of text. */
 const BYTES_KEY = "load";
-/** The fraction of the metadata size limit that a large update uses. */
+/** The fraction of the metadata size limit that the `large-metadata` action fills. */
 const LARGE_SHARE = 0.98;
-/** The usual total size of a group's large metadata. Much more makes the run very slow. */
+/**
+ * The usual limit on the metadata that all peers together write in one `large-metadata` action. Much more would make
+ * the simulation very slow.
+ */
 const LARGE_BYTES = 131_072;
 const MANY_AND_LARGE = 0.95;
 /** The maximum number of updates in one burst. */
@@ -74,7 +77,10 @@ export const OPERATOR_ACTS = {
       return true;
     },
   },
-  /** Three metadata updates at once, and a fourth later. Each adds, changes and deletes keys. */
+  /**
+   * Makes one peer update its metadata three times at once, and a fourth time later. The updates add, change and delete
+   * keys.
+   */
   metadata: {
     weight: 3,
     fire(stage, fault) {
@@ -145,8 +151,8 @@ export const OPERATOR_ACTS = {
     },
   },
   /**
-   * A group leaves within half a ping period, as when a service is scaled down. In half of the cases its peers restart
-   * later, in reverse order.
+   * A group of peers leaves within half a ping period, as when a service is scaled down. In half of the cases these
+   * peers restart later, in the reverse order of their leaving.
    */
   "leave-together": {
     weight: 2,

@@ -4,7 +4,10 @@ import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import { type FaultKindSpec, firstOf, groupOf, type PlannedFault, type Stage } from "./fault.js";
 
 const HOUR_MS = 3_600_000;
-/** If a `lost-rack` fault's strength is above this value, its machines never come back. */
+/**
+ * The `lost-rack` fault cuts the power of a group of machines. If the fault's `strength` is above this value, those
+ * machines never come back.
+ */
 const LOST_FOR_GOOD = 0.4;
 
 /** Restarts the peer unless it is running. In half of the cases it gets a new name. */
@@ -59,7 +62,7 @@ export const PROCESS_FAULTS = {
       return wasRunning;
     },
   },
-  /** A restart whose data directory was lost, brought back from a backup, or copied from another peer. */
+  /** Restarts a peer with a data directory that is empty, restored from an old backup, or copied from another peer. */
   "other-disk": {
     weight: 1,
     fire(stage, fault) {
@@ -67,8 +70,8 @@ export const PROCESS_FAULTS = {
       const { sim, otherSeeds } = stage;
       const other = sim.peer((peer.index + 1) % sim.peers.length);
       const wasRunning = peer.isRunning;
-      // If the run has a second cluster, only lose the disk. A disk from one of its peers, combined with our seeds,
-      // would merge the two clusters.
+      // If the simulation has a second cluster, always restart with an empty data directory. A directory copied from a
+      // peer of that cluster, combined with this cluster's seeds, would merge the two clusters.
       const disks = otherSeeds.length > 0 ? (["lost"] as const) : (["lost", "old", other] as const);
       const disk = disks[Math.floor(fault.strength * disks.length)];
       sim.crash(peer);
