@@ -46,20 +46,24 @@ function bytesOf(members: number, changed: number): number {
   return bytes;
 }
 
-test("an exchange between equal member lists takes under 50 bytes, whatever their length", () => {
+test("an anti-entropy exchange between equal member lists takes under 50 bytes, for 100 to 5,000 members", () => {
   for (const members of SIZES) expect(bytesOf(members, 0)).toBeLessThan(50);
 });
 
 describe("reconciling two member lists takes about as many bytes for 100 members as for 5,000", () => {
-  test.each([1, 10])("when %i records differ", (changed) => {
-    const bytes = SIZES.map((members) => bytesOf(members, changed));
-    // Allow 10%, because the counts in a sketch take a few more bytes for longer lists.
-    expect(Math.max(...bytes) - Math.min(...bytes)).toBeLessThan(0.1 * Math.min(...bytes));
-    expect(Math.max(...bytes)).toBeLessThan(1_600);
-  });
+  test.each([1, 10])(
+    "reconciling two member lists that differ in %i records takes about as many bytes for 100 members as for 5,000",
+    (changed) => {
+      const bytes = SIZES.map((members) => bytesOf(members, changed));
+      // Allow 10%, because the counters in the sketch (the compact encoding from which the difference is decoded) take a
+      // few more bytes for longer lists.
+      expect(Math.max(...bytes) - Math.min(...bytes)).toBeLessThan(0.1 * Math.min(...bytes));
+      expect(Math.max(...bytes)).toBeLessThan(1_600);
+    },
+  );
 });
 
-test("the size of an exchange grows with the number of differing records, and stays well below that of the whole list", () => {
+test("the size of an anti-entropy exchange grows with the number of differing records, and for 60 records is under a quarter of the size for 600", () => {
   const whole = bytesOf(5_000, 600);
   const bytes = [1, 10, 60].map((changed) => bytesOf(5_000, changed));
   expect(bytes).toEqual(bytes.toSorted((a, b) => a - b));

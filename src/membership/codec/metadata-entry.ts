@@ -12,7 +12,7 @@ const DATA = 0x1a;
 const DELETED = 0x20;
 const VERSION = 0x28;
 
-/** Writes a key and its value as a field with the given tag. */
+/** Writes one metadata key, its value and its version as a protobuf field with the given tag. */
 export function writeEntry(
   writer: ByteWriter,
   tag: number,
@@ -27,7 +27,7 @@ export function writeEntry(
   writer.close(start);
 }
 
-/** Writes a deleted key as a field with the given tag. */
+/** Writes the deletion of one metadata key as a protobuf field with the given tag. */
 export function writeDeleted(writer: ByteWriter, tag: number, key: string): void {
   const start = writer.open(tag);
   writer.text(KEY, key);
@@ -46,7 +46,7 @@ export interface ReadEntry {
   version: number;
 }
 
-/** Reads the entry that ends at offset `end`. */
+/** Decodes one metadata entry, from the reader's position to the offset `end`. */
 export function readEntry(reader: ByteReader, end: number): ReadEntry {
   const entry: ReadEntry = {
     key: "",
@@ -90,7 +90,7 @@ function readField(reader: ByteReader, entry: ReadEntry): void {
   }
 }
 
-/** Returns "" if the key is not UTF-8. */
+/** Reads a metadata key of `size` bytes. Returns an empty string if the key is not valid UTF-8. */
 function readKey(reader: ByteReader, size: number): string {
   try {
     return reader.text(size);

@@ -19,7 +19,7 @@ export function deflated(bytes: Uint8Array): Uint8Array | undefined {
 
 /**
  * Decompresses the bytes. Returns undefined, and adds a rejection, if the result exceeds `maxBytes` or the sender has
- * used up its share. Throws if the bytes are not valid deflate data.
+ * used up its decompression budget (`inflation`). Throws if the bytes are not valid deflate data.
  */
 export function inflated(
   bytes: Uint8Array,
@@ -32,12 +32,13 @@ export function inflated(
     return undefined;
   }
   try {
-    // Stop at the limit, because a few bytes can expand enormously.
+    // Stop decompressing at `maxBytes`, because a few compressed bytes can expand enormously.
     const before = inflateRawSync(bytes, { maxOutputLength: maxBytes });
     inflation.onInflated(before.length);
     return before;
   } catch (error) {
-    // A failure may cost as much work as output of the maximum size.
+    // Charge the sender's decompression budget the maximum size, because a failed decompression may have cost as much
+    // work as that.
     inflation.onInflated(maxBytes);
     if (!isTooLarge(error)) throw error;
     rejections.add("inflated-too-long", `${bytes.length} compressed bytes`);

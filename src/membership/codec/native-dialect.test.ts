@@ -22,7 +22,10 @@ import { NativeCodec } from "./native-dialect.js";
 type TheirRecord = Exclude<MessageInitShape<typeof MemberRecordSchema>, { $typeName: string }>;
 type TheirKind = NonNullable<MessageInitShape<typeof FrameSchema>["kind"]>;
 
-/** The rejection reason, a description, the input, and the example in the rejection. */
+/**
+ * One test case of invalid input: the expected rejection reason, a description, the input, and the expected `example`
+ * text of the rejection.
+ */
 type BadInput<Input> = readonly [RejectionReason, string, Input, string?];
 
 const ADDRESS = "10.0.3.17:7946";
@@ -141,7 +144,7 @@ describe("an invalid record is dropped with a rejection reason, and the rest of 
     return { reason, what, fields, example };
   });
   test.each(each)(
-    "reports $reason for the case: $what",
+    "an invalid member record ($what) is rejected as $reason, and the other records in its frame are kept",
     ({ reason, fields, example = ADDRESS }) => {
       expect(decode(rumors({ name: "before" }, fields, { name: "after" }))).toEqual({
         frame: {
@@ -158,7 +161,7 @@ describe("an invalid record is dropped with a rejection reason, and the rest of 
     },
   );
 
-  test("a record whose fields are exactly at their limits is accepted", () => {
+  test("a member record whose generation, version, name or metadata is exactly at its limit is accepted", () => {
     const [generation] = recordsOf(rumors({ generation: 2n ** 53n - 1n }));
     expect(generation?.generation).toBe(Number.MAX_SAFE_INTEGER);
     const [versions] = recordsOf(rumors({ version: maxVersion, incarnation: maxVersion }));
@@ -173,14 +176,14 @@ describe("an invalid record is dropped with a rejection reason, and the rest of 
     expect(name?.name.length).toBe(512);
   });
 
-  test("reports key-malformed for a metadata key that is not valid UTF-8", () => {
+  test("a member record with a metadata key that is not valid UTF-8 is rejected as key-malformed", () => {
     const good = "0a0e 31302e302e332e31373a37393436 1005 2007 2801";
     const { frame, rejections } = decode(hex(`421f 0a1d ${good} 3a05 0a01ff 1200`));
     expect(frame).toEqual({ type: "rumors", records: [], first: false, unconfirmed: false });
     expect(rejections).toEqual(rejected("key-malformed"));
   });
 
-  test("reports undecodable for a record that is not valid protobuf", () => {
+  test("a member record that is not valid protobuf is rejected as undecodable, and its frame is still decoded", () => {
     const { frame, rejections } = decode(hex("4209 0a07 0a05 ff3a313a32"));
     expect(frame).toEqual({ type: "rumors", records: [], first: false, unconfirmed: false });
     expect(rejections).toEqual(rejected("undecodable", expect.any(String)));
@@ -190,14 +193,14 @@ describe("an invalid record is dropped with a rejection reason, and the rest of 
     );
   });
 
-  test("reports record-partial for a delta in a frame that must contain complete records", () => {
+  test("a partial member record (a delta) is rejected as record-partial in a frame that must contain complete records", () => {
     const records = [GOOD, { ...GOOD, sinceVersion: 3 }];
     const { frame, rejections } = decode(message({ case: "records", value: { records } }));
     expect(frame).toEqual({ type: "records", seq: 0, records: [RECORD], last: false });
     expect(rejections).toEqual(rejected("record-partial"));
   });
 
-  test("reports too-many-records beyond maxRecordsPerFrame, and counts malformed records towards that limit", () => {
+  test("member records beyond maxRecordsPerFrame are rejected as too-many-records, and malformed records count towards that limit", () => {
     const bytes = rumors({ address: "" }, {}, {}, {});
     expect(decode(bytes, { maxRecordsPerFrame: 2 })).toEqual({
       frame: { type: "rumors", records: [RECORD], first: false, unconfirmed: false },
@@ -205,7 +208,7 @@ describe("an invalid record is dropped with a rejection reason, and the rest of 
     });
   });
 
-  test("a metadata key with an unknown value type is skipped, and its record is kept", () => {
+  test("a metadata entry with an unknown value type is skipped, and the rest of its member record is kept", () => {
     const [record] = recordsOf(rumors({ metadata: [{ key: "a" }, entry("b", "")] }));
     expect(record?.metadata).toEqual(new Map([["b", { value: "", version: 0 }]]));
   });
@@ -249,13 +252,16 @@ describe("an invalid frame is dropped with a rejection reason", () => {
   ];
 
   const each = bad.map(([reason, what, bytes, example]) => ({ reason, what, bytes, example }));
-  test.each(each)("reports $reason for the frame case: $what", ({ reason, bytes, example }) => {
-    const { frame, rejections } = decode(bytes);
-    expect(frame).toBeUndefined();
-    expect(rejections).toEqual(rejected(reason, example ?? expect.any(String)));
-  });
+  test.each(each)(
+    "an invalid frame is dropped with the rejection reason $reason (case: $what)",
+    ({ reason, bytes, example }) => {
+      const { frame, rejections } = decode(bytes);
+      expect(frame).toBeUndefined();
+      expect(rejections).toEqual(rejected(reason, example ?? expect.any(String)));
+    },
+  );
 
-  test("a busy probe answer is kept, but its malformed addresses and those beyond the limit are dropped", () => {
+  test('a probe answer of type "busy" is decoded, but its malformed addresses and its addresses beyond maxRecordsPerFrame are dropped', () => {
     const addresses = [ADDRESS, "me", "b:1", "c:1"];
     const bytes = message({ case: "probeAnswer", value: { comparison: 3, seq: 9, addresses } });
     expect(decode(bytes, { maxRecordsPerFrame: 3 })).toEqual({
@@ -268,7 +274,7 @@ describe("an invalid frame is dropped with a rejection reason", () => {
     });
   });
 
-  test("if a frame contains two kinds, the last one is decoded", () => {
+  test("if one message contains two frames of different types, only the last frame is decoded", () => {
     const ask: TheirKind = { case: "indirectProbe", value: { address: ADDRESS, seq: 4 } };
     const goodbye: TheirKind = { case: "goodbye", value: { reason: "leaving" } };
     const { frame } = decode(Buffer.concat([message(ask), message(goodbye)]));
@@ -282,7 +288,7 @@ describe("a frame with a list of member records", () => {
   });
   const frame: Frame = { type: "records", seq: 3, records: list, last: true };
 
-  test("is compressed if the list is long, and survives a round trip", () => {
+  test("a frame with 300 member records is compressed, and survives a round trip", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const bytes = codec.encode(frame);
     const { kind } = fromBinary(FrameSchema, bytes);
@@ -292,7 +298,7 @@ describe("a frame with a list of member records", () => {
     expect(decodeWith(codec, bytes)).toEqual({ frame, rejections: [] });
   });
 
-  test("is decoded when it was compressed by zlib and protobuf-es, and other fields in the compressed part are ignored", () => {
+  test("a list of member records compressed with zlib and protobuf-es is decoded, and other fields in the compressed data are ignored", () => {
     const records = list.map(({ address, name }) => ({ ...GOOD, address, name }));
     for (const fields of [{}, { seq: 99, last: false, deflated: new Uint8Array(3) }]) {
       const whole = toBinary(RecordsSchema, create(RecordsSchema, { ...fields, records }));
@@ -302,7 +308,7 @@ describe("a frame with a list of member records", () => {
     }
   });
 
-  test("is sent uncompressed if it is small or incompressible", () => {
+  test("a frame of member records is sent uncompressed if it is small or incompressible", () => {
     let state = 1;
     const noise = Uint8Array.from({ length: 2_000 }, () => {
       state = Math.imul(state, 1_103_515_245) + 12_345;
@@ -318,7 +324,7 @@ describe("a frame with a list of member records", () => {
     }
   });
 
-  test("is dropped if it decompresses to more than the size limit", () => {
+  test("a frame of member records that decompresses to 64 MiB is rejected as inflated-too-long", () => {
     const bomb = new Uint8Array(deflateRawSync(Buffer.alloc(64 * 2 ** 20)));
     const bytes = message({ case: "records", value: { seq: 3, deflated: bomb } });
     expect(decode(bytes)).toEqual({
@@ -327,7 +333,7 @@ describe("a frame with a list of member records", () => {
     });
   });
 
-  test("has only its last compressed field decompressed, if it has several", () => {
+  test("if a frame of member records has several compressed fields, only the last is decompressed", () => {
     const part = deflateRawSync(Buffer.alloc(64 * 2 ** 20));
     const fields = [part, part, deflateRawSync(Buffer.alloc(0))].map((deflated) => {
       return toBinary(RecordsSchema, create(RecordsSchema, { deflated: new Uint8Array(deflated) }));
@@ -346,7 +352,7 @@ describe("a frame with a list of member records", () => {
 });
 
 describe("the cache of decoded records", () => {
-  test("returns the same record object for the same bytes, in any kind of frame", () => {
+  test("the codec returns the same member record object for the same bytes, whether they arrive in a rumors frame or a records frame", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const sent: Frame[] = [
       { type: "rumors", records: [RECORD], first: true, unconfirmed: false },
@@ -367,7 +373,7 @@ describe("the cache of decoded records", () => {
     expect(received[2]).toBe(received[0]);
   });
 
-  test("does not confuse a delta with the complete record of the same version", () => {
+  test("the codec's cache does not confuse a partial member record (a delta) with the complete record of the same version", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const metadata = new Map([["a", { value: "b", version: 7 }]]);
     const change: SentRecord = { ...RECORD, metadata, sinceVersion: 6, deletedKeys: ["c"] };
@@ -383,7 +389,7 @@ describe("the cache of decoded records", () => {
     }
   });
 
-  test("keeps no reference to a frame's buffer", () => {
+  test("decoded member records stay intact when the receive buffer is overwritten and reused", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const buffer = Buffer.alloc(1_024);
     const data = new Uint8Array([1, 2, 3]);
@@ -398,7 +404,7 @@ describe("the cache of decoded records", () => {
     }
   });
 
-  test("does not cache an invalid record, so that it is rejected and counted every time", () => {
+  test("an invalid member record is rejected and counted each time that it is decoded", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const bytes = rumors(status(9));
     for (let time = 0; time < 3; time += 1) {
@@ -407,7 +413,7 @@ describe("the cache of decoded records", () => {
   });
 });
 
-describe("the failure note of a failed member", () => {
+describe("the failure cause and declaring member in the record of a failed member", () => {
   const by = "10.0.0.2:7946";
   const FAILED = { status: 3, declaredBy: by };
 
@@ -415,19 +421,26 @@ describe("the failure note of a failed member", () => {
     [1, "port-closed"],
     [2, "silent"],
     [3, "rarely-answers"],
-  ])("encodes and decodes the code %i as the cause %s", (failureCause, cause) => {
-    const bytes = rumors({ ...FAILED, failureCause });
-    const { frame } = decode(bytes);
-    expect(frame.records[0].failureNote).toEqual({ cause, by });
-    expect(new Uint8Array(new NativeCodec(DEFAULT_LIMITS).encode(frame))).toEqual(bytes);
-  });
+  ])(
+    "the wire code %i in a failed member's record decodes to the failure cause %s, and is encoded back to the same bytes",
+    (failureCause, cause) => {
+      const bytes = rumors({ ...FAILED, failureCause });
+      const { frame } = decode(bytes);
+      expect(frame.records[0].failureNote).toEqual({ cause, by });
+      expect(new Uint8Array(new NativeCodec(DEFAULT_LIMITS).encode(frame))).toEqual(bytes);
+    },
+  );
 
   test.each([
-    ["an unknown code", { ...FAILED, failureCause: 99 }, { cause: "unknown", by }],
-    ["no failure note", { status: 3 }, undefined],
-    ["text in place of an address", { ...FAILED, declaredBy: "call\nthis number" }, undefined],
-    ["a failure note on a live member", { declaredBy: by, failureCause: 1 }, undefined],
-  ])("does not cause its record to be rejected when there is %s", (_, record, failureNote) => {
+    ["an unknown failure cause", { ...FAILED, failureCause: 99 }, { cause: "unknown", by }],
+    ["the status failed, but no failure cause or declaring member", { status: 3 }, undefined],
+    [
+      "arbitrary text as the address of the member that declared the failure",
+      { ...FAILED, declaredBy: "call\nthis number" },
+      undefined,
+    ],
+    ["the status live, but also a failure cause", { declaredBy: by, failureCause: 1 }, undefined],
+  ])("a member record is accepted if it has %s", (_, record, failureNote) => {
     const { frame, rejections } = decode(rumors(record));
     expect(frame.records.map((each) => each.failureNote)).toEqual([failureNote]);
     expect(rejections).toEqual([]);

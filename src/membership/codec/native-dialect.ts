@@ -17,7 +17,10 @@ export const NATIVE_SERVICE = "gossip.v1.Gossip";
 /** The gRPC path of a link, on which frames go both ways. */
 export const LINK_METHOD: string = `/${NATIVE_SERVICE}/Link`;
 
-/** A codec for one set of limits. Several peers of one process can share it. */
+/**
+ * Encodes and decodes the frames of the native protocol, and enforces one set of limits. Several peers of one process
+ * can share it.
+ */
 export class NativeCodec {
   readonly #writer: NativeFrameWriter;
   readonly #reader: NativeFrameReader;
@@ -33,7 +36,10 @@ export class NativeCodec {
     return this.#writer.write(frame);
   }
 
-  /** Decodes a frame. Malformed parts are left out and added to `rejections`. Returns undefined if nothing is left. */
+  /**
+   * Decodes a frame. Malformed records and addresses in it are left out and added to `rejections`. Returns undefined if
+   * the frame as a whole is invalid.
+   */
   decode(
     message: Uint8Array,
     rejections: RejectionCounter,

@@ -5,13 +5,16 @@ import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 
 const MAX_UINT32 = 2 ** 32 - 1;
 
-/** Encodes a duration. A measured zero becomes 1, so that it is not read as absent. */
+/**
+ * Converts a duration to microseconds for the wire. Undefined becomes 0, and a measured zero becomes 1, so that it is
+ * not read as absent.
+ */
 export function microsecondsOf(durationMs: number | undefined): number {
   if (durationMs === undefined) return 0;
   return Math.min(MAX_UINT32, Math.max(1, Math.round(durationMs * 1_000)));
 }
 
-/** Decodes a duration. */
+/** Converts a duration from microseconds on the wire to milliseconds. 0 means absent, and becomes undefined. */
 export function millisecondsOf(microseconds: number): number | undefined {
   return microseconds === 0 ? undefined : microseconds / 1_000;
 }

@@ -149,8 +149,8 @@ export class NativeFrameReader {
     rejections: RejectionCounter,
   ): Kind | undefined {
     const { address, generation } = frame;
-    // Skip the allow list here. A hello from a disallowed address is refused later, where the refusal can state its
-    // reason.
+    // Do not check `allowedAddresses` here. A hello from a disallowed address is refused later, where the refusal can
+    // state its reason.
     const { maxAddressLength } = this.#limits;
     const reason = addressRejection(address, { maxAddressLength });
     if (reason === undefined && Number.isSafeInteger(generation)) return frame;
@@ -193,7 +193,10 @@ export class NativeFrameReader {
     return undefined;
   }
 
-  /** Reads the addresses in a field. Malformed ones are left out and added to `rejections`. */
+  /**
+   * Reads the addresses in the repeated field with the tag `wanted`. Malformed and excess addresses are left out and
+   * added to `rejections`.
+   */
   #readAddresses(
     wanted: number,
     reader: ByteReader,
@@ -267,7 +270,10 @@ function readSymbolsFrame(reader: ByteReader, fields: NativeFields): Symbols {
   return { type: "symbols", seq: fields.uint32(SEQ), from, symbols: symbolsIn(reader, fields) };
 }
 
-/** Probe answers and symbols frames both carry their symbols in the same field. */
+/**
+ * Reads the coded symbols of a sketch, from which the difference between two member lists is decoded. `probe-answer`
+ * and `symbols` frames use the same field number for them.
+ */
 function symbolsIn(reader: ByteReader, fields: NativeFields): Symbols["symbols"] {
   const end = fields.begin(SYMBOLS.symbols);
   return end === undefined ? [] : readSymbols(reader, end);

@@ -353,7 +353,7 @@ test("the gRPC path of a link matches the service in gossip.proto", () => {
 });
 
 describe("every frame", () => {
-  test("is encoded to the same bytes as by protobuf-es, and decoded from them", () => {
+  test("the hand-written codec encodes random frames to the same bytes as protobuf-es, and decodes those bytes to the same frames", () => {
     fc.assert(
       fc.property(frames, (frame) => {
         const bytes = encode(frame);
@@ -365,7 +365,7 @@ describe("every frame", () => {
     );
   });
 
-  test("survives repeated round trips through a codec that has seen other frames", () => {
+  test("random frames survive repeated round trips through one codec, whose cache holds records from earlier frames", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const rejections = new RejectionCounter();
     fc.assert(
@@ -378,7 +378,7 @@ describe("every frame", () => {
     expect(rejections.take()).toEqual([]);
   });
 
-  test("is decoded from the middle of a larger buffer, as received from a socket", () => {
+  test("a frame is decoded correctly from the middle of a larger buffer, as received from a socket", () => {
     fc.assert(
       fc.property(frames, fc.uint8Array(), fc.uint8Array(), (frame, before, after) => {
         const bytes = encode(frame);
@@ -392,7 +392,7 @@ describe("every frame", () => {
     );
   });
 
-  test("is decoded unchanged when it has unknown fields from a later release", () => {
+  test("a frame is decoded unchanged when it has unknown fields from a later release", () => {
     const later = Buffer.from("f8070afa0703616263fd0701020304f9070102030405060708", "hex");
     fc.assert(
       fc.property(frames, (frame) => {
@@ -411,24 +411,24 @@ describe("the record of a dead member", () => {
   const rumors = { type: "rumors" as const, first: false, unconfirmed: false };
   const expected = { ...rumors, records: [{ ...sent, metadata: new Map() }] };
 
-  test("is sent without metadata", () => {
+  test("the record of a dead member is encoded without its metadata", () => {
     expect(decode(encode({ ...rumors, records: [sent] }))).toEqual(expected);
     expect(encode({ ...rumors, records: [sent] })).toEqual(encode(expected));
   });
 
-  test("has its expiry rounded up to a multiple of ten minutes, so that all peers drop it together", () => {
+  test("the expiry time in a dead member's record is rounded up to a multiple of ten minutes", () => {
     const told = { ...rumors, records: [{ ...sent, expiresAt: 91 }] };
     expect(decode(encode(told))).toEqual(expected);
   });
 
-  test("has its metadata stripped on decoding, if an earlier release sent any", () => {
+  test("metadata that an earlier release sent in a dead member's record is stripped on decoding", () => {
     expect(decode(theirs({ ...rumors, records: [sent] }))).toEqual(expected);
     const partial = { ...sent, sinceVersion: 1, deletedKeys: ["l"] };
     expect(decode(theirs({ ...rumors, records: [partial] }))).toEqual(expected);
   });
 });
 
-test("a truncated frame is not decoded, wherever it is cut", () => {
+test("a truncated frame is rejected, at whichever byte it is cut off", () => {
   const codec = new NativeCodec(DEFAULT_LIMITS);
   const bytes = encode({
     type: "indirect-probe",

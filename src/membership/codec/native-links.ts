@@ -12,10 +12,13 @@ import type { NativeLimits } from "./native-limits.js";
 import { LINK_REPORT, LINKS } from "./native-tags.js";
 
 const MAX_UINT32 = 2 ** 32 - 1;
-/** The result of the latest probe, by wire number. Unknown values read as no probe. */
+/**
+ * Maps the wire number of a link's latest probe result to `isLatestProbeTimely`. An unknown number is read as
+ * undefined, meaning that there was no probe.
+ */
 const PROBES = [undefined, true, false] as const;
 
-/** Writes the links of a frame. */
+/** Writes the entries of a `links` frame, in which a peer describes each of its links. */
 export function writeLinks(writer: ByteWriter, links: readonly LinkDetail[]): void {
   for (const link of links) {
     const start = writer.open(LINKS.links);
@@ -29,7 +32,10 @@ export function writeLinks(writer: ByteWriter, links: readonly LinkDetail[]): vo
   }
 }
 
-/** Reads the links of a frame. Malformed ones are left out and added to `rejections`. */
+/**
+ * Reads a `links` frame, in which a peer describes each of its links. Malformed and excess entries are left out and
+ * added to `rejections`.
+ */
 export function readLinks(
   reader: ByteReader,
   seq: number,

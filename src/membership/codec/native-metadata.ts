@@ -14,8 +14,8 @@ const NO_KEYS: readonly string[] = [];
 let latest = NO_METADATA;
 
 /**
- * Reuses the previous record's metadata map if it is equal, to save memory. The replicas of a service usually have
- * identical metadata, even if it is only their capabilities.
+ * Returns the metadata Map of the previously decoded record if it equals `entries`, to save memory. The instances of
+ * one service usually have identical metadata, even if it consists only of their capability flags.
  */
 function shared(entries: ReadonlyMap<string, MetadataEntry>): ReadonlyMap<string, MetadataEntry> {
   if (!equalsPreviousMetadata(entries)) latest = entries;
@@ -59,7 +59,7 @@ export class MetadataReader {
     return this.#deletedKeys ?? NO_KEYS;
   }
 
-  /** Reads one entry of `size` bytes. */
+  /** Reads and validates one metadata entry of `size` bytes. After an invalid entry, later entries are skipped. */
   read(reader: ByteReader, size: number): void {
     const end = reader.position + size;
     if (this.rejection === undefined) this.rejection = this.#add(readEntry(reader, end));
@@ -79,7 +79,8 @@ export class MetadataReader {
     this.#entries ??= new Map();
     this.#entries.set(key, { value, version });
     if (isOwn) this.#ownKeys += 1;
-    // The package's reserved keys do not count towards `maxMetadataBytes`, as long as their values are small.
+    // The metadata keys that this library reserves for itself do not count towards `maxMetadataBytes`, as long as their
+    // values are small.
     if (!isOwn || entry.valueBytes > MAX_OWN_VALUE_BYTES)
       this.#bytes += keyBytes + entry.valueBytes;
     this.highestVersion = Math.max(this.highestVersion, version);

@@ -1,5 +1,6 @@
 // Encodes and decodes the values that the native protocol packs into bytes fields, because separate protobuf fields
-// would be larger: the coded symbols of a sketch, record hashes, and the lanes of a fingerprint.
+// would be larger. These are record hashes, the four 32-bit words (lanes) of a member list's fingerprint, and the coded
+// symbols of a sketch, from which the difference between two member lists is decoded.
 
 import type { Fingerprint } from "../../base/core/members/fingerprint.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
@@ -8,7 +9,10 @@ import { MAX_FORMER_IDS } from "../core/discovery/cluster-ids.js";
 import type { RecordHash } from "../core/replication/exchange-frames.js";
 import type { CodedSymbol } from "../core/table/sketch.js";
 
-/** Writes symbols as one field with the given tag. Writes nothing for an empty list. */
+/**
+ * Writes the coded symbols of a sketch (used to find the difference between two member lists) as one field with the
+ * given tag. Writes nothing for an empty list.
+ */
 export function writeSymbols(
   writer: ByteWriter,
   tag: number,
@@ -25,7 +29,9 @@ export function writeSymbols(
   writer.close(start);
 }
 
-/** Reads symbols up to offset `end`. */
+/**
+ * Reads the coded symbols of a sketch (used to find the difference between two member lists), up to the offset `end`.
+ */
 export function readSymbols(reader: ByteReader, end: number): CodedSymbol[] {
   const symbols: CodedSymbol[] = [];
   while (reader.position < end) {
@@ -49,7 +55,10 @@ export function writeHashes(writer: ByteWriter, tag: number, hashes: readonly Re
   writer.close(start);
 }
 
-/** Reads record hashes up to offset `end`. Both halves are signed 32-bit integers, as in a sketch. */
+/**
+ * Reads 64-bit hashes of member records up to the offset `end`. Each hash is returned as two signed 32-bit halves, the
+ * form that list reconciliation uses.
+ */
 export function readHashes(reader: ByteReader, end: number): RecordHash[] {
   const hashes: RecordHash[] = [];
   while (reader.position < end) {
@@ -60,14 +69,19 @@ export function readHashes(reader: ByteReader, end: number): RecordHash[] {
   return hashes;
 }
 
-/** Writes the four lanes of a fingerprint as one field with the given tag. */
+/**
+ * Writes the 128-bit hash of a member list's fingerprint, as four 32-bit words (lanes) in one field with the given tag.
+ */
 export function writeLanes(writer: ByteWriter, tag: number, lanes: Fingerprint["lanes"]): void {
   const start = writer.open(tag);
   for (const lane of lanes) writer.fixed32(lane);
   writer.close(start);
 }
 
-/** Reads the four lanes of a fingerprint, which must end at offset `end`. */
+/**
+ * Reads the 128-bit hash of a member list's fingerprint, as four 32-bit words (lanes). Throws unless they end at the
+ * offset `end`.
+ */
 export function readLanes(reader: ByteReader, end: number): Fingerprint["lanes"] {
   const lane = (): number => reader.fixed32() >>> 0;
   const lanes: Fingerprint["lanes"] = [lane(), lane(), lane(), lane()];
@@ -84,8 +98,8 @@ export function writeIds(writer: ByteWriter, tag: number, ids: readonly number[]
 }
 
 /**
- * Reads cluster ids up to offset `end`, which is undefined if the field is absent. Invalid ids are skipped, and reading
- * stops at the number of ids that a peer remembers.
+ * Reads the cluster ids of a hello up to the offset `end`, which is undefined if the field is absent. Invalid ids are
+ * skipped. Reading stops after `MAX_FORMER_IDS` + 1 ids, which is as many as a peer remembers.
  */
 export function readIds(reader: ByteReader, end: number | undefined): number[] {
   const ids: number[] = [];

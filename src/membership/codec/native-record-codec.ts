@@ -133,8 +133,9 @@ export function readRecord(
 }
 
 /**
- * Returns a record's failure note, or undefined if it is malformed. The record itself is still accepted, because older
- * releases, which skip these fields, accept it too.
+ * Returns the cause of a member's failure and the address of the member that declared it, or undefined if that address
+ * is missing or malformed. The record itself is still accepted, because older releases, which skip these fields, accept
+ * it too.
  */
 function failureNoteOf(
   { failureCause, declaredBy }: ReadRecord,
@@ -144,7 +145,10 @@ function failureNoteOf(
   return { cause: CAUSES[failureCause] ?? "unknown", by: declaredBy };
 }
 
-/** Copies field by field: an object spread takes several times as long, and a join reads many records. */
+/**
+ * Builds a member record from its decoded fields. It copies them one by one, because an object spread takes several
+ * times as long, and a joining peer reads many records.
+ */
 function recordOf(read: ReadRecord, status: RecordStatus): SentRecord {
   const { address, generation, incarnation, version, name, expiresAt, sinceVersion } = read;
   // Ignore the metadata and metadata changes of a dead member, which earlier releases still send.
@@ -218,7 +222,10 @@ function rejectionOf(read: ReadRecord, limits: NativeLimits): RejectionReason | 
   return isWhole && read.metadata.deletedKeys.length > 0 ? "key-malformed" : undefined;
 }
 
-/** No part of a record may have a higher version than the record. */
+/**
+ * Whether a record's version and incarnation are within `maxVersion`, and neither its `sinceVersion` nor any metadata
+ * entry's version exceeds the record's version.
+ */
 function areVersionsInRange(read: ReadRecord, { maxVersion }: NativeLimits): boolean {
   const { version, incarnation, sinceVersion, metadata } = read;
   if (version > maxVersion || incarnation > maxVersion) return false;

@@ -15,7 +15,10 @@ import { RECORDS, RUMORS, SEQ } from "./native-tags.js";
 interface RecordsFields {
   seq: number;
   last: boolean;
-  /** The position of the compressed part. If there are several, only the last is read, because each may be long. */
+  /**
+   * The offset of the frame's compressed records. If the frame has several compressed fields, only the last is read,
+   * because each may be expensive to decompress.
+   */
   deflatedStart: number;
   deflatedEnd: number;
 }
@@ -30,7 +33,10 @@ export class NativeRecordsReader {
     this.#codec = codec;
   }
 
-  /** Reads a Records frame up to `end`. Returns undefined, and adds a rejection, if it inflates beyond the limit. */
+  /**
+   * Reads a Records frame up to `end`. Returns undefined, and adds a rejection, if it decompresses to more than
+   * `maxMessageBytes` or the sender has used up its decompression budget.
+   */
   readRecords(
     reader: ByteReader,
     end: number,
@@ -72,7 +78,8 @@ export class NativeRecordsReader {
     }
     reader.expectEnd(end);
     const { records } = read;
-    // Drop the ages if a record was rejected, because they are matched to the records by position.
+    // The frame carries the age of each rumor, matched to the records by position. Drop the ages if their number
+    // differs from the number of records, as it does when a record was rejected.
     const isAgeOfEach = agesMs.length > 0 && agesMs.length === records.length;
     return isAgeOfEach
       ? { type: "rumors", records, first, unconfirmed, agesMs }

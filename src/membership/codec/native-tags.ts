@@ -65,7 +65,7 @@ export const LINK_REPORT = {
   probe: 0x30,
 } as const;
 
-/** Results of comparing two lists, by wire number. */
+/** The possible results of comparing two member lists in an exchange, indexed by their number on the wire. */
 export const COMPARISONS = ["same", "different", "whole-list", "busy"] as const;
 /** Results of an indirect probe, by wire number. */
 export const PROBE_RESULTS = [undefined, "reachable", "silent", "refused"] as const;

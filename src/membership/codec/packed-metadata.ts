@@ -11,7 +11,10 @@ const ENTRY = 0x0a;
 
 const WRITER = new ByteWriter();
 
-/** Packs metadata that has many keys. A small map is returned as is, because it is compact and faster to read. */
+/**
+ * Returns a read-only Map that stores metadata with many keys as encoded bytes. A small Map is returned as is, because
+ * it is already compact and is faster to read.
+ */
 export function packed(
   entries: ReadonlyMap<string, MetadataEntry>,
 ): ReadonlyMap<string, MetadataEntry> {

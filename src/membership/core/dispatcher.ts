@@ -1,4 +1,5 @@
-// Delivers frames and facts to the modules that handle them, in the order of the modules.
+// Delivers received frames and internal events (called facts) to the membership modules that handle them, in the order
+// in which the modules are listed.
 
 import type { Fact } from "./links/facts.js";
 import type { Frame } from "./links/frames.js";
@@ -8,7 +9,9 @@ import type { Module, Outbox } from "./links/module.js";
 type FrameHandler = (link: LinkState, frame: Frame, now: number) => void;
 type FactHandler = (fact: Fact, now: number) => void;
 
-/** The handlers of all modules, by type. */
+/**
+ * Routes each frame and each internal event (a `Fact`) to the handlers that the modules have registered for its type.
+ */
 export class Dispatcher {
   readonly #outbox: Outbox;
   readonly #frames: ReadonlyMap<string, readonly FrameHandler[]>;
@@ -20,7 +23,10 @@ export class Dispatcher {
     this.#facts = byType(modules.map(({ facts }) => facts));
   }
 
-  /** Passes a frame to its handlers. The facts that one handler queues are delivered before the next handler runs. */
+  /**
+   * Passes a frame to its handlers. The internal events (facts) that one handler queues are delivered before the next
+   * handler runs.
+   */
   onFrame(link: LinkState, frame: Frame, now: number): void {
     for (const handle of this.#frames.get(frame.type) ?? []) {
       handle(link, frame, now);
@@ -28,14 +34,20 @@ export class Dispatcher {
     }
   }
 
-  /** Delivers the queued facts, then `fact`, then any facts that the handlers queue in response. */
+  /**
+   * Delivers an internal event, `fact`, to its handlers. Events that were already queued are delivered before it, and
+   * events that the handlers queue in response are delivered after it.
+   */
   onFact(fact: Fact, now: number): void {
     this.drain(now);
     this.#deliver(fact, now);
     this.drain(now);
   }
 
-  /** Delivers the queued facts, including any that the handlers queue in response. */
+  /**
+   * Delivers the queued internal events (facts) to their handlers, including any events that the handlers queue in
+   * response.
+   */
   drain(now: number): void {
     const { facts } = this.#outbox;
     while (facts.size > 0) this.#deliver(facts.shift() as Fact, now);

@@ -10,7 +10,7 @@ import {
   loneParts,
 } from "../../../../test/support/lone-parts.js";
 
-test("a quality check counts a probe as late if the probe was lost when its link broke", () => {
+test("when a peer tests a member's connection with a series of probes for another watcher, a probe lost on a broken link counts as late", () => {
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   linkedMember(parts, BOB);
@@ -40,7 +40,7 @@ test("a member's history records that a suspicion was cleared because the member
   expect(parts.history.of(ALICE).at(-1)).toMatchObject({ type: "cleared", reason: "it answered" });
 });
 
-test("an indirect probe for a member that has just left is answered with its leave record, even after its tombstone is dropped", () => {
+test("a peer answers an indirect probe for a member that has just left with that member's leave record, even after its tombstone is dropped", () => {
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   const left = forged(BOB, { status: "left" });

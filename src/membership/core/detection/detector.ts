@@ -35,15 +35,20 @@ import {
 } from "./suspicion.js";
 
 /**
- * The maximum number of concurrent suspects for a peer that has received no acks recently, or that was itself declared
- * failed.
+ * The maximum number of members that a peer suspects at a time if it has received no acks recently, or was itself
+ * declared failed.
  */
 const FEW_SUSPECTS = 8;
-/** The maximum number of concurrent suspects. A member whose port is closed is suspected even beyond this limit. */
+/**
+ * The maximum number of members that a peer suspects at a time. A member whose port is closed is suspected even beyond
+ * this limit.
+ */
 const MANY_SUSPECTS = 64;
 /** The time in which a peer that is not overloaded confirms that a port is closed. */
 const USUAL_CHECK_MS = 2 * SECOND_PORT_PROBE_MS;
-/** The failure reason of a member that fails a quality check, because it answers only intermittently. */
+/**
+ * The failure reason for a member that answers only intermittently, as found by a series of probes (a quality check).
+ */
 export const QUALITY_CHECK_REASON = "answers too rarely";
 
 export interface DetectorContext
@@ -65,7 +70,10 @@ export class Detector implements Module {
   #deadAtMs = Number.NEGATIVE_INFINITY;
   readonly #checks: ReachabilityChecks;
   readonly #qualityChecks: QualityChecks;
-  /** For each member, when another watcher last asked us to probe it. That watcher coordinates the suspicion. */
+  /**
+   * For each member, when another watcher last asked us to probe it. That watcher is already collecting indirect probes
+   * for the member, so we delay collecting our own.
+   */
   readonly #askedAtMs = new Map<string, number>();
   /** When a suspicion of each member was last cleared. */
   readonly #clearedAtMs = new Map<string, number>();
@@ -112,8 +120,8 @@ export class Detector implements Module {
       this.#checks.delayBy(durationMs);
       this.#qualityChecks.delayBy(durationMs);
     },
-    // After a forward jump of the wall clock, this machine may have slept for longer than the monotonic clock shows, so
-    // the suspicions' results so far are stale.
+    // After a forward jump of the wall clock, this machine may have slept for longer than the monotonic clock shows.
+    // The probe results that the running suspicions have collected are then stale.
     "clock-stepped": ({ byMs }, now) => {
       if (byMs > 0) for (const suspicion of this.#suspicions.values()) suspicion.onSlept(now);
     },
@@ -166,7 +174,8 @@ export class Detector implements Module {
       onReachedBy: (watcher, address, now) => {
         const message = `${table.own.address} cannot reach ${address}, though ${watcher} can: check the routes and firewalls between the two`;
         context.warnings.raise("member-unreachable", address, message, now, "may-settle");
-        // Close the hung link, because messages are routed through other members only when there is no direct link.
+        // Close our unresponsive link to the suspected member. Messages to it are relayed through other members only
+        // when there is no direct link.
         context.control.closeHung(address);
       },
       declareFailed: (...declared) => this.#declareFailed(...declared),
@@ -178,12 +187,15 @@ export class Detector implements Module {
     return this.#suspicions.size;
   }
 
-  /** True if the member is not suspected, and has not recently failed a quality check. */
+  /**
+   * True if the member is not suspected, and no recent series of probes (a quality check) has found its connection
+   * unreliable.
+   */
   isTrusted(address: string): boolean {
     return !this.#suspicions.has(address) && !this.#qualityChecks.wasFoundLate(address);
   }
 
-  // Inputs.
+  // Handlers for probe results, frames and timers.
 
   #onProbeAnswered({ address, sentAtMs, isTimely }: ProbeAnswered, now: number): void {
     if (isTimely) {
@@ -206,7 +218,7 @@ export class Detector implements Module {
     // of the bounded history.
     if (table.live(address) !== undefined) history.add(address, { type: "probe-missed" }, now);
     // If the member has recently sent us bulk data, its ack may be queued behind that data. The link is then saturated
-    // and not lossy, so the quality check counts the probe as timely.
+    // and not lossy, so the probe counts as timely in any running test of the member's connection quality.
     const isLineFull = links
       .allTo(address)
       .some(({ bulkAtMs }) => now - bulkAtMs < timing.linkTimeoutMs);
@@ -255,8 +267,8 @@ export class Detector implements Module {
   }
 
   /**
-   * Handles a change of a member's record. It ends a suspicion that concerned the previous record, and ends the quality
-   * check of a member that has died.
+   * Handles a change of a member's record. It ends a suspicion that was based on the previous record. If the member has
+   * died, it also cancels any test of the member's connection quality.
    */
   #onRecordChanged(address: string, isListed: boolean, now: number): void {
     if (isListed) this.#qualityChecks.onListed(address, now);
@@ -282,8 +294,8 @@ export class Detector implements Module {
   }
 
   /**
-   * Probes a random healthy member to verify our own connectivity. A suspicion's timeout advances only while other
-   * members acknowledge our probes.
+   * While any member is suspected, probes a random unsuspected member to verify our own connectivity. A suspicion's
+   * timeout advances only while other members acknowledge our probes.
    */
   #probeOwnConnectivity(now: number): void {
     if (this.#suspicions.size === 0) return;
@@ -299,13 +311,13 @@ export class Detector implements Module {
     return nextAtMs;
   }
 
-  /** Probes a member at once, even if a dial has just failed. */
+  /** Probes a member immediately, resetting any backoff from a failed dial. */
   #probe(address: string, now: number): boolean {
     this.#context.control.backoff.reset(address);
     return this.#context.prober.probe(address, now);
   }
 
-  // Suspicion.
+  // Starting, clearing and concluding suspicions.
 
   #onResult(
     address: string,
@@ -334,8 +346,8 @@ export class Detector implements Module {
     // therefore suspects only a few members at a time.
     const isInDoubt = table.isDeclaredFailed || !this.#isolation.isProven(now);
     if (this.#suspicions.size >= FEW_SUSPECTS && isInDoubt) return;
-    // Further suspicions would only add traffic, without leading to declarations. A closed port is exempt, because its
-    // suspicion is resolved quickly.
+    // Beyond this many suspicions, further ones would only add traffic without getting members declared failed. A
+    // member whose port is closed is exempt, because its suspicion is resolved quickly.
     if (this.#suspicions.size >= MANY_SUSPECTS && result !== "refused") return;
     counters.suspicions += 1;
     const reason = result === "refused" ? "its port is closed" : "it does not answer";
@@ -350,21 +362,22 @@ export class Detector implements Module {
   }
 
   /**
-   * Returns how long to wait before sending indirect probes. One coordinator per suspicion is enough, so the other
-   * watchers delay their requests and wait for its outcome.
+   * Returns how long to wait before asking other watchers for indirect probes of a suspected member. It is enough for
+   * one watcher to collect them, so the other watchers wait for its outcome.
    */
   #askDelayMs(address: string, result: Confirmation, checkMs: number, now: number): number {
     const askedAtMs = this.#askedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
     if (now - askedAtMs < COORDINATOR_PATIENCE_MS) return COORDINATOR_PATIENCE_MS;
     if (result !== "refused") return 0;
-    // All watchers see a crashed member's link break at the same time. Stagger them, in an order given by a hash of
-    // their addresses.
+    // All watchers see a crashed member's link break at the same time. Stagger their requests for indirect probes, in
+    // an order given by a hash of their addresses.
     const { table } = this.#context;
     const hashOf = (watcher: string) => hashText(`${address} ${watcher}`, 0);
     const own = hashOf(table.own.address);
     const before = [...table.otherWatchersOf(address)].filter((watcher) => hashOf(watcher) < own);
-    // Lengthen the stagger if our own port probes were slow, because the first coordinator's request is then probably
-    // slow too. With a short stagger, every watcher would dial all the other watchers.
+    // Lengthen the delay between watchers if our own check of the member's port was slow, because the first watcher's
+    // request for indirect probes is then probably slow too. With a short delay, every watcher would dial all the other
+    // watchers.
     const stepMs = Math.min(2 * (checkMs - USUAL_CHECK_MS), COORDINATOR_PATIENCE_MS);
     return before.length * Math.max(COORDINATOR_STEP_MS, stepMs);
   }
@@ -391,10 +404,11 @@ export class Detector implements Module {
   }
 
   /**
-   * Whether this peer and the confirming watchers may be a small group that can only hear each other. Such members
-   * confirm each other's suspicions, and replace the watchers that they suspect with one another. So the confirmations
-   * must be more than twice the number of members that do not answer us. A full mesh needs no such check, because every
-   * receiver of the declaration watches the member itself.
+   * Whether this peer and the watchers that confirm a suspicion may be a small group that is cut off from the rest of
+   * the cluster. The members of such a group confirm each other's suspicions, and choose one another as watchers in
+   * place of the members that they suspect. To rule this out, the confirmations must be more than twice the number of
+   * other members that do not answer us. A full mesh needs no such check, because every member that receives the
+   * failure declaration watches the accused member itself.
    */
   #mayBeIsolatedGroup(
     address: string,
@@ -408,9 +422,10 @@ export class Detector implements Module {
   }
 
   /**
-   * Whether a watcher's good result may veto a quality check of the member. The watcher must be trusted, and must not
-   * be on the member's host, unless this peer is too. Containers on one machine have different host addresses and
-   * escape this test, but such a watcher's own acks to us are late too, so it is not trusted.
+   * Whether a watcher that received all its acks in time may stop the member from being declared failed for an
+   * unreliable connection. The watcher must be trusted, and must not be on the member's host, unless this peer is too.
+   * Containers on one machine have different host addresses and so pass the host test. But a watcher behind the same
+   * faulty connection answers our own probes late too, so it is not trusted.
    */
   #mayVeto(watcher: string, address: string): boolean {
     const isBeside = (other: string): boolean =>
@@ -439,9 +454,9 @@ export class Detector implements Module {
   }
 
   /**
-   * Marks a suspect as unreachable because this peer is isolated. If no frame has arrived for a long time, all live
-   * members are marked at once. An isolated peer suspects only a few members at a time, so marking only suspects would
-   * take a minute for each batch.
+   * Marks a suspected member as unreachable, and not as failed, because this peer is isolated. If no frame has arrived
+   * for a long time, all live members are marked at once. An isolated peer suspects only a few members at a time, so
+   * marking only the suspected members would take a minute for each batch.
    */
   #setOutOfReach(suspect: string, now: number): void {
     const { table, history } = this.#context;
@@ -463,13 +478,16 @@ export class Detector implements Module {
     this.#context.table.setSuspected(address, false);
   }
 
-  // Indirect probes.
+  // Sending and answering indirect probes.
 
-  /** Sends a watcher an indirect probe. Returns its sequence number, or undefined if it cannot be asked. */
+  /**
+   * Asks `watcher` to probe the member at `address`. Returns the request's sequence number, or undefined if the request
+   * was not sent because the watcher is slow or no link to it is available.
+   */
   #ask(watcher: string, address: string, qualityCheck: number, now: number): number | undefined {
     const { table, prober, control, timing } = this.#context;
     const isPortClosed = this.#suspicions.get(address)?.ownResult === "refused";
-    // A slow watcher's answer would come too late, and the question would add to its load.
+    // Skip a watcher that is answering slowly. Its answer would come too late, and the request would add to its load.
     if (!isPortClosed && control.congestion.isSlow(watcher)) return undefined;
     const link = isPortClosed ? control.urgentLinkTo(watcher, now) : control.linkTo(watcher, now);
     if (link === undefined) return undefined;

@@ -30,8 +30,8 @@ export interface IsolationContext {
 /** Tracks the evidence of whether this peer's own network connection works. */
 export class Isolation {
   /**
-   * When this peer was last found to be at fault: an ack arrived late, or another watcher reached a member that we
-   * suspected.
+   * When this peer last had evidence that its own process or network was at fault: an ack arrived late, or another
+   * watcher reached a member that we suspected.
    */
   faultAtMs = Number.NEGATIVE_INFINITY;
   readonly #context: IsolationContext;
@@ -40,8 +40,8 @@ export class Isolation {
    */
   #provenAtMs = Number.NEGATIVE_INFINITY;
   /**
-   * When a port probe last found a port open or closed. Either result proves that the network works, but not that
-   * frames get through.
+   * When a plain dial to a member's port (a port probe) was last accepted or refused. Either result proves that the
+   * network works, but not that frames get through.
    */
   #portProbedAtMs = Number.NEGATIVE_INFINITY;
   #heardAtMs = Number.NEGATIVE_INFINITY;
@@ -52,12 +52,17 @@ export class Isolation {
     this.#context = context;
   }
 
-  /** A request that we sent at `sentAtMs` was answered in time. */
+  /**
+   * Records that a request that we sent at `sentAtMs` was answered in time, which proves that our network worked then.
+   */
   onTimely(sentAtMs: number): void {
     this.#provenAtMs = Math.max(this.#provenAtMs, sentAtMs);
   }
 
-  /** Records that a port probe found a port open or closed. In both cases the network delivered a response. */
+  /**
+   * Records that a plain dial to a member's port was accepted or refused. In both cases the network delivered a
+   * response.
+   */
   onPortAnswered(now: number): void {
     this.#portProbedAtMs = now;
   }
@@ -74,14 +79,18 @@ export class Isolation {
     this.#context.health.onOwnFault();
   }
 
-  /** Whether a request or a port probe of ours was answered within the last two ping periods. */
+  /**
+   * Whether our network is known to work: within the last two ping periods, one of our requests was answered, or a dial
+   * to a member's port was accepted or refused.
+   */
   isProven(now: number): boolean {
     return Math.max(this.#provenAtMs, this.#portProbedAtMs) >= this.#recentSinceMs(now);
   }
 
   /**
-   * Whether a request that we sent recently, and after the suspicion began, was answered in time. If the suspect's port
-   * is closed, the result of any port probe is enough.
+   * Whether our network is known to have worked since a suspicion began at `startedAtMs`: a recent request that we sent
+   * after that time was answered in time. If the suspected member's port is closed, any accepted or refused dial is
+   * enough evidence.
    */
   isProvenSince(startedAtMs: number, isPortClosed: boolean, now: number): boolean {
     const sinceMs = Math.max(this.#recentSinceMs(now), Math.min(startedAtMs, now - 1));
@@ -90,8 +99,8 @@ export class Isolation {
   }
 
   /**
-   * Whether we have gone without acks for so long that this peer must be isolated. It then marks the other members as
-   * unreachable.
+   * Whether this peer has gone without acks for so long (`unansweredMs`) that it must be isolated. The failure detector
+   * then marks the other members as unreachable.
    */
   isCutOff(unansweredMs: number, now: number): boolean {
     const { table, timing } = this.#context;

@@ -3,14 +3,14 @@
 import { expect, test } from "vitest";
 import { LocalHealth } from "./local-health.js";
 
-test("the local health score starts at 0 and never falls below it, and at 0 timeouts are not scaled", () => {
+test("the local health score starts at 0 and stays at 0 after a timely ack, and at 0 timeouts are not scaled", () => {
   const health = new LocalHealth();
   expect([health.score, health.factor]).toEqual([0, 1]);
   health.onTimely();
   expect([health.score, health.factor]).toEqual([0, 1]);
 });
 
-test("the local health score rises by one with each fault, and falls by one with each timely answer", () => {
+test("the local health score rises by one each time the peer finds itself at fault, and falls by one with each timely ack", () => {
   const health = new LocalHealth();
   health.onOwnFault();
   health.onOwnFault();
@@ -19,7 +19,7 @@ test("the local health score rises by one with each fault, and falls by one with
   expect([health.score, health.factor]).toEqual([1, 2]);
 });
 
-test("the local health score is capped at 8, so that eight timely answers always return it to 0", () => {
+test("the local health score is capped at 8, so that eight timely acks return it to 0", () => {
   const health = new LocalHealth();
   for (let fault = 0; fault < 100; fault += 1) health.onOwnFault();
   expect([health.score, health.factor]).toEqual([8, 9]);

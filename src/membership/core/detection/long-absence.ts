@@ -42,14 +42,18 @@ export class LongAbsence implements Module {
     this.#heardAtMs = now;
   }
 
-  /** True while our member list is, or may be, out of date. */
+  /**
+   * True if this peer has been isolated or asleep for longer than tombstones are kept, or may have been. Its member
+   * list may then be out of date.
+   */
   isLong(now: number): boolean {
     return now - this.#heardAtMs + this.#sleptMs > this.#context.timing.deadRetentionMs;
   }
 
   /**
-   * Handles a jump of the wall clock by `byMs`. A forward jump is assumed to be a sleep. If the sleep would be long,
-   * the existing links are probed: if they are still alive, the clock was only adjusted.
+   * Handles a jump of the wall clock by `byMs`. A forward jump is assumed to mean that the machine slept. If that would
+   * make our member list out of date, the existing links are probed: if they are still alive, the clock was only
+   * adjusted.
    */
   onStep(byMs: number, now: number): void {
     if (byMs <= 0) return;
@@ -76,8 +80,8 @@ export class LongAbsence implements Module {
   }
 
   /**
-   * Drops all live members from the table, and dials them as former members, so that the list is rebuilt from other
-   * peers.
+   * Drops all live members from the table, and queues their addresses for dialling as after a restart, so that the
+   * member list is rebuilt from other peers.
    */
   #discardList(now: number): void {
     const { table, former, timing } = this.#context;
@@ -86,7 +90,10 @@ export class LongAbsence implements Module {
     former.addAll(addresses, timing.deadRetentionMs, now);
   }
 
-  /** Whether, given this frame, we can decide if the clock jump was a sleep. */
+  /**
+   * Whether the frame that has just arrived on `link` lets us decide if the wall-clock jump was a sleep of this machine
+   * or only a clock adjustment.
+   */
   #isSettled(link: LinkState, answered: number | undefined, now: number): boolean {
     // Only the ack of a probe that was sent after the jump proves that an old link is alive. Any other frame may have
     // been buffered since before the sleep.
@@ -95,8 +102,8 @@ export class LongAbsence implements Module {
     if (isOutlasting && this.#asked.delete(link.id)) this.#aliveLinkCount += 1;
     const silent = this.#silent(this.#asked);
     if (this.#aliveLinkCount > 0 && this.#aliveLinkCount >= silent.length) {
-      // At least half of the old links are alive, so the clock was adjusted and we did not sleep. A minority would not
-      // prove that, because their remote ends may have slept along with us.
+      // At least half of the links from before the clock jump are alive, so the clock was adjusted and we did not
+      // sleep. Fewer links would not prove that, because their remote ends may have slept along with us.
       this.#sleptMs = 0;
       return true;
     }
@@ -114,8 +121,8 @@ export class LongAbsence implements Module {
   }
 
   /**
-   * Whether it is worth waiting longer: the link timeout has not passed, and enough old links are still open for half
-   * of them to answer.
+   * Whether to keep waiting for the links that were probed after a clock jump. True while the link timeout has not
+   * passed, and enough of those links are still open for half of them to answer.
    */
   #maySettle(silent: readonly number[], now: number): boolean {
     if (silent.length === 0 || now - this.#sleptAtMs > this.#context.timing.linkTimeoutMs)

@@ -18,7 +18,7 @@ function setup() {
   };
 }
 
-test("an ack completes the probe with its sequence number only once, and only if it arrives on the probe's link", () => {
+test("an ack completes a pending probe only if it has the probe's sequence number and arrives on the probe's link, and a repeated ack is ignored", () => {
   const { probes, toBob, toCarol } = setup();
   const probe = probes.begin(BOB, toBob, true, 500, NOW);
   expect(probe).toMatchObject({ address: BOB, linkId: toBob.id, sentAtMs: NOW, deadlineMs: 1_500 });
@@ -29,7 +29,7 @@ test("an ack completes the probe with its sequence number only once, and only if
   expect(probes.size).toBe(0);
 });
 
-test("isProbingOn is true for a link until its probe is answered or times out, whichever member the probe is for", () => {
+test("PendingProbes.isProbingOn is true for a link until its probe is answered or times out, whichever member the probe is for", () => {
   const { probes, toBob, toCarol } = setup();
   const { seq, isExchange } = probes.begin(BOB, toBob, false, 500, NOW);
   expect(isExchange).toBe(false);
@@ -42,7 +42,7 @@ test("isProbingOn is true for a link until its probe is answered or times out, w
   expect(probes.isProbingOn(toBob.id)).toBe(false);
 });
 
-test("isComparingOn is true for a link until its exchange is answered or times out, and false for a plain probe", () => {
+test("PendingProbes.isComparingOn is true for a link until its anti-entropy exchange is answered or times out, and false for a plain probe", () => {
   const { probes, toBob, toCarol } = setup();
   probes.begin(BOB, toBob, false, 500, NOW);
   expect(probes.isComparingOn(toBob.id)).toBe(false);
@@ -55,7 +55,7 @@ test("isComparingOn is true for a link until its exchange is answered or times o
   expect(probes.isComparingOn(toBob.id)).toBe(false);
 });
 
-test("no sequence number is issued twice", () => {
+test("PendingProbes issues distinct, non-zero sequence numbers to probes and other requests", () => {
   const { probes, toBob } = setup();
   const numbers = [
     probes.begin(BOB, toBob, true, 500, NOW).seq,
@@ -69,7 +69,7 @@ test("no sequence number is issued twice", () => {
 });
 
 describe("a probe that times out", () => {
-  test("is reported as missed exactly once, at its deadline", () => {
+  test("an unanswered probe is reported as missed exactly once, at its deadline", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     expect(probes.nextAtMs()).toBe(1_500);
@@ -81,14 +81,14 @@ describe("a probe that times out", () => {
     expect(probes.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
   });
 
-  test("still accepts a late ack", () => {
+  test("a probe that has timed out is still matched with a late ack", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     probes.takeMissed(1_500);
     expect(probes.end(probe.seq, toBob.id)).toMatchObject({ isMissed: true });
   });
 
-  test("is dropped 30 seconds after it was sent", () => {
+  test("a probe that has timed out is forgotten 30 seconds after it was sent", () => {
     const { probes, toBob } = setup();
     const { seq } = probes.begin(BOB, toBob, true, 500, NOW);
     probes.takeMissed(NOW + FORGOTTEN_MS - 1);
@@ -98,7 +98,7 @@ describe("a probe that times out", () => {
     expect(probes.end(seq, toBob.id)).toBeUndefined();
   });
 
-  test("is still reported as missed if the first timeout check comes when it is already due to be dropped", () => {
+  test("an unanswered probe is still reported as missed if timeouts are first checked 30 seconds after it was sent, when it is due to be forgotten", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     expect(probes.takeMissed(NOW + FORGOTTEN_MS)).toEqual([probe]);
@@ -106,7 +106,7 @@ describe("a probe that times out", () => {
   });
 });
 
-test("nextAtMs returns the earliest deadline among the pending probes", () => {
+test("PendingProbes.nextAtMs returns the earliest deadline among the probes that have not timed out", () => {
   const { probes, toBob, toCarol } = setup();
   probes.begin(BOB, toBob, true, 900, NOW);
   const first = probes.begin(CAROL, toCarol, true, 500, NOW);
@@ -116,7 +116,7 @@ test("nextAtMs returns the earliest deadline among the pending probes", () => {
   expect([probes.isProbing(BOB), probes.isProbing(CAROL)]).toEqual([true, false]);
 });
 
-test("closing a link removes all its probes, including those that have timed out", () => {
+test("closing a link removes all pending probes on that link, including those that have timed out", () => {
   const { probes, toBob, toCarol } = setup();
   const missed = probes.begin(BOB, toBob, true, 100, NOW);
   probes.takeMissed(1_200);
@@ -127,7 +127,7 @@ test("closing a link removes all its probes, including those that have timed out
   expect(probes.end(other.seq, toCarol.id)).toBe(other);
 });
 
-test("a probe whose timeout is longer than the retention for late acks is kept until it times out", () => {
+test("a probe whose timeout exceeds the 30 seconds for which late acks are accepted stays pending until it times out", () => {
   const { probes, toBob } = setup();
   const probe = probes.begin(BOB, toBob, true, 2 * FORGOTTEN_MS, NOW);
   expect(probes.takeMissed(NOW + FORGOTTEN_MS)).toEqual([]);
@@ -135,7 +135,7 @@ test("a probe whose timeout is longer than the retention for late acks is kept u
 });
 
 describe("the outcome of an exchange", () => {
-  test("is counted from a timely ack, and a plain probe is not counted", () => {
+  test("the outcome of an anti-entropy exchange is counted when its ack is timely, and a plain probe is not counted as an exchange", () => {
     const { probes, toBob } = setup();
     const exchange = probes.begin(BOB, toBob, true, 500, NOW);
     const probe = probes.begin(BOB, toBob, false, 500, NOW);
@@ -146,7 +146,7 @@ describe("the outcome of an exchange", () => {
     expect(probes.exchangeOutcomes).toEqual({ ...newExchangeOutcomes(), different: 1 });
   });
 
-  test("is counted as unanswered exactly once if the exchange times out or its link closes, even if an ack arrives late", () => {
+  test("an anti-entropy exchange is counted as unanswered exactly once if it times out or its link closes, even if an ack arrives late", () => {
     const { probes, toBob } = setup();
     const late = probes.begin(BOB, toBob, true, 500, NOW);
     probes.begin(BOB, toBob, true, 500, NOW);
@@ -161,7 +161,7 @@ describe("the outcome of an exchange", () => {
 });
 
 describe("a stall of the process", () => {
-  test("extends the deadlines of pending probes", () => {
+  test("a stall of the process extends the deadlines of pending probes by the length of the stall", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     probes.onStall(3_000, 0);
@@ -169,14 +169,14 @@ describe("a stall of the process", () => {
     expect(probes.takeMissed(4_500)).toEqual([probe]);
   });
 
-  test("adds a grace period to a probe's deadline only for the first eight stalls", () => {
+  test("only the first eight process stalls add an extra grace period to a pending probe's deadline", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     for (let stall = 0; stall < 10; stall += 1) probes.onStall(200, 500);
     expect(probe.deadlineMs).toBe(NOW + 500 + 10 * 200 + 8 * 500);
   });
 
-  test("does not cause a pending probe to be dropped, even if it lasts longer than the retention for late acks", () => {
+  test("a pending probe is not forgotten after a process stall that exceeds the 30 seconds for which late acks are accepted", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     probes.onStall(60_000, 0);

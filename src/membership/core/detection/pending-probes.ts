@@ -5,8 +5,8 @@ import { LATE_ACK_MS } from "../../../base/core/timing/native-timing.js";
 import type { LinkState } from "../links/link-table.js";
 
 /**
- * A probe gets a grace period for at most this many stalls, so that a peer that stalls constantly still detects
- * failures.
+ * Each stall of this process adds a grace period to a pending probe's deadline, but only for this many stalls. A peer
+ * that stalls constantly therefore still detects failures.
  */
 const FORGIVEN_STALLS = 8;
 

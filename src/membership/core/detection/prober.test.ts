@@ -9,7 +9,7 @@ import {
   readyLink,
 } from "../../../../test/support/lone-parts.js";
 
-test("a missed probe counts against its link only if no other frame arrived on that link after the probe was sent", () => {
+test("a probe timeout increases its link's count of missed probes only if no frame has arrived on that link since the probe was sent", () => {
   const parts = loneParts();
   const silent = linkedMember(parts, ALICE);
   const busy = linkedMember(parts, BOB);
@@ -19,7 +19,7 @@ test("a missed probe counts against its link only if no other frame arrived on t
   expect([silent.missed, busy.missed]).toEqual([1, 0]);
 });
 
-test("a probe of the member through which a peer joins times out only after five ping periods", () => {
+test("a joining peer's probe of the member that it joins through times out only after five ping periods", () => {
   const parts = loneParts();
   const link = readyLink(parts, ALICE);
   parts.newcomers.onLinked(link, ALICE, 0);
@@ -30,7 +30,7 @@ test("a probe of the member through which a peer joins times out only after five
   expect(link.missed).toBe(1);
 });
 
-test("a probe is reported as missed even if this peer refused its link after sending it", () => {
+test("a probe is reported as missed even if this peer rejected the link after sending the probe on it", () => {
   const parts = loneParts();
   const link = parts.links.addInbound(-1, 0);
   parts.prober.probeOver(link, ALICE, false, 0);

@@ -66,8 +66,8 @@ export class Prober implements Module {
   }
 
   /**
-   * Probes a member over the given link. If `isExchange` is true, the probe carries our fingerprint, so that the member
-   * lists are compared too.
+   * Probes a member over the given link. If `isExchange` is true, the probe carries the fingerprint of our member list,
+   * so that the two lists are compared too.
    */
   probeOver(link: LinkState, address: string, isExchange: boolean, now: number): void {
     const { table, counters, control } = this.#context;
@@ -131,8 +131,8 @@ export class Prober implements Module {
     this.#noteDelay(address, now - sentAtMs, now);
     this.pending.noteOutcome(probe, answer.comparison.type);
     table.setUnreachable(address, false);
-    // Our table equals the other member's, so the members that we marked as unreachable are still live. If they had
-    // failed, its table would show that.
+    // The other member's list equals ours, so clear our marks on unreachable members: they are still live. If they had
+    // failed, its list would show that.
     if (isExchange && answer.comparison.type === "same") {
       table.setAllReachable();
       newcomers.onAgreed(now);
@@ -153,8 +153,8 @@ export class Prober implements Module {
     const wasSlow = control.congestion.isSlow(address);
     control.congestion.onAnswer(address, tookMs, now);
     if (wasSlow || !control.congestion.isSlow(address)) return;
-    // The member has just been marked as slow. Probe it at once: if it had only paused, a fast ack clears the mark
-    // within a round trip.
+    // The member has just been classified as slow. Probe it immediately: if it had only paused, a fast ack clears that
+    // classification within a round trip.
     const link = links.to(address);
     if (link !== undefined) this.probeOver(link, address, false, now);
   }

@@ -17,7 +17,7 @@ const LAST_RESULT_MS = 5_000;
 
 let done: string[];
 let isListed: boolean;
-/** The other watchers, each with the sequence number of its indirect probe. */
+/** The other watchers of the checked member, each with the sequence number of the indirect probe that is sent to it. */
 let watchers: Map<string, number>;
 let witnessesNeeded: number;
 let vetoers: string[];
@@ -61,7 +61,8 @@ function doneNow(): string[] {
 }
 
 /**
- * Runs all probes of a quality check, of which the last `late` are answered late. Returns the time of the last answer.
+ * Runs a quality check's series of ten probes, of which the last `late` are answered late. Returns the time of the last
+ * answer.
  */
 function hold(late: number, begin = START_MS): number {
   for (let probe = 0; probe < PROBES; probe += 1) {
@@ -72,7 +73,7 @@ function hold(late: number, begin = START_MS): number {
   return begin + (PROBES - 1) * STEP_MS + 1;
 }
 
-test("a quality check sends ten probes, 350 ms apart", () => {
+test("a check of a member's connection quality sends ten probes, 350 ms apart", () => {
   qualityChecks.beginOwn(BOB, START_MS);
   expect(qualityChecks.nextAtMs()).toBe(START_MS);
   qualityChecks.onTimeout(START_MS);
@@ -88,7 +89,7 @@ test("a quality check sends ten probes, 350 ms apart", () => {
   expect(doneNow().slice(0, PROBES)).toEqual(expected.map((at) => `probe ${BOB} at ${at}`));
 });
 
-test("a quality check stops early once five probes have been late", () => {
+test("a check of a member's connection quality stops early when five probes have been answered late", () => {
   qualityChecks.beginOwn(BOB, START_MS);
   hold(PROBES);
   expect(doneNow().filter((what) => what.startsWith("probe"))).toHaveLength(LATE);
@@ -97,13 +98,13 @@ test("a quality check stops early once five probes have been late", () => {
 describe("a quality check that a peer starts itself", () => {
   test.each([
     [
-      "asks the other watchers to run the check too if half of the probes were late",
+      "a peer that finds half of its probes late in a connection quality check asks the member's other watchers to run the check too",
       LATE,
       [`ask a about ${BOB}, ${PROBES} probes`],
       2 * PROBES * STEP_MS,
     ],
     [
-      "has no effect if fewer than half of the probes were late",
+      "a peer takes no action if fewer than half of its probes were late in a check of a member's connection quality",
       LATE - 1,
       [],
       Number.POSITIVE_INFINITY,
@@ -115,7 +116,7 @@ describe("a quality check that a peer starts itself", () => {
     expect(qualityChecks.nextAtMs()).toBe(endedAt + nextInMs);
   });
 
-  test("is not repeated for the same member until a cooldown of 30 seconds has passed", () => {
+  test("a peer does not start another check of the same member's connection quality until a cooldown of 30 seconds has passed", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     const endedAt = hold(0);
     doneNow();
@@ -127,7 +128,7 @@ describe("a quality check that a peer starts itself", () => {
     expect(doneNow()).toEqual([`probe ${BOB} at ${endedAt + REST_MS}`]);
   });
 
-  test("is cancelled when the member dies, and starts again from zero when the member rejoins", () => {
+  test("a check of a member's connection quality is cancelled when the member dies, and starts again from zero when it rejoins", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     qualityChecks.onTimeout(START_MS);
     qualityChecks.onResult(BOB, false, START_MS);
@@ -139,7 +140,7 @@ describe("a quality check that a peer starts itself", () => {
     expect(doneNow()).not.toContain(`ask a about ${BOB}, ${PROBES} probes`);
   });
 
-  test("starts at once when a member that failed its last check rejoins", () => {
+  test("a member that failed its last connection quality check is checked again immediately when it rejoins", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     const endedAt = hold(LATE);
     qualityChecks.onDead(BOB, endedAt);
@@ -148,7 +149,7 @@ describe("a quality check that a peer starts itself", () => {
     expect(qualityChecks.nextAtMs()).toBe(endedAt + 1);
   });
 
-  test("does not start on a rejoin if the member was not being checked when it died, or died a minute ago", () => {
+  test("a rejoining member gets no connection quality check if it was not being checked when it died, or if it died a minute ago", () => {
     qualityChecks.onDead(BOB, START_MS);
     qualityChecks.onListed(BOB, START_MS);
     expect(qualityChecks.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
@@ -164,15 +165,18 @@ describe("a quality check that other watchers requested", () => {
   test.each([
     ["silent", LATE],
     ["reachable", LATE - 1],
-  ])("reports %s to every requester if %i probes were late", (result, late) => {
-    qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
-    qualityChecks.serve(BOB, { linkId: 2, seq: 9 }, START_MS);
-    hold(late);
-    const told = doneNow().filter((what) => !what.startsWith("probe"));
-    expect(told).toEqual([`answer 1:7 ${result} ${late}`, `answer 2:9 ${result} ${late}`]);
-  });
+  ])(
+    "a connection quality check that other watchers requested reports %s to each of them if %i probes were late",
+    (result, late) => {
+      qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
+      qualityChecks.serve(BOB, { linkId: 2, seq: 9 }, START_MS);
+      hold(late);
+      const told = doneNow().filter((what) => !what.startsWith("probe"));
+      expect(told).toEqual([`answer 1:7 ${result} ${late}`, `answer 2:9 ${result} ${late}`]);
+    },
+  );
 
-  test("runs even during the cooldown after this peer's own check", () => {
+  test("a peer runs a connection quality check for another watcher even during the cooldown after its own check of that member", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     const endedAt = hold(0);
     doneNow();
@@ -181,7 +185,7 @@ describe("a quality check that other watchers requested", () => {
     expect(doneNow()).toContain(`answer 1:7 silent ${LATE}`);
   });
 
-  test("reports its result to at most 32 requesters", () => {
+  test("a connection quality check reports its result to at most 32 of the watchers that requested it", () => {
     for (let seq = 0; seq < 1_000; seq += 1) qualityChecks.serve(BOB, { linkId: 1, seq }, START_MS);
     hold(0);
     expect(doneNow().filter((what) => what.startsWith("answer")).length).toBe(32);
@@ -189,7 +193,7 @@ describe("a quality check that other watchers requested", () => {
 });
 
 describe("the probe results of a quality check", () => {
-  test("are ignored if no check is running or no probe is outstanding", () => {
+  test("a connection quality check ignores probe results that arrive before it starts or while it has no probe outstanding", () => {
     qualityChecks.onResult(BOB, false, START_MS);
     qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
     for (let extra = 0; extra < 20; extra += 1) qualityChecks.onResult(BOB, false, START_MS);
@@ -197,7 +201,7 @@ describe("the probe results of a quality check", () => {
     expect(doneNow()).toContain("answer 1:7 reachable 0");
   });
 
-  test("do not count as late if they never arrive, and the check ends after a timeout", () => {
+  test("a connection quality check does not count probes without a result as late, and finishes after a timeout", () => {
     qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
     for (let probe = 0; probe < PROBES; probe += 1) {
       qualityChecks.onTimeout(START_MS + probe * STEP_MS);
@@ -214,7 +218,7 @@ describe("the probe results of a quality check", () => {
   });
 });
 
-test("a stall of this process postpones the next probe of a quality check by the length of the stall", () => {
+test("a stall of this process postpones the next probe of a connection quality check by the length of the stall", () => {
   qualityChecks.beginOwn(BOB, START_MS);
   qualityChecks.onTimeout(START_MS);
   qualityChecks.delayBy(60_000);
@@ -227,7 +231,7 @@ describe("a joint quality check, which collects the results of the other watcher
     qualityChecks.beginJoint(BOB, START_MS);
   });
 
-  test("declares the member failed as soon as half of the watchers report at least five late probes", () => {
+  test("a member is declared failed as soon as half of its other watchers report at least five late probes in a connection quality check", () => {
     const asked = [...watchers.keys()].map((one) => `ask ${one} about ${BOB}, ${PROBES} probes`);
     expect(doneNow()).toEqual(asked);
     expect(answer("a", 100, LATE, START_MS)).toBe(true);
@@ -238,7 +242,7 @@ describe("a joint quality check, which collects the results of the other watcher
     expect(answer("d", 103, PROBES, START_MS)).toBe(false);
   });
 
-  test("waits for enough witnesses to rule out that this peer is at fault, and counts a watcher with one late ack as a witness", () => {
+  test("a failed connection quality check declares the member failed only when enough watchers have each seen at least one late ack", () => {
     doneNow();
     witnessesNeeded = 3;
     answer("a", 100, LATE, START_MS);
@@ -250,11 +254,15 @@ describe("a joint quality check, which collects the results of the other watcher
   });
 
   test.each([
-    ["ends at its timely series", 0, []],
-    ["goes on after one late ack", 1, [`declareFailed ${BOB}`]],
-    ["goes on without its answer", undefined, [`declareFailed ${BOB}`]],
+    ["drops the failure if that watcher saw no late ack", 0, []],
+    ["declares the failure if that watcher saw one late ack", 1, [`declareFailed ${BOB}`]],
+    [
+      "declares the failure if that watcher does not answer in time",
+      undefined,
+      [`declareFailed ${BOB}`],
+    ],
   ])(
-    "waits for the result of a watcher that can veto the failure (case: the check %s)",
+    "a connection quality check waits for a watcher that may veto the member's failure, and %s",
     (_, late, expected) => {
       doneNow();
       vetoers = ["c"];
@@ -267,7 +275,7 @@ describe("a joint quality check, which collects the results of the other watcher
     },
   );
 
-  test("accepts one result from each watcher that was asked, and only with the matching sequence number", () => {
+  test("a connection quality check accepts one result from each watcher that was asked, and only with the matching sequence number", () => {
     doneNow();
     expect(answer("a", 101, PROBES, START_MS)).toBe(false);
     expect(answer("stranger", 100, PROBES, START_MS)).toBe(false);
@@ -276,7 +284,7 @@ describe("a joint quality check, which collects the results of the other watcher
     expect(doneNow()).toEqual([]);
   });
 
-  test("does not declare a member failed that has already been removed from the live list", () => {
+  test("a connection quality check does not declare a member failed that is no longer in the live list", () => {
     doneNow();
     isListed = false;
     answer("a", 100, PROBES, START_MS);
@@ -284,7 +292,7 @@ describe("a joint quality check, which collects the results of the other watcher
     expect(doneNow()).toEqual([]);
   });
 
-  test("times out after twice the duration of a single check, and ignores results that arrive later", () => {
+  test("a peer waits for other watchers' connection quality results for twice the duration of one check, and ignores later results", () => {
     const endAt = START_MS + 2 * PROBES * STEP_MS;
     expect(qualityChecks.nextAtMs()).toBe(endAt);
     qualityChecks.onTimeout(endAt - 1);
@@ -294,7 +302,7 @@ describe("a joint quality check, which collects the results of the other watcher
     expect(doneNow()).not.toContain(`declareFailed ${BOB}`);
   });
 
-  test("prevents this peer from starting a new check of the same member while it runs", () => {
+  test("a peer starts no new check of a member's connection quality while it is collecting other watchers' results for that member", () => {
     doneNow();
     qualityChecks.beginOwn(BOB, START_MS);
     qualityChecks.onTimeout(START_MS);
@@ -306,7 +314,7 @@ describe("a joint quality check, which collects the results of the other watcher
   });
 });
 
-test("wasFoundLate is true for a member that failed a quality check until the cooldown ends", () => {
+test("wasFoundLate is true for a member that failed a connection quality check, until the 30-second cooldown has passed", () => {
   qualityChecks.beginOwn(BOB, START_MS);
   const endMs = hold(LATE);
   qualityChecks.onTimeout(endMs + 1);

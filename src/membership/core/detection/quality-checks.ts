@@ -17,7 +17,10 @@ import type { MembershipTable } from "../table/membership-table.js";
 import { type Asker, MAX_ASKERS } from "./reachability-checks.js";
 import { confirmationsNeeded } from "./suspicion-timeout.js";
 
-/** A running series of probes. */
+/**
+ * The state of one running quality check: a fixed series of probes to one member, which counts how many are answered
+ * late.
+ */
 interface QualityCheck {
   readonly askers: Asker[];
   /** Whether this peer started the check for itself, and not only on behalf of other watchers. */
@@ -28,13 +31,16 @@ interface QualityCheck {
   nextAtMs: number;
 }
 
-/** The results of the other watchers, which are collected after a member has failed our own quality check. */
+/**
+ * The results that a member's other watchers report from their own series of probes. They are collected after the
+ * member has answered too many of our probes late.
+ */
 interface JointQualityCheck {
   readonly questions: Map<string, number>;
   readonly watchers: ReadonlySet<string>;
   /**
-   * The watchers that saw at least one late ack. They support the failure, because a watcher with a good connection
-   * sees no late acks from a healthy member.
+   * The watchers that saw at least one late ack from the member. They count as evidence for its failure, because a
+   * watcher with a good connection sees no late acks from a healthy member.
    */
   readonly witnesses: string[];
   confirmations: number;
@@ -46,24 +52,27 @@ export interface QualityCheckContext {
   probe(address: string, now: number): void;
   answer(asker: Asker, result: ProbeResult, late: number): void;
   /**
-   * Asks a watcher to run a quality check with `probes` probes. Returns the request's sequence number, or undefined if
-   * the watcher cannot be asked.
+   * Asks a watcher to test the member's connection with a series of `probes` probes. Returns the request's sequence
+   * number, or undefined if the request could not be sent.
    */
   ask(watcher: string, address: string, probes: number, now: number): number | undefined;
   /**
-   * True if so few of the `asked` watchers confirm that this peer and the confirming watchers may be the ones that are
-   * cut off.
+   * True if too few of the `asked` watchers have confirmed the problem. This peer and the confirming watchers may then
+   * be cut off themselves, and the member may be healthy.
    */
   mayBeDeaf(address: string, asked: Iterable<string>, confirming: readonly string[]): boolean;
   /**
-   * Whether the watcher's good result may veto the failure. False if the watcher may be behind the same faulty
-   * connection as the member.
+   * Whether this watcher, if it received all its acks in time, may stop the member from being declared failed. False if
+   * the watcher may be behind the same faulty connection as the member.
    */
   mayVeto(watcher: string, address: string): boolean;
   declareFailed(address: string, now: number): void;
 }
 
-/** Runs this peer's quality checks, at most one for each member. */
+/**
+ * Runs this peer's quality checks, at most one for each member. A quality check is a fixed series of probes that
+ * detects an unreliable connection.
+ */
 export class QualityChecks {
   readonly #context: QualityCheckContext;
   readonly #qualityChecks = new Map<string, QualityCheck>();
@@ -84,7 +93,8 @@ export class QualityChecks {
   }
 
   /**
-   * Starts a quality check on this peer's own behalf, unless the member is in its cooldown or a joint check is running.
+   * Starts a series of probes that tests the member's connection, on this peer's own behalf. It is a no-op during the
+   * cooldown after the last series, and while other watchers' results for the member are being collected.
    */
   beginOwn(address: string, now: number): void {
     const rest = this.#cooldowns.get(address);
@@ -92,18 +102,27 @@ export class QualityChecks {
     this.#qualityCheckOf(address, now).isOwn = true;
   }
 
-  /** True if the member failed a recent quality check, whoever requested it. */
+  /**
+   * True if the member answered too many probes late in a recent quality check, whether this peer or another watcher
+   * requested that check.
+   */
   wasFoundLate(address: string): boolean {
     return this.#cooldowns.get(address)?.isLate === true;
   }
 
-  /** Runs a quality check for another watcher. */
+  /**
+   * Tests the member's connection with a series of probes on behalf of another watcher, `asker`, which is sent the
+   * result. A series that is already running is shared.
+   */
   serve(address: string, asker: Asker, now: number): void {
     const { askers } = this.#qualityCheckOf(address, now);
     if (askers.length < MAX_ASKERS) askers.push(asker);
   }
 
-  /** Records the result of one probe. */
+  /**
+   * Records whether one probe of the member's running quality check was answered in time. The check finishes when all
+   * results are in, or when enough probes were late to fail it.
+   */
   onResult(address: string, timely: boolean, now: number): void {
     const qualityCheck = this.#qualityChecks.get(address);
     if (qualityCheck === undefined || qualityCheck.results >= qualityCheck.sent) return;
@@ -114,7 +133,10 @@ export class QualityChecks {
       this.#end(address, qualityCheck, now);
   }
 
-  /** Records a watcher's result. Returns false if `seq` belongs to none of our requests. */
+  /**
+   * Records the result that another watcher reports from its series of probes. Returns false if `seq` belongs to none
+   * of our requests.
+   */
   onIndirectResult(watcher: string, { seq, result, late }: IndirectResult, now: number): boolean {
     for (const [address, joint] of this.#joint) {
       if (joint.questions.get(watcher) !== seq) continue;
@@ -123,15 +145,18 @@ export class QualityChecks {
       if (late >= QUALITY_CHECK_LATE) joint.confirmations += 1;
       const mayVeto = (each: string): boolean => this.#context.mayVeto(each, address);
       if (result === "reachable" && late === 0 && mayVeto(watcher)) this.#joint.delete(address);
-      // Do not decide while a watcher that can veto is still checking. Its veto would arrive last, because a check with
-      // many late probes ends early.
+      // Do not decide while a watcher that may veto the member's failure is still probing. Its veto would arrive last,
+      // because a series with many late probes finishes early.
       else if (![...joint.questions.keys()].some(mayVeto)) this.#judge(address, joint, now);
       return true;
     }
     return false;
   }
 
-  /** Asks the other watchers to run a quality check too, after the member has failed our own check. */
+  /**
+   * Asks the member's other watchers to test its connection with their own series of probes, after it has answered too
+   * many of our probes late.
+   */
   beginJoint(address: string, now: number): void {
     const watchers = this.#context.table.otherWatchersOf(address);
     const questions = new Map<string, number>();

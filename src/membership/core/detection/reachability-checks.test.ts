@@ -40,7 +40,7 @@ function asker(seq: number): Asker {
   return { linkId: 1, seq };
 }
 
-test("a reachability check sends a probe, and reports reachable once when the member answers", () => {
+test("a reachability check sends a probe, and reports the member as reachable exactly once when it answers", () => {
   checks.begin(BOB, undefined, NOW);
   expect(doneNow()).toEqual([`probe ${BOB}`]);
   expect([checks.has(BOB), checks.has(CAROL)]).toEqual([true, false]);
@@ -54,7 +54,7 @@ test("a reachability check sends a probe, and reports reachable once when the me
   expect(checks.has(BOB)).toBe(false);
 });
 
-test("a reachability check retries a probe at most twice when its link keeps closing, and then times out as silent", () => {
+test("a reachability check retries a probe at most twice when its link keeps closing, and reports the member as silent at its deadline", () => {
   checks.begin(BOB, undefined, NOW);
   for (let count = 0; count < 20; count += 1) checks.onLost(BOB, NOW + count);
   expect(doneNow()).toEqual([`probe ${BOB}`, `probe ${BOB}`, `probe ${BOB}`]);
@@ -64,7 +64,7 @@ test("a reachability check retries a probe at most twice when its link keeps clo
 
 test.each([
   ["a long probe timeout", 10_000, 0],
-  ["a probe in congestion", 500, 20_000],
+  ["the longer probe timeout that applies during congestion", 500, 20_000],
 ])(
   "the deadline of a reachability check is extended to allow for %s",
   (_, probeTimeoutMs, patienceMs) => {
@@ -80,7 +80,7 @@ test.each([
   },
 );
 
-test("concurrent requests about one member share one check, and each requester gets the result once", () => {
+test("concurrent requests about one member share one reachability check, and each requester gets the result once", () => {
   checks.begin(BOB, asker(1), NOW);
   checks.begin(BOB, undefined, NOW);
   checks.begin(BOB, asker(2), NOW);
@@ -93,7 +93,7 @@ test("concurrent requests about one member share one check, and each requester g
 });
 
 test.each([MAX_ASKERS, MAX_ASKERS + 1])(
-  "a reachability check reports to at most 32 requesters when %i ask",
+  "a reachability check reports its result to only 32 requesters when %i have requested it",
   (count) => {
     for (let seq = 0; seq < count; seq += 1) checks.begin(BOB, asker(seq), NOW);
     checks.onMissed(BOB, NOW);
@@ -102,7 +102,7 @@ test.each([MAX_ASKERS, MAX_ASKERS + 1])(
 );
 
 describe("when the link to a member breaks", () => {
-  test("its port is probed, and counts as closed after two refused dials 50 ms apart", () => {
+  test("when a link to a member breaks, its port is dialled, and counts as closed after two refused dials 50 ms apart", () => {
     checks.onLinkBroken(BOB, NOW);
     expect(doneNow()).toEqual([`probePort ${BOB}`]);
     checks.onPortProbe(BOB, "refused", NOW + 1);
@@ -120,7 +120,7 @@ describe("when the link to a member breaks", () => {
     expect(doneNow()).toEqual([]);
   });
 
-  test("only one port probe is started, however many of its links break", () => {
+  test("a member's port is dialled only once when two of its links break during a reachability check", () => {
     checks.begin(BOB, asker(1), NOW);
     checks.onLinkBroken(BOB, NOW);
     checks.onLinkBroken(BOB, NOW);
@@ -130,7 +130,7 @@ describe("when the link to a member breaks", () => {
     expect(told).toEqual([[asker(1)]]);
   });
 
-  test("the link is reopened at most twice while the port is open, and the member then counts as silent", () => {
+  test("a broken link to a member whose port is open is reopened at most twice, and the member is then reported as silent", () => {
     for (const _time of [1, 2]) {
       checks.onLinkBroken(BOB, NOW);
       checks.onPortProbe(BOB, "accepted", NOW);
@@ -140,7 +140,7 @@ describe("when the link to a member breaks", () => {
     expect(doneNow()).toEqual([`silent ${BOB}`]);
   });
 
-  test("the port does not count as closed if it accepts the second dial after refusing the first", () => {
+  test("after a link breaks, the member's port does not count as closed if it refuses the first dial but accepts the second", () => {
     checks.onLinkBroken(BOB, NOW);
     checks.onPortProbe(BOB, "refused", NOW);
     checks.onTimeout(NOW + SECOND_PORT_PROBE_MS);
@@ -152,7 +152,7 @@ describe("when the link to a member breaks", () => {
 });
 
 describe("a probe that is lost because its link closed", () => {
-  test("is not sent again while the member's port is being probed", () => {
+  test("a probe that was lost with its link is not resent while a dial is testing whether the member's port is closed", () => {
     checks.onLinkBroken(BOB, NOW);
     checks.onLost(BOB, NOW);
     expect(doneNow()).toEqual([`probePort ${BOB}`]);
@@ -160,7 +160,7 @@ describe("a probe that is lost because its link closed", () => {
 });
 
 describe("a check without a result", () => {
-  test("reports the member as silent when its deadline passes", () => {
+  test("a reachability check that gets no answer reports the member as silent when its deadline passes", () => {
     checks.begin(BOB, asker(1), NOW);
     checks.begin(CAROL, undefined, NOW + 1);
     expect(checks.nextAtMs()).toBe(NOW + MAX_CHECK_MS);
@@ -172,7 +172,7 @@ describe("a check without a result", () => {
     expect(checks.nextAtMs()).toBe(NOW + 1 + MAX_CHECK_MS);
   });
 
-  test("has its deadlines extended by a stall of this process", () => {
+  test("a stall of this process extends the deadlines of running reachability checks", () => {
     checks.begin(BOB, undefined, NOW);
     checks.onLinkBroken(CAROL, NOW);
     checks.onPortProbe(CAROL, "refused", NOW);
@@ -190,7 +190,7 @@ describe("a check without a result", () => {
 test.each([
   ["refused", "refused"],
   ["accepted", "probe"],
-])("a recheck of a closed port needs only one port probe, when the dial is %s", (outcome, next) => {
+])("rechecking a member's closed port takes only one dial if that dial is %s", (outcome, next) => {
   checks.recheckPort(BOB, NOW);
   checks.onPortProbe(BOB, outcome, NOW);
   expect(doneNow()).toEqual([`probePort ${BOB}`, `${next} ${BOB}`]);

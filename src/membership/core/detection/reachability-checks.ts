@@ -1,10 +1,14 @@
-// Checks whether a member is reachable, with a probe over a link and, if the link breaks, a port probe. The result goes
-// to this peer's detector, and to the watchers that requested it with an indirect probe.
+// Checks whether a member is reachable. It sends a probe over a link and, if the link breaks, dials the member's port
+// to see whether it is closed (a port probe). The result is reported to this peer's failure detector, and to the
+// watchers that requested it with an indirect probe.
 
 import { MAX_CHECK_MS, SECOND_PORT_PROBE_MS } from "../../../base/core/timing/native-timing.js";
 import type { ProbeResult } from "../table/history.js";
 
-/** The maximum number of requesters that can wait for one result. No member has this many watchers. */
+/**
+ * The maximum number of watchers that can wait for the result of one check of a member. In practice no member has this
+ * many watchers.
+ */
 export const MAX_ASKERS = 32;
 
 /**
@@ -23,18 +27,21 @@ interface Check {
   readonly address: string;
   readonly askers: Asker[];
   readonly begunAtMs: number;
-  /** Consecutive refused dials. */
+  /** The number of consecutive dials that the member's port has refused. */
   refusals: number;
   /** How often the link was reopened during this check. */
   relinks: number;
-  /** When the second port probe is due. */
+  /**
+   * When the member's port is due to be dialled a second time, after it refused the first dial. Infinity while a dial
+   * is in flight.
+   */
   portProbeAtMs: number | undefined;
   /** The check's overall deadline. */
   endAtMs: number;
 }
 
 export interface CheckContext {
-  /** Sends a probe, opening a link if there is none. Returns false if it cannot. */
+  /** Sends a probe to the member, opening a link if there is none. Returns false if no link can be opened now. */
   probe(address: string, now: number): boolean;
   probePort(address: string, now: number): void;
   /**
@@ -66,7 +73,10 @@ export class ReachabilityChecks {
     return this.#checks.has(address);
   }
 
-  /** Starts a check of a member. If a check is already running, the requester is added to it. */
+  /**
+   * Starts checking whether a member is reachable. If a check is already running, `asker` is added to the watchers that
+   * receive its result.
+   */
   begin(address: string, asker: Asker | undefined, now: number): void {
     const held = this.#checks.get(address);
     if (held !== undefined) {
@@ -77,7 +87,10 @@ export class ReachabilityChecks {
     this.#probe(address, now);
   }
 
-  /** Checks that a closed port is still closed. One port probe is enough, and far cheaper than a link. */
+  /**
+   * Checks that a member's port that was found closed is still closed. One refused dial is enough, and a plain dial is
+   * far cheaper than opening a link.
+   */
   recheckPort(address: string, now: number): void {
     if (this.#checks.has(address)) return;
     const check = this.#start(address, undefined, now);
@@ -137,7 +150,7 @@ export class ReachabilityChecks {
     if (check !== undefined) this.#end(check, "reachable", now);
   }
 
-  /** Ends the member's check as silent, because its probe timed out. */
+  /** Reports the member as silent, because the probe of its reachability check timed out. */
   onMissed(address: string, now: number): void {
     const check = this.#checks.get(address);
     if (check !== undefined) this.#end(check, "silent", now);
@@ -191,7 +204,7 @@ export class ReachabilityChecks {
   }
 
   #probePort(check: Check, now: number): void {
-    // Mark the port probe as in flight, so that another broken link does not start a second one.
+    // Mark the dial to the member's port as in flight, so that another broken link does not start a second dial.
     check.portProbeAtMs = Number.POSITIVE_INFINITY;
     this.#context.probePort(check.address, now);
   }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { FRAME_BYTES } from "../replication/frame-batches.js";
 import { SilentLinks } from "./silent-links.js";
 
-test("a peer that receives large message frames sends the sender one probe per probe timeout, and none for small frames", () => {
+test("a peer that is receiving large message frames probes their sender once per probe timeout as a sign of life, and sends no probe for a small frame", () => {
   const sent = [];
   const { facts } = new SilentLinks({
     timing: { probeTimeoutMs: 500 },

@@ -1,5 +1,6 @@
-// Monitors the links that carry messages, because only neighbours are probed on a schedule. If such a link stays
-// silent, it is first probed, then a second link is opened, and finally the detector asks the member's watchers.
+// Monitors the links that carry application messages, because only neighbours are probed on a schedule. If such a link
+// stays silent, it is first probed, then a second link is opened, and finally the failure detector asks the member's
+// watchers to probe it.
 //
 // The membership layer answers the probe, so a slow application handler does not count as silence. A silent link is
 // closed only if its member answers over another link, or answers a watcher.
@@ -33,8 +34,8 @@ export class SilentLinks implements Module {
       this.#silences.delete(link);
       if (frame.type !== "messages" || frame.data.length < FRAME_BYTES / 2) return;
       link.bulkAtMs = now;
-      // Send a probe as a sign of life. On a slow connection, the sender's own probe is queued behind its bulk data, so
-      // it would otherwise consider this link silent.
+      // We are receiving bulk data, so send its sender a probe as a sign of life. On a slow connection, the sender's
+      // own probe is queued behind its bulk data, so it would otherwise consider this link silent.
       const quietMs = now - (this.#probedAtMs.get(link) ?? Number.NEGATIVE_INFINITY);
       if (link.isReady && quietMs >= this.#context.timing.probeTimeoutMs) this.#probe(link, now);
     },
@@ -48,7 +49,10 @@ export class SilentLinks implements Module {
     this.#context = context;
   }
 
-  /** Starts waiting for any frame on a link. Returns true if the timer must be moved to an earlier time. */
+  /**
+   * Starts waiting for any frame to arrive on a link on which a message was just sent. Returns true if this moves
+   * `nextAtMs` earlier, so that the caller must reset its timer.
+   */
   watch(link: LinkState, now: number): boolean {
     if (this.#silences.has(link)) return false;
     const dueAtMs = now + 2 * this.#context.timing.probeTimeoutMs;
@@ -59,8 +63,8 @@ export class SilentLinks implements Module {
   }
 
   /**
-   * The deadline is not recomputed when a silence ends, because one needless wake-up is cheaper than resetting a timer
-   * for each message.
+   * Returns when `onTimeout` is next due. The time is not recomputed when a silent link receives a frame, because one
+   * needless wake-up is cheaper than resetting a timer for each message.
    */
   nextAtMs(): number {
     return this.#dueAtMs;
@@ -94,8 +98,8 @@ export class SilentLinks implements Module {
   }
 
   /**
-   * Sends a probe without tracking it. Any frame ends the silence, so the ack need not be matched, and a late ack
-   * raises no suspicion.
+   * Sends a probe without registering it as pending. Any received frame shows that the link works, so the ack need not
+   * be matched to the probe, and a late ack raises no suspicion.
    */
   #probe(link: LinkState, now: number): void {
     const { control, prober } = this.#context;

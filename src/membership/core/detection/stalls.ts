@@ -11,7 +11,9 @@ export interface StallsContext extends ModuleContext<"table"> {
 /** Detects stalls, and reports each one to the other modules. */
 export class Stalls implements Module {
   readonly #context: StallsContext;
-  /** When the core is due to wake up. */
+  /**
+   * When the membership protocol's timer is due to fire. An input that arrives much later than this reveals a stall.
+   */
   dueAtMs = Number.POSITIVE_INFINITY;
   /** When the latest stall ended. */
   #untilMs = Number.NEGATIVE_INFINITY;
@@ -28,7 +30,10 @@ export class Stalls implements Module {
     this.#context = context;
   }
 
-  /** Checks for a stall. Call this on every input to the core. */
+  /**
+   * Checks whether the process has stalled, by comparing `now` with the time at which the timer was due. Call it on
+   * every input to the membership protocol.
+   */
   onInput(now: number): void {
     // Measure from the end of the last stall if that is later. A deadline stays overdue until its timer runs, so the
     // same stall could otherwise be counted twice.

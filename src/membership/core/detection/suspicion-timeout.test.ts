@@ -17,13 +17,13 @@ test.each([
   [7, 4],
   [8, 4],
 ])(
-  "with %i other watchers, the number of confirmations that a suspicion needs is %i",
+  "when a suspected member has %i other watchers, %i of them must confirm the suspicion to minimise its timeout",
   (watchers, needed) => {
     expect(confirmationsNeeded(watchers)).toBe(needed);
   },
 );
 
-test("the suspicion timeout is at its maximum with no confirmations, and at its minimum with at least the needed number", () => {
+test("the suspicion timeout is at its maximum when no watcher confirms the suspicion, and at its minimum when enough watchers do", () => {
   expect([minSuspicionMs, maxSuspicionMs]).toEqual([1_000, 8_000]);
   for (const needed of [1, 2, 4, 100]) {
     expect(suspicionMs(0, needed, TIMING)).toBe(maxSuspicionMs);
@@ -33,7 +33,7 @@ test("the suspicion timeout is at its maximum with no confirmations, and at its 
   }
 });
 
-test("each confirmation shortens the suspicion timeout, and earlier confirmations shorten it more", () => {
+test("each watcher that confirms a suspicion shortens its timeout, and earlier confirmations shorten it more", () => {
   const times = [0, 1, 2, 3, 4].map((confirmations) => suspicionMs(confirmations, 4, TIMING));
   const steps = times.slice(1).map((time, index) => (times[index] ?? 0) - time);
   expect(steps.every((step) => step > 0)).toBe(true);

@@ -17,10 +17,13 @@ import type { Isolation, IsolationContext } from "./isolation.js";
 import type { ReachabilityChecks } from "./reachability-checks.js";
 import { confirmationsNeeded, suspicionMs } from "./suspicion-timeout.js";
 
-/** The factor by which a peer without recent acks lengthens the interval between rechecks of a suspect. */
+/**
+ * While this peer has received no recent acks from anyone, the interval at which it probes a suspected member again is
+ * multiplied by this factor.
+ */
 const UNPROVEN_PAUSE = 4;
 
-/** A result that confirms a suspicion. */
+/** A probe result that confirms a suspicion: the member is silent, or its port is closed. */
 export type Confirmation = Exclude<ProbeResult, "reachable">;
 
 /** The decision that a member has failed. */
@@ -44,15 +47,18 @@ export interface SuspicionContext extends Pick<IsolationContext, "table" | "timi
   readonly checks: ReachabilityChecks;
   readonly isolation: Isolation;
   /**
-   * True if so few of the `asked` watchers confirm that this peer and the confirming watchers may be the ones that are
-   * cut off.
+   * True if too few of the `asked` watchers have confirmed the suspicion. This peer and the confirming watchers may
+   * then be cut off themselves, and the member may be healthy.
    */
   mayBeDeaf(address: string, asked: Iterable<string>, confirming: readonly string[]): boolean;
   /** When another member last died or was forgotten. */
   lastDeadAtMs(): number;
   /** Opens a second link to the member and probes over it, if the existing link has missed an ack. */
   probeAfresh(address: string, now: number): void;
-  /** Sends a watcher an indirect probe. Returns its sequence number, or undefined if it cannot be asked. */
+  /**
+   * Asks `watcher` to probe the member at `address`. Returns the request's sequence number, or undefined if the request
+   * could not be sent.
+   */
   ask(watcher: string, address: string, qualityCheck: number, now: number): number | undefined;
   /** Ends the suspicion because the member is alive. */
   clear(address: string, reason: string, now: number): void;
@@ -81,26 +87,32 @@ export class Suspicion {
    * Since when our own connectivity has been good without interruption. The suspicion timeout counts from this time.
    */
   #connectedSinceMs: number;
-  /** The result that each confirming watcher reported. */
+  /** The probe result, "silent" or "refused", that each watcher reported when it confirmed the suspicion. */
   readonly #confirmations = new Map<string, Confirmation>();
   readonly #questions = new Map<string, Question>();
   /** The watchers that did not answer our indirect probe in time. */
   readonly #unresponsiveWatchers = new Set<string>();
   #hasAskedAgain = false;
-  /** When we start sending indirect probes. Until then, we leave the coordination to another watcher. */
+  /**
+   * When we start asking other watchers for indirect probes. Until then, we wait in case another watcher is already
+   * collecting them.
+   */
   #askAtMs: number;
   /** When we send indirect probes to all watchers, and not just the first few. */
   #askAllAtMs: number;
-  /** When we check the member again. */
+  /** When we next probe the suspected member ourselves. */
   #recheckAtMs: number;
-  /** Whether we had recent acks from other peers when we last rechecked the member. */
+  /** Whether we had recent acks from other peers when we last probed the suspected member. */
   #wasProven = true;
   /** When enough watchers had first reported the member's port as closed. */
   #refusedAtMs = Number.POSITIVE_INFINITY;
   /** When the suspicion times out, given the confirmations so far. */
   #decideAtMs = 0;
 
-  /** No indirect probes are sent before `askAtMs`. */
+  /**
+   * Starts suspecting the member with `record`. `ownResult` is the result of our own probe. Other watchers are not
+   * asked for indirect probes before `askAtMs`.
+   */
   constructor(
     context: SuspicionContext,
     record: MemberRecord,
@@ -128,15 +140,18 @@ export class Suspicion {
   }
 
   /**
-   * Called when another watcher sends us an indirect probe for this member. The first watcher to ask coordinates the
-   * suspicion, so we postpone our own requests unless some are already in flight.
+   * Called when another watcher asks us for an indirect probe of this member. The first watcher to ask collects the
+   * results and decides, so we postpone our own requests unless some are already in flight.
    */
   onIndirectProbe(now: number): void {
     if (this.#questions.size > 0) return;
     this.#askAtMs = Math.max(this.#askAtMs, now + COORDINATOR_PATIENCE_MS);
   }
 
-  /** Handles a watcher's answer. Returns false if we did not ask for it. */
+  /**
+   * Handles a watcher's answer to our request for an indirect probe. Returns false if it matches no pending request of
+   * this suspicion.
+   */
   onIndirectResult(watcher: string, { seq, result }: IndirectResult, now: number): boolean {
     const { history, isolation, clear } = this.#context;
     const { address } = this.#record;
@@ -216,8 +231,8 @@ export class Suspicion {
     if (isBack) this.#connectedSinceMs = now;
     this.#wasProven = isProven;
     this.#recheckAtMs = now + (isProven ? 1 : UNPROVEN_PAUSE) * timing.probeTimeoutMs;
-    // If this peer is overloaded, recheck a closed port with a cheap port probe. Opening a link would also detect a
-    // restarted member, but costs too much to do for every recheck.
+    // If this peer is overloaded and the member's port was closed, only test with a plain dial whether the port is
+    // still closed. Opening a link would also detect a restarted member, but costs too much to do every time.
     if (this.ownResult === "refused" && this.#context.health.score > 1)
       return checks.recheckPort(this.#record.address, now);
     checks.begin(this.#record.address, undefined, now);
@@ -289,8 +304,9 @@ export class Suspicion {
     }
     if (now < this.#decideAtMs || this.#context.table.isDeclaredFailed) return;
     if (!isConfirmed) {
-      // The timeout has passed without enough confirmations, perhaps because we deferred to another coordinator. Never
-      // declare a failure without asking: ask all watchers now, and wait for the pending answers.
+      // The timeout has passed without enough confirmations, perhaps because we were waiting for another watcher to
+      // collect them. Never declare a failure without requesting indirect probes: ask all watchers now, and wait for
+      // the pending answers.
       this.#askAtMs = Math.min(this.#askAtMs, now);
       this.#askAllAtMs = Math.min(this.#askAllAtMs, now);
       this.#giveSecondChance();
@@ -303,8 +319,9 @@ export class Suspicion {
   }
 
   /**
-   * Whether this peer and the confirming watchers may be the ones that are cut off. That is ruled out for a closed
-   * port, because an isolated peer would not receive the refusal.
+   * Whether this peer and the confirming watchers may be cut off themselves, while the suspected member is healthy.
+   * That is ruled out if the member's port is closed, because an isolated peer would not receive the connection
+   * refusal.
    */
   #mayBeDeaf(watchers: ReadonlySet<string>): boolean {
     if (this.ownResult === "refused") return false;
@@ -334,8 +351,8 @@ export class Suspicion {
   }
 
   /**
-   * Handles a timeout while no peer answers us, in which case the fault may be ours. It probes other members to test
-   * our connectivity. Only after a far longer silence is the suspect marked as unreachable.
+   * Handles a suspicion that times out while no peer answers us, in which case the fault may be ours. It probes other
+   * members to test our connectivity. Only after a far longer silence is the suspected member marked as unreachable.
    */
   #doubtOurselves(watchers: ReadonlySet<string>, now: number): void {
     const { isolation, setOutOfReach } = this.#context;
@@ -350,8 +367,9 @@ export class Suspicion {
     const { timing, health, congestion, lastDeadAtMs } = this.#context;
     let waitMs = suspicionMs(this.#confirmations.size, confirmationsNeeded(watchers), timing);
     if (this.ownResult === "refused" && watchers === 0) {
-      // Wait longer if another member has just died. A member that has just left is no longer a watcher, but may still
-      // report that the suspect left too, and did not crash.
+      // The member's port is closed, and it has no other watcher. Wait longer if another member has just died: a member
+      // that has just left is no longer a watcher, but may still report that the suspected member also left and did not
+      // crash.
       const isAfterOther = now - lastDeadAtMs() < JUST_DEAD_PERIODS * timing.pingPeriodMs;
       waitMs = isAfterOther ? timing.pingPeriodMs : REFUSED_ALONE_MS;
     }
@@ -362,7 +380,7 @@ export class Suspicion {
     return Math.max(waitMs * health.factor, patienceMs);
   }
 
-  /** A readable reason for the declaration. */
+  /** Returns the human-readable reason for declaring the member failed. */
   #reason(watchers: number): string {
     const own = this.ownResult === "refused" ? "its port is closed" : "it does not answer us";
     if (watchers === 0) return own;
@@ -372,7 +390,7 @@ export class Suspicion {
   #nextAtMs(now: number): number {
     const deadlinesMs = Array.from(this.#questions.values(), ({ deadlineMs }) => deadlineMs);
     const ackedByMs = this.#refusedAtMs + ACK_PATIENCE_MS;
-    // Past deadlines need no timer: every later evaluation checks them.
+    // Ignore deadlines that have passed. They need no timer, because every later call of `evaluate` checks them.
     const stepsMs = [this.#askAtMs, this.#askAllAtMs, this.#decideAtMs, ackedByMs];
     return Math.min(this.#recheckAtMs, ...deadlinesMs, ...stepsMs.filter((atMs) => atMs > now));
   }

@@ -9,21 +9,21 @@ const ids = fc
   .map((drawn) => drawn.sort((a, b) => a - b));
 
 test.each([
-  ["neither side has an id", [], [], false],
-  ["only they have an id", [], [5], false],
-  ["the ids are equal", [5], [5], true],
-  ["the ids differ", [5], [6], false],
-  ["ours is a former id of theirs", [5], [3, 5], true],
-  ["theirs is a former id of ours", [3, 5], [5], true],
-  ["both share a former id", [3, 9], [4, 9], true],
+  ["neither peer has a cluster id", [], [], false],
+  ["only the other peer has a cluster id", [], [5], false],
+  ["their cluster ids are equal", [5], [5], true],
+  ["their cluster ids differ", [5], [6], false],
+  ["this peer's id is a former id of the other peer", [5], [3, 5], true],
+  ["the other peer's id is a former id of this peer", [3, 5], [5], true],
+  ["they have a former id in common", [3, 9], [4, 9], true],
 ])(
-  "recognises another peer's cluster only if they share an id, when %s",
+  "two peers count as the same cluster only if they share a current or former cluster id (case: %s)",
   (_, ours, theirs, isKnown) => {
     expect(new ClusterIds(ours).knowsOneOf(theirs)).toBe(isKnown);
   },
 );
 
-test("two halves of a cluster still recognise each other after each has merged with a different cluster", () => {
+test("two halves of a cluster still share a cluster id after each has merged with a different cluster", () => {
   const [a, b] = [new ClusterIds([7]), new ClusterIds([7])];
   a.merge([3]);
   b.merge([5]);
@@ -46,7 +46,7 @@ test("two peers that exchange their cluster ids end up with the same set, and wi
   );
 });
 
-test("the number of former cluster ids is capped, and the peer's original id is never evicted", () => {
+test("the number of former cluster ids that a peer remembers is capped, and its original id is not evicted", () => {
   const cluster = new ClusterIds([]);
   // The peer's first id, 2,000, must be kept however many ids are merged later.
   for (let id = 2_000; id > 2_000 - 2 * MAX_FORMER_IDS; id -= 1) cluster.merge([id]);
@@ -57,7 +57,7 @@ test("the number of former cluster ids is capped, and the peer's original id is 
   expect(cluster.all).not.toContain(1_999);
 });
 
-test("two peers whose ids together exceed the cap converge after one exchange, and differ in at most one id", () => {
+test("two peers with more cluster ids than they can remember converge after one exchange, and differ in at most one id", () => {
   const idsFrom = (first: number) => Array.from({ length: 200 }, (_, step) => first + 2 * step);
   const [a, b] = [new ClusterIds(idsFrom(1)), new ClusterIds(idsFrom(2))];
   expect(a.merge(b.all)).toBe(true);

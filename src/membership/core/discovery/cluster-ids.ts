@@ -5,14 +5,17 @@
 // the other id in order to recognise peers that have not learned of the merge yet.
 
 /**
- * The maximum number of former ids that are remembered in addition to the current id. The smallest ids are kept, plus
- * one of the peer's original ids.
+ * The maximum number of former cluster ids (from clusters that have merged) that are remembered in addition to the
+ * current id. The smallest ids are kept, plus one of the peer's original ids.
  */
 export const MAX_FORMER_IDS = 255;
 
-/** The ids of one peer's cluster. */
+/** The current id of this peer's cluster, and the ids of the clusters that have merged into it. */
 export class ClusterIds {
-  /** In ascending order: the current id, then those merged into it. Empty for a peer that was never part of a cluster. */
+  /**
+   * All ids in ascending order: the current cluster id first, then the ids of the clusters that merged into it. Empty
+   * for a peer that was never part of a cluster.
+   */
   all: readonly number[];
   /**
    * One of this peer's original ids, which is never evicted, however many ids other members report. Peers that were

@@ -29,7 +29,7 @@ function takeAll(queue: DialQueue, now: number): string[] {
 }
 
 describe("an address in the dial queue", () => {
-  test("stays in the queue while it waits and while it is dialled, and is removed when the dial ends", () => {
+  test("the dial queue tracks an address while it waits and while it is dialled, and removes it when the dial finishes", () => {
     const queue = dialQueue();
     expect(queue.has("a")).toBe(false);
     queue.suggest("a", NOW);
@@ -41,7 +41,7 @@ describe("an address in the dial queue", () => {
     expect(queue.take(NOW)).toBeUndefined();
   });
 
-  test("is dialled again if its back-off is cancelled during a dial", () => {
+  test("the dial queue dials an address again if its back-off is cancelled while a dial to it is in flight", () => {
     const queue = dialQueue();
     queue.suggest("a", NOW);
     expect(queue.take(NOW)).toBe("a");
@@ -54,7 +54,7 @@ describe("an address in the dial queue", () => {
     expect(queue.take(NOW)).toBeUndefined();
   });
 
-  test("is dialled at once if its back-off is cancelled, but keeps its attempt count for the next back-off", () => {
+  test("the dial queue dials an address immediately if its back-off is cancelled, but keeps its attempt count for the next back-off", () => {
     const queue = dialQueue();
     queue.rest("a", BACKOFF, NOW);
     queue.suggest("a", NOW);
@@ -68,7 +68,7 @@ describe("an address in the dial queue", () => {
     expect(queue.waiting).toBe(0);
   });
 
-  test("is dialled once, however often it is suggested while it is queued or being dialled", () => {
+  test("the dial queue dials an address once, even if it is suggested again while it is queued or being dialled", () => {
     const queue = dialQueue();
     queue.suggest("a", NOW);
     queue.suggest("a", NOW);
@@ -77,7 +77,7 @@ describe("an address in the dial queue", () => {
     expect(queue.waiting).toBe(0);
   });
 
-  test("doubles its back-off with each attempt, up to the maximum", () => {
+  test("the dial queue doubles an address's back-off with each attempt, up to the maximum", () => {
     const queue = dialQueue({}, () => 0.5);
     let now = NOW;
     for (const restMs of [750, 1_500, 3_000, 6_000, 12_000, 24_000, 45_000, 45_000]) {
@@ -91,7 +91,7 @@ describe("an address in the dial queue", () => {
     }
   });
 
-  test("starts again from the shortest back-off after forget is called", () => {
+  test("DialQueue.forget resets an address's back-off to the shortest delay", () => {
     const queue = dialQueue({}, () => 0.5);
     for (let time = 0; time < 5; time += 1) queue.rest("a", BACKOFF, NOW);
     queue.forget("a");
@@ -103,7 +103,7 @@ describe("an address in the dial queue", () => {
     expect(queue.has("a")).toBe(true);
   });
 
-  test("backs off with jitter, so that addresses that failed together are retried apart", () => {
+  test("the dial queue backs off with jitter, so that addresses that failed together are retried apart", () => {
     const queue = dialQueue({ maxDials: 100, maxDialsPerSecond: 1_000 });
     const all = addresses(100);
     for (const address of all) queue.rest(address, BACKOFF, NOW);
@@ -122,14 +122,14 @@ describe("an address in the dial queue", () => {
 });
 
 describe("a full dial queue", () => {
-  test("evicts nothing for an address that is already queued", () => {
+  test("a full dial queue evicts nothing when an address that is already queued is suggested again", () => {
     const queue = dialQueue({ maxCandidates: 3 });
     for (const address of ["a", "b", "c"]) queue.suggest(address, NOW);
     expect(queue.suggest("b", NOW)).toBeUndefined();
     expect(queue.waiting).toBe(3);
   });
 
-  test("still dials a real address during a continuous flood of forged addresses", () => {
+  test("a full dial queue still dials a real address during a continuous flood of forged addresses", () => {
     const queue = dialQueue({ maxCandidates: 16, maxDialsPerSecond: 4 });
     let invented = 0;
     let dialled = 0;
@@ -151,7 +151,7 @@ describe("a full dial queue", () => {
 });
 
 describe("dials", () => {
-  test("are taken from the queue in random order, so that no address is starved by a flood", () => {
+  test("the dial queue picks the next address to dial at random", () => {
     const firsts = new Set<string | undefined>();
     for (let seed = 0; seed < 50; seed += 1) {
       const queue = dialQueue({}, seededRandom(seed));
@@ -161,7 +161,7 @@ describe("dials", () => {
     expect(firsts).toEqual(new Set(["a", "b", "c"]));
   });
 
-  test("are limited to maxDials at a time, and the next starts when one ends", () => {
+  test("the dial queue allows at most maxDials concurrent dials, and starts the next when one finishes", () => {
     const queue = dialQueue({ maxDials: 3 });
     for (const address of addresses(10)) queue.suggest(address, NOW);
     const taken = takeAll(queue, NOW);
@@ -173,7 +173,7 @@ describe("dials", () => {
     expect(takeAll(queue, NOW).length).toBe(1);
   });
 
-  test("are limited to maxDialsPerSecond, and nextAtMs returns when the next can start", () => {
+  test("the dial queue limits dials to maxDialsPerSecond, and nextAtMs returns when the next dial can start", () => {
     const queue = dialQueue({ maxDials: 1_000, maxDialsPerSecond: 10 });
     for (const address of addresses(100)) queue.suggest(address, NOW);
     expect(takeAll(queue, NOW).length).toBe(10);
@@ -183,12 +183,12 @@ describe("dials", () => {
     expect(takeAll(queue, NOW + 1_100).length).toBe(10);
   });
 
-  test("need no timer while the queue is empty", () => {
+  test("an empty dial queue requests no timer", () => {
     expect(dialQueue().nextAtMs(NOW)).toBeUndefined();
   });
 });
 
-test("the dial queue remembers back-offs for twice as many addresses as it can hold, and evicts the oldest first", () => {
+test("the dial queue remembers back-offs for twice as many addresses as it can hold, and evicts the oldest back-off first", () => {
   const queue = dialQueue({ maxCandidates: 10 });
   for (const address of addresses(21)) queue.rest(address, BACKOFF, NOW);
   for (const address of addresses(21)) queue.suggest(address, NOW);

@@ -26,8 +26,8 @@ export class DialQueue {
   readonly #waiting = new RandomSet();
   readonly #underWay = new Set<string>();
   /**
-   * The addresses whose dial in flight must be repeated when it ends, because a peer may have started there after the
-   * dial began.
+   * The addresses that must be dialled again when their current dial finishes, because a peer may have started there
+   * after that dial began.
    */
   readonly #again = new Set<string>();
   /** The backoff of each address, in the order of their last dials. The oldest is evicted first. */

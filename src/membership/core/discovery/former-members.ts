@@ -5,10 +5,13 @@ import type { Limits } from "../../../base/core/limits.js";
 import { type Random, randomIndex } from "../../../base/core/random.js";
 import type { KeptMember } from "./snapshot.js";
 
-/** How many former members are dialled at once while this peer is alone. Otherwise it dials one at a time. */
+/**
+ * How many previously known members are dialled at once while this peer lists no other member. Otherwise it dials one
+ * at a time.
+ */
 const SOUGHT_ALONE = 16;
 
-/** Former members that may come back. */
+/** The members that this peer knew before a restart or a long absence, and keeps dialling in case they come back. */
 export class FormerMembers {
   readonly #limit: number;
   readonly #untilMs = new Map<string, number>();
@@ -45,7 +48,10 @@ export class FormerMembers {
     this.#untilMs.delete(address);
   }
 
-  /** The addresses to dial now, chosen at random. */
+  /**
+   * Drops the expired addresses, and returns a random selection of the rest to dial now: up to `SOUGHT_ALONE` if this
+   * peer is alone, and otherwise one.
+   */
   take(isAlone: boolean, random: Random, now: number): string[] {
     for (const [address, untilMs] of this.#untilMs) if (untilMs <= now) this.delete(address);
     const left = [...this.#untilMs.keys()];

@@ -23,7 +23,9 @@ export interface SeedLookup {
   readonly seed: string;
 }
 
-/** The look-ups that seed dialling requests, and the outcome of each attempt. */
+/**
+ * An output of `SeedDials`: either a request to resolve a seed's name, or the outcome of an attempt to reach a seed.
+ */
 export type SeedEffect = SeedLookup | SeedOutcome;
 
 /** Why a dial or a look-up failed, and the underlying error. */
@@ -32,7 +34,10 @@ export interface DialFailure {
   readonly cause?: unknown;
 }
 
-/** The reason that is reported for a seed that is not dialled, because this peer has yielded its address. */
+/**
+ * The failure reason that is reported for a seed that is not dialled, because another process uses this peer's address
+ * and this peer stays silent.
+ */
 const YIELDED =
   "another process uses this peer's address, so this peer stays silent until that process ends";
 
@@ -63,7 +68,8 @@ export class SeedDials {
    */
   readonly #untried = new Map<string, readonly string[]>();
   /**
-   * The result of each address's latest actual dial. If a later dial is skipped, this result is reported in its place.
+   * The result of the latest dial that was actually made to each address. If the transport skips a later dial because
+   * too many went unanswered, this result is reported instead.
    */
   readonly #failures = new Map<string, DialFailure | undefined>();
   #isEnded = false;
@@ -86,7 +92,7 @@ export class SeedDials {
     this.#isEnded = true;
   }
 
-  /** Begins an attempt for each seed that is due. */
+  /** Starts resolving and dialling each seed whose next attempt is due. */
   onTimeout(now: number): void {
     for (const seed of this.#context.schedule.takeDue(now)) {
       // A seed that is not an IP address is a DNS name or the name of a seed source. The driver resolves both.
@@ -117,14 +123,17 @@ export class SeedDials {
     this.#untried.set(address, [...(this.#untried.get(address) ?? []), seed]);
   }
 
-  /** True until we know whether the address speaks the legacy protocol. */
+  /**
+   * True if the address was found not to speak the native protocol, and has yet to be tried with the legacy protocol.
+   */
   isUntried(address: string): boolean {
     return this.#untried.has(address);
   }
 
   /**
-   * Handles the result of trying the legacy protocol at an address. The attempt is needed because any gRPC server
-   * answers the native call somehow, so the address may not be a peer at all.
+   * Handles the result of calling an address with the legacy protocol, after it was found not to speak the native
+   * protocol. This second call is needed because any gRPC server responds to the native call in some way, so the
+   * address may not be a peer at all.
    */
   onTried(address: string, failure: string | undefined, now: number): void {
     const seeds = this.#untried.get(address) ?? [];
@@ -185,8 +194,8 @@ export class SeedDials {
   }
 
   /**
-   * Records that a seed answered. If this peer is still alone, the seed is retried soon, because the answer came from
-   * this peer itself or from another peer that is alone.
+   * Records that a seed answered. If this peer still lists no other member, the seed is retried soon, because the
+   * answer came from this peer itself or from another peer that is alone too.
    */
   #answered(seed: string, now: number): SeedOutcome | undefined {
     const { schedule, isAlone } = this.#context;

@@ -30,15 +30,16 @@ export function isSkipped(reason: string): boolean {
 }
 
 /**
- * Classifies a failure reason. An unrecognised reason counts as an answer from another program, so that it never leads
- * a peer to continue without a cluster.
+ * Classifies the error message of a failed dial as a closed port, no answer, or an answer from some program. An
+ * unrecognised message counts as an answer, so that it never makes a peer conclude that no cluster exists and continue
+ * alone.
  */
 export function findingOf(reason: string): SeedFinding {
   if (PORT_CLOSED.test(reason)) return "closed";
   return UNANSWERED.test(reason) ? "unanswered" : "other";
 }
 
-/** Adds the likely cause to a reason that names only a symptom. */
+/** Adds the likely cause, such as missing keys or a proxy, to a dial's error message that names only a symptom. */
 export function withLikelyCause(reason: string): string {
   if (DROPPED.test(reason))
     return `${reason.split(" ", 1)[0]} it drops the connection, so this peer probably lacks its keys (GOSSIP_KEYS) or its TLS, or that is the port of an HTTP server. ${PROXY}`;

@@ -27,7 +27,7 @@ function fail(seeds: SeedSchedule, now: number): void {
 }
 
 describe("a seed", () => {
-  test("is due as soon as it is added, and is not due again while its dial is in flight", () => {
+  test("a seed is due to be dialled as soon as it is added, and is not due again while its dial is in flight", () => {
     const seeds = seedList();
     expect(seeds.nextAtMs()).toBeUndefined();
     expect(seeds.add("a", NOW)).toBe(true);
@@ -37,7 +37,7 @@ describe("a seed", () => {
     expect(seeds.nextAtMs()).toBeUndefined();
   });
 
-  test("is stored only once if it is added twice, and the second add makes it due immediately", () => {
+  test("a seed that is added twice is stored only once, and the second add makes it due to be dialled immediately", () => {
     const seeds = seedList();
     seeds.add("a", NOW);
     fail(seeds, NOW);
@@ -46,7 +46,7 @@ describe("a seed", () => {
     expect(seeds.takeDue(NOW + 1)).toEqual(["a"]);
   });
 
-  test("is not dialled a second time if it is added again while its dial is in flight", () => {
+  test("a seed is not dialled a second time if it is added again while its dial is in flight", () => {
     const seeds = seedList();
     seeds.add("a", NOW);
     seeds.takeDue(NOW);
@@ -54,7 +54,7 @@ describe("a seed", () => {
     expect(seeds.takeDue(NOW)).toEqual([]);
   });
 
-  test("is rejected at the seed limit, unless it is already in the schedule", () => {
+  test("adding a seed fails when maxSeeds is reached, unless that seed is already known", () => {
     const seeds = seedList(undefined, { maxSeeds: 2 });
     expect([seeds.add("a", NOW), seeds.add("b", NOW), seeds.add("c", NOW)]).toEqual([
       true,
@@ -65,7 +65,7 @@ describe("a seed", () => {
     expect(seeds.size).toBe(2);
   });
 
-  test("is ignored when a dial result is reported for it but it was never added", () => {
+  test("the seed schedule ignores a dial result for a seed that was never added", () => {
     const seeds = seedList();
     expect(seeds.onAnswered("a", true, NOW)).toBeUndefined();
     expect(seeds.onFailed("a", "refused", NOW)).toBeUndefined();
@@ -73,7 +73,7 @@ describe("a seed", () => {
   });
 });
 
-test("takeDue returns only the seeds that are due, and the earliest seed sets the next wake-up", () => {
+test("SeedSchedule.takeDue returns only the seeds that are due to be dialled, and nextAtMs returns the earliest due time", () => {
   const seeds = seedList();
   seeds.add("a", NOW);
   fail(seeds, NOW);
@@ -89,7 +89,7 @@ describe("after a seed's dial fails", () => {
     ["soonest", 0, [125, 250, 500, 1_000, 2_000, 2_500, 2_500]],
     ["latest", ALMOST_ONE, [250, 500, 1_000, 2_000, 4_000, 5_000, 5_000]],
   ])(
-    "the retry delay doubles up to a 5 s cap, when jitter picks the %s time",
+    "the retry delay of a seed that keeps failing doubles up to its cap, when jitter picks the %s time",
     (_, chance, waitsMs) => {
       const seeds = seedList(() => chance);
       seeds.add("a", NOW);
@@ -102,7 +102,7 @@ describe("after a seed's dial fails", () => {
     },
   );
 
-  test("an answer resets the back-off", () => {
+  test("an answer from a seed that has been failing resets its retry back-off", () => {
     const seeds = seedList(() => 0);
     seeds.add("a", NOW);
     let now = NOW;
@@ -123,7 +123,7 @@ describe("after a seed answers", () => {
     ["soonest", 0, 0.75],
     ["latest", ALMOST_ONE, 1.25],
   ])(
-    "the seed is dialled again after about one seed period, when jitter picks the %s time",
+    "a seed that has answered is dialled again after about seedPeriodMs, when jitter picks the %s time",
     (_, chance, periods) => {
       const seeds = seedList(() => chance);
       seeds.add("a", NOW);
@@ -133,7 +133,7 @@ describe("after a seed answers", () => {
     },
   );
 
-  test("a seed that answered only a ping, without an exchange, is retried with the backoff of a failure", () => {
+  test("a seed that answered only a ping, without exchanging member lists, is retried as soon as a seed that failed", () => {
     const seeds = seedList(() => ALMOST_ONE);
     seeds.add("a", NOW);
     seeds.takeDue(NOW);
@@ -151,7 +151,7 @@ describe("a seed with several addresses", () => {
     return seeds;
   }
 
-  test("is dialled at each address, in order", () => {
+  test("a seed that resolves to several addresses is dialled at each address, in order", () => {
     const seeds = resolved();
     expect([seeds.takeDial(), seeds.takeDial(), seeds.takeDial()]).toEqual([
       { seed: "a", address: "10.0.0.1:1" },
@@ -161,7 +161,7 @@ describe("a seed with several addresses", () => {
     expect(seeds.takeDial()).toBeUndefined();
   });
 
-  test("limits concurrent dials, and starts the next when one ends", () => {
+  test("dials to a seed's addresses are limited to maxDials at a time, and the next starts when one finishes", () => {
     const seeds = resolved({ maxDials: 2 });
     expect(seeds.takeDial()?.address).toBe("10.0.0.1:1");
     expect(seeds.takeDial()?.address).toBe("10.0.0.2:1");
@@ -170,14 +170,14 @@ describe("a seed with several addresses", () => {
     expect(seeds.takeDial()?.address).toBe("10.0.0.3:1");
   });
 
-  test("is reported as answered as soon as one address answers", () => {
+  test("a seed with several addresses is reported as answered as soon as one address answers", () => {
     const seeds = resolved();
     expect(seeds.onFailed("a", "refused", NOW)).toBeUndefined();
     expect(seeds.onAnswered("a", true, NOW)).toEqual({ type: "seed-answered", seed: "a" });
     expect(seeds.nextAtMs()).toBeUndefined();
   });
 
-  test("has not failed if the last address fails after another answered", () => {
+  test("a seed with several addresses counts as answered if one address answers and the later ones fail", () => {
     const seeds = resolved();
     seeds.onAnswered("a", true, NOW);
     seeds.onFailed("a", "refused", NOW);
@@ -185,7 +185,7 @@ describe("a seed with several addresses", () => {
     expect(seeds.nextAtMs()).toBe(NOW + seedPeriodMs);
   });
 
-  test("is reported as failed only after all its addresses have failed", () => {
+  test("a seed with several addresses is reported as failed only after all of them have failed", () => {
     const seeds = resolved();
     expect(seeds.onFailed("a", "refused", NOW)).toBeUndefined();
     expect(seeds.onFailed("a", "refused", NOW)).toBeUndefined();
@@ -197,7 +197,7 @@ describe("a seed with several addresses", () => {
     expect(seeds.nextAtMs()).toBe(NOW + 187.5);
   });
 
-  test("is due again only after its last dial has ended, and the next attempt ignores earlier answers", () => {
+  test("a seed with several addresses is not retried until its last dial has finished, and the retry ignores the earlier attempt's answers", () => {
     const seeds = resolved();
     for (let dial = 0; dial < 3; dial += 1) {
       expect(seeds.takeDue(NOW + 60_000)).toEqual([]);
@@ -210,7 +210,7 @@ describe("a seed with several addresses", () => {
 });
 
 describe("when a member is lost", () => {
-  test("every seed becomes due within the maximum back-off", () => {
+  test("SeedSchedule.hurry, which is called when a member dies, makes every seed due within the maximum back-off", () => {
     const seeds = seedList(seededRandom(5));
     for (const seed of ["a", "b"]) {
       seeds.add(seed, NOW);
@@ -222,7 +222,7 @@ describe("when a member is lost", () => {
     expect(seeds.takeDue(NOW + SEED_BACKOFF.maxMs).sort()).toEqual(["a", "b"]);
   });
 
-  test("a seed that is already due is not postponed", () => {
+  test("SeedSchedule.hurry, which is called when a member dies, does not postpone a seed that is already due", () => {
     const seeds = seedList(() => ALMOST_ONE);
     seeds.add("a", NOW);
     seeds.hurry(NOW);

@@ -7,15 +7,20 @@ import { SEED_BACKOFF, type Timing } from "../../../base/core/timing/shared-timi
 import { findingOf, type SeedFinding } from "./seed-failures.js";
 
 /**
- * The maximum redial interval for a seed whose member has died. The seed may restart, and it then waits only briefly
- * for other peers before it acts alone.
+ * The maximum interval between dials to a seed after the member at that seed has died. It is short because the seed may
+ * restart, and a restarted seed waits only briefly for other peers before it continues alone.
  */
 const REDIAL_MS = 900;
 const REDIAL_FOR_MS = 300_000;
-/** In a large cluster each member redials less often, so that all together dial about 30 times a second. */
+/**
+ * The interval for redialling a dead seed grows by this much per live member, so that all members together dial it
+ * about 30 times a second.
+ */
 const REDIAL_MS_PER_MEMBER = 30;
 
-/** A seed and the state of its current attempt. */
+/**
+ * A seed, and the state of the current attempt to reach it. An attempt resolves the seed's name and dials each address.
+ */
 interface SeedEntry {
   readonly seed: string;
   dueMs: number;
@@ -31,13 +36,13 @@ interface SeedEntry {
   exchanged: boolean;
   findings: Map<string, SeedFinding>;
   /**
-   * The reason for which a listening program rejected a dial of the current attempt. It is reported in preference to a
-   * closed port at another address, because it is more informative.
+   * The error message of a dial in the current attempt that a listening program rejected. It is reported in preference
+   * to a closed port at another of the seed's addresses, because it is more informative.
    */
   refusal?: string | undefined;
   /**
-   * Enables faster redials after the death of a member that may be this seed. `address` is the dead member's address,
-   * and is cleared when that member is listed again.
+   * Set after the death of a member that may be this seed. Until `untilMs`, the seed's retry backoff is capped at
+   * `maxMs`. `address` is the dead member's address, and is cleared when that member is listed again.
    */
   redial?: { address: string | undefined; readonly maxMs: number; readonly untilMs: number };
 }
@@ -51,7 +56,10 @@ export interface SeedDial {
 /** How an attempt to reach a seed ended. */
 export type SeedOutcome = {
   readonly seed: string;
-  /** The finding at each address. Set only after all dials of the attempt have ended. */
+  /**
+   * What the dial of each of the seed's addresses found: this peer, a closed port, no answer, or another program. Set
+   * only after all dials of the attempt have finished.
+   */
   readonly findings?: ReadonlyMap<string, SeedFinding> | undefined;
 } & (
   | { readonly type: "seed-answered" }
@@ -63,7 +71,7 @@ export type SeedOutcome = {
     }
 );
 
-/** Tracks each seed's current attempt, and the time at which its next attempt is due. */
+/** Tracks, for each seed, the current attempt to resolve and dial it, and the time at which the next attempt is due. */
 export class SeedSchedule {
   readonly #limits: Limits;
   readonly #timing: Timing;
@@ -96,7 +104,10 @@ export class SeedSchedule {
     if (held !== undefined) held.addresses = addresses;
   }
 
-  /** Adds a seed that is due at once, or makes a known idle seed due. Returns false at the seed limit. */
+  /**
+   * Adds a seed, which is due to be dialled immediately. A known seed becomes due immediately too, unless it is being
+   * dialled. Returns false if `maxSeeds` is reached.
+   */
   add(seed: string, now: number): boolean {
     const held = this.#seeds.get(seed);
     if (held !== undefined) {
@@ -125,7 +136,7 @@ export class SeedSchedule {
     return next;
   }
 
-  /** Begins an attempt for each seed that is due, and returns these seeds. */
+  /** Returns the seeds that are due to be dialled, and marks each as having an attempt in flight. */
   takeDue(now: number): string[] {
     const due: string[] = [];
     for (const entry of this.#seeds.values()) {
@@ -173,8 +184,9 @@ export class SeedSchedule {
   }
 
   /**
-   * Speeds up redials after a member has failed or left. The member may be any seed that has answered so far, because a
-   * seed's address can differ from the address that the member advertises.
+   * Shortens the seeds' retry backoff after a member has failed or left, in case that member is a seed and restarts.
+   * This applies to every seed that is currently answering, because a seed's address can differ from the address that
+   * the member advertises.
    */
   onGone(address: string, liveCount: number, now: number): void {
     this.hurry(now);
@@ -195,21 +207,28 @@ export class SeedSchedule {
     }
   }
 
-  /** Records the first finding of the current attempt at an address. */
+  /**
+   * Records what the dial of one of a seed's addresses found, such as a closed port. Only the first result for an
+   * address in each attempt is kept.
+   */
   onFound(seed: string, address: string, finding: SeedFinding): void {
     const findings = this.#seeds.get(seed)?.findings;
     if (findings?.has(address) === false) findings.set(address, finding);
   }
 
-  /** The findings of the seed's latest attempt, or undefined while that attempt is in flight. */
+  /**
+   * Returns what the latest attempt found at each of the seed's addresses, such as a closed port. Returns undefined
+   * while that attempt is in flight.
+   */
   findingsOf(seed: string): ReadonlyMap<string, SeedFinding> | undefined {
     const entry = this.#seeds.get(seed);
     return entry?.pending === 0 ? entry.findings : undefined;
   }
 
   /**
-   * Records an answered dial, and returns the outcome without waiting for the attempt's other dials. If the seed
-   * answered only a ping, with no exchange, we received no members, so the seed is due again soon.
+   * Records that one of a seed's addresses answered, and returns the outcome without waiting for the dials to its other
+   * addresses. If only a ping was answered (`exchanged` is false), we received no member list, so the seed is retried
+   * soon.
    */
   onAnswered(seed: string, exchanged: boolean, now: number): SeedOutcome | undefined {
     const entry = this.#seeds.get(seed);
@@ -220,7 +239,10 @@ export class SeedSchedule {
     return { type: "seed-answered", seed };
   }
 
-  /** Records a failed dial. Returns an outcome only for the last dial of the attempt. */
+  /**
+   * Records that the dial to one of a seed's addresses failed. Returns the seed's outcome if this was the last pending
+   * dial for it, and otherwise undefined.
+   */
   onFailed(seed: string, reason: string, now: number): SeedOutcome | undefined {
     const entry = this.#seeds.get(seed);
     if (entry === undefined) return undefined;
@@ -231,12 +253,16 @@ export class SeedSchedule {
     return { type: "seed-failed", seed, reason: entry.refusal ?? reason };
   }
 
-  /** Returns whether this was the attempt's last dial. */
+  /**
+   * Counts one of a seed's dials as finished. If it was the last pending dial, schedules the seed's next attempt and
+   * returns true.
+   */
   #onDialEnded(entry: SeedEntry, now: number): boolean {
     entry.pending -= 1;
     if (entry.pending > 0) return false;
     const redial = now < (entry.redial?.untilMs ?? now) ? entry.redial : undefined;
-    // A leaving member keeps answering for a moment, so its answer must not end the fast redials.
+    // A member that has announced its leave keeps answering for a moment. Treat its answer as a failure, so that the
+    // seed continues to be redialled frequently.
     const isAway = entry.addresses?.some((address) => address === redial?.address) === true;
     if (entry.exchanged && !isAway) {
       entry.failures = 0;

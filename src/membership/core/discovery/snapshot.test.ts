@@ -17,7 +17,7 @@ const KEPT: Snapshot = {
 };
 
 describe("initialStateOf", () => {
-  test("uses only the clock if there is no snapshot", () => {
+  test("a peer without saved state derives its generation and version from the clock", () => {
     const beginning = {
       generation: 1_000_000,
       wallMs: 1_000_000,
@@ -27,23 +27,23 @@ describe("initialStateOf", () => {
     expect(initialStateOf(undefined, CLOCK_MS)).toEqual(beginning);
   });
 
-  test("uses the clock if it is ahead of the snapshot, and restores the members", () => {
+  test("a restarted peer derives its generation from the clock if the clock is ahead of its saved state, and restores the saved members", () => {
     const formerMembers = KEPT.members;
     const beginning = { generation: 1_000_000, wallMs: 1_000_000, version: VERSION, formerMembers };
     expect(initialStateOf(KEPT, CLOCK_MS)).toEqual(beginning);
   });
 
-  test("uses the snapshot's save time if the clock is behind it", () => {
+  test("a restarted peer uses the time at which its state was saved as its generation if the clock is behind that time", () => {
     const kept = { ...KEPT, savedAt: 1_000_001 };
     expect(initialStateOf(kept, CLOCK_MS).generation).toBe(1_000_001);
   });
 
-  test("picks a generation above the saved generation, even if the clock is not above it", () => {
+  test("a restarted peer picks a generation above its saved generation, even if the clock is not above it", () => {
     const kept = { ...KEPT, generation: 1_000_000, savedAt: 999_999 };
     expect(initialStateOf(kept, CLOCK_MS).generation).toBe(1_000_001);
   });
 
-  test("does not advance the wall clock to a saved generation that is ahead of it, even over repeated restarts", () => {
+  test("a saved generation that is ahead of the clock does not advance a peer's wall-clock time, even over repeated restarts", () => {
     let kept: Snapshot = { ...KEPT, savedAt: 1_000_000 };
     for (let boot = 1; boot <= 5; boot += 1) {
       const generation = kept.savedAt + MAX_GENERATION_LEAD_MS - 1;
@@ -54,12 +54,12 @@ describe("initialStateOf", () => {
     }
   });
 
-  test("ignores a saved generation that is too far ahead to be accepted", () => {
+  test("a restarted peer ignores a saved generation that is too far in the future for other peers to accept", () => {
     const kept = { ...KEPT, generation: 1_000_000 + MAX_GENERATION_LEAD_MS };
     expect(initialStateOf(kept, CLOCK_MS).generation).toBe(1_000_000);
   });
 
-  test("starts above the saved version, capped at the highest version that other peers accept", () => {
+  test("a restarted peer starts above its saved version, capped at the highest version that other peers accept", () => {
     expect(initialStateOf({ ...KEPT, version: VERSION }, CLOCK_MS).version).toBe(VERSION + 1);
     const most = 2 ** 30 - 1;
     expect(initialStateOf({ ...KEPT, version: most - 1 }, CLOCK_MS).version).toBe(most);
@@ -75,16 +75,16 @@ describe("keptMembers", () => {
   }));
   const all = [a, b, c].filter((member) => member !== undefined);
 
-  test("keeps the members with the longest remaining time, up to the limit", () => {
+  test("when more members are known than can be saved for a restart, those with the longest remaining retention time are saved", () => {
     expect(keptMembers(all, 3)).toEqual([c, b, a]);
     expect(keptMembers(all, 2)).toEqual([c, b]);
   });
 
-  test("drops expired members", () => {
+  test("a member whose retention time has expired is not saved for a restart", () => {
     expect(keptMembers([...all, { address: "d:1", remainingMs: 0 }], 4)).toEqual([c, b, a]);
   });
 
-  test("deduplicates members by address, and keeps the longest remaining time", () => {
+  test("the members saved for a restart are deduplicated by address, keeping the longest remaining retention time", () => {
     const [first] = keptMembers([{ address: "a:1", remainingMs: 9 }, ...all], 3);
     expect(first).toEqual({ address: "a:1", remainingMs: 9 });
     expect(keptMembers([...all, ...all], 9)).toHaveLength(3);

@@ -10,7 +10,7 @@ import {
 /** A member that an earlier process instance knew, and how much longer this peer should keep dialling it. */
 export interface KeptMember {
   readonly address: string;
-  /** Time during which this peer was not running does not count. */
+  /** How much longer to keep dialling the member. Time during which this peer was not running does not count. */
   readonly remainingMs: number;
 }
 
@@ -45,13 +45,13 @@ export interface InitialState {
 const HIGHEST_VERSION = 2 ** 30 - 1;
 
 /**
- * Computes the initial state of a process instance from the clock, or from the snapshot if the clock has been set back
- * since the snapshot was saved. Our new record then supersedes the record that other peers hold for the previous
- * instance, and their records do not appear to come from the future.
+ * Computes the generation, version and wall-clock time with which a process starts. They come from the clock, or from
+ * the saved `snapshot` if the clock has been set back since it was saved. Our new record then supersedes the record
+ * that other peers hold for our previous process, and their records do not appear to come from the future.
  *
- * A saved generation that no peer would accept is ignored, since no peer holds it. The generation is never used as the
- * wall-clock time. Otherwise a peer that forced an earlier instance's generation up would set the clock of all later
- * instances.
+ * A saved generation that is too far ahead for any peer to accept is ignored, since no peer holds it. The saved
+ * generation is never used as the wall-clock time. Otherwise another peer that had forced our generation up would
+ * thereby set the clock of all our later processes.
  */
 export function initialStateOf(snapshot: Snapshot | undefined, wallClockMs: number): InitialState {
   const generation = startGeneration(wallClockMs);

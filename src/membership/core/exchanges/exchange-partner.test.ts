@@ -29,7 +29,7 @@ function contacts(): ExchangePartner {
   return made;
 }
 
-test("assigns evenly spaced probe slots to all watchers, and no slot to other peers", () => {
+test("a peer assigns each of its watchers an evenly spaced time slot in which to probe it, and assigns no slot to other peers", () => {
   const made = contacts();
   const turns = OTHERS.map((address) => made.turnInMs(address, PERIOD_MS, START_MS) ?? 0);
   const [first = 0, ...rest] = turns.toSorted((one, other) => one - other);
@@ -39,21 +39,22 @@ test("assigns evenly spaced probe slots to all watchers, and no slot to other pe
 });
 
 test.each([
-  ["the turn that it names", 5_000, 5_000],
-  ["a period for each neighbour, if it names none", undefined, OTHERS.length * PERIOD_MS],
-  ["a period at least", 1, PERIOD_MS],
-  ["eight turns at most", 2 ** 32 - 1, 8 * TURN_MS],
-])(
-  "after a neighbour acks an exchange, the delay until its next probe is: %s",
-  (_, turnInMs, afterMs) => {
-    const made = contacts();
-    made.onExchanged(FIRST, turnInMs, PERIOD_MS, START_MS);
-    expect(made.takeTurns(START_MS + afterMs - 1)).toEqual([]);
-    expect(made.takeTurns(START_MS + afterMs)).toEqual([FIRST]);
-  },
-);
+  ["the delay that the neighbour requested", 5_000, 5_000],
+  [
+    "one ping period per neighbour, if the neighbour requested no delay",
+    undefined,
+    OTHERS.length * PERIOD_MS,
+  ],
+  ["one ping period, if the neighbour requested a shorter delay", 1, PERIOD_MS],
+  ["eight probe intervals, if the neighbour requested a longer delay", 2 ** 32 - 1, 8 * TURN_MS],
+])("a neighbour that has acked an exchange is probed again after %s", (_, turnInMs, afterMs) => {
+  const made = contacts();
+  made.onExchanged(FIRST, turnInMs, PERIOD_MS, START_MS);
+  expect(made.takeTurns(START_MS + afterMs - 1)).toEqual([]);
+  expect(made.takeTurns(START_MS + afterMs)).toEqual([FIRST]);
+});
 
-test("a neighbour that does not ack its scheduled probe becomes eligible for the periodic exchange", () => {
+test("a neighbour that does not ack its scheduled probe becomes eligible for the once-per-period exchange with the least recently contacted neighbour", () => {
   const made = contacts();
   for (const address of OTHERS)
     made.onExchanged(address, address === FIRST ? 1_000 : 5_000, PERIOD_MS, START_MS);
@@ -62,7 +63,7 @@ test("a neighbour that does not ack its scheduled probe becomes eligible for the
   expect(made.leastRecentNeighbour("without-turn", START_MS + 2_000)).toBe(FIRST);
 });
 
-test("picks at random among the non-neighbours that have never been contacted", () => {
+test("the partner for an exchange with a non-neighbour is picked at random among the members that have never been contacted", () => {
   const { table, prober, massJoin } = loneParts();
   const exchangePartner = new ExchangePartner(table, prober.pending, massJoin);
   for (let index = 2; index < 60; index += 1) table.merge(nativeRecord(addressOf(index)));

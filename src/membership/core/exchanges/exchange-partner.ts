@@ -1,6 +1,6 @@
 // Picks the partners of exchanges. Each member assigns its watchers evenly spaced time slots, called turns, in which to
-// probe it, so that its silence is detected within one slot. Neighbours that have assigned us no turn, and occasionally
-// non-neighbours, are picked by the legacy rule: least recently contacted first.
+// probe it, so that its silence is detected within one slot. Neighbours that have assigned us no slot, and occasionally
+// non-neighbours, are picked least recently contacted first, as in the legacy protocol.
 
 import { hashText } from "../../../base/core/members/fingerprint.js";
 import { type Random, randomIndex } from "../../../base/core/random.js";
@@ -46,14 +46,15 @@ export class ExchangePartner {
     if (rank < 0) return undefined;
     const turnMs = PROBE_INTERVAL_PERIODS * pingPeriodMs;
     const roundMs = watchers.length * turnMs;
-    // The hash keeps peers that share a clock from being probed at the same instant.
+    // Offset the schedule by a hash of our address, so that peers with the same clock are not all probed at the same
+    // instant.
     const sinceMs = now + (hashText(this.#table.own.address, 0) >>> 0) + rank * turnMs;
     return Math.ceil(roundMs - (sinceMs % roundMs));
   }
 
   /**
-   * Schedules our next probe of a neighbour that acked our exchange. Earlier releases send no `turnInMs`. The value is
-   * clamped, because a malicious peer could send any number.
+   * Schedules our next probe of a neighbour that has acked our exchange. `turnInMs` is the delay that the neighbour
+   * requested; earlier releases send none. The delay is clamped, because a malicious peer could send any number.
    */
   onExchanged(
     address: string,
@@ -88,15 +89,18 @@ export class ExchangePartner {
 
   /** Forgets addresses that are no longer members. */
   prune(): void {
-    // The map eventually contains every member, and scanning it in every period would cost more than the exchange
-    // itself.
+    // Skip the scan unless `#contacts` has more entries than there are live members. It eventually contains every
+    // member, and scanning it in every period would cost more than the exchange itself.
     if (this.#contacts.size <= this.#table.liveCount) return;
     for (const address of this.#contacts.keys()) {
       if (this.#table.get(address) === undefined) this.#contacts.delete(address);
     }
   }
 
-  /** The least recently contacted neighbour, among all neighbours or only those that have assigned us no probe slot. */
+  /**
+   * Returns the least recently contacted neighbour. With `"without-turn"`, only neighbours that have not assigned us a
+   * time for our next probe are considered.
+   */
   leastRecentNeighbour(among: "all" | "without-turn", now: number): string | undefined {
     return this.#leastRecentlyContacted(this.#table.neighbours(), (address) => {
       const hasTurn = among === "without-turn" && this.#turns.has(address);

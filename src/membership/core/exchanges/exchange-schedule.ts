@@ -20,7 +20,10 @@ export interface ExchangeScheduleContext extends ModuleContext {
 /** Starts this peer's exchanges on schedule. */
 export class ExchangeSchedule implements Module {
   readonly #context: ExchangeScheduleContext;
-  /** When a newly started peer makes its next extra exchange, and the length of the pause before that exchange. */
+  /**
+   * A newly started peer makes a few extra exchanges to complete its member list. This is the time of the next one, and
+   * the length of the pause before it.
+   */
   #catchUp: { atMs: number; waitMs: number };
   #periods: number;
 
@@ -57,7 +60,10 @@ export class ExchangeSchedule implements Module {
     return Math.min(this.#catchUp.atMs, this.#context.exchangePartner.nextTurnAtMs());
   }
 
-  /** Starts an exchange with a neighbour that has assigned us no probe slot, or occasionally with a non-neighbour. */
+  /**
+   * Runs once per ping period. Starts an exchange with a neighbour that has not assigned us a time for our next probe,
+   * or occasionally with a non-neighbour.
+   */
   #onPeriod(now: number): void {
     const { exchangePartner, massJoin, exchanges, random } = this.#context;
     exchangePartner.prune();

@@ -57,27 +57,30 @@ describe("one exchange makes two lists equal", () => {
     [100, 5],
     [300, 3],
     [900, 2],
-  ])("when %i of a thousand records differ", (count, runs) => {
-    for (let run = 0; run < runs; run += 1) {
-      const pair = newPair();
-      const random = seededRandom(1_000 * run + count);
-      fill(pair.one, MEMBERS);
-      fill(pair.two, MEMBERS);
-      differ(pair, count, random);
-      // Members that only one side knows.
-      const newcomers = Math.min(20, count);
-      for (let index = 0; index < newcomers; index += 1) {
-        const side = random() < 0.5 ? pair.one : pair.two;
-        side.table.merge(nativeRecord(addressOf(MEMBERS + index)));
+  ])(
+    "one anti-entropy exchange makes two member lists equal when %i of a thousand records differ",
+    (count, runs) => {
+      for (let run = 0; run < runs; run += 1) {
+        const pair = newPair();
+        const random = seededRandom(1_000 * run + count);
+        fill(pair.one, MEMBERS);
+        fill(pair.two, MEMBERS);
+        differ(pair, count, random);
+        // Members that only one side knows.
+        const newcomers = Math.min(20, count);
+        for (let index = 0; index < newcomers; index += 1) {
+          const side = random() < 0.5 ? pair.one : pair.two;
+          side.table.merge(nativeRecord(addressOf(MEMBERS + index)));
+        }
+        pair.exchange(NOW);
+        expectEqual(pair);
+        expect(pair.one.exchanges.isBusy(pair.one.link, NOW)).toBe(false);
+        expect(pair.exchange(NOW).frames).toEqual(["probe", "same"]);
       }
-      pair.exchange(NOW);
-      expectEqual(pair);
-      expect(pair.one.exchanges.isBusy(pair.one.link, NOW)).toBe(false);
-      expect(pair.exchange(NOW).frames).toEqual(["probe", "same"]);
-    }
-  });
+    },
+  );
 
-  test("when each side has a newer part of the same record", () => {
+  test("one anti-entropy exchange makes two member lists equal when one peer has a member's newer name and the other its newer status", () => {
     const pair = newPair();
     fill(pair.one, 20);
     fill(pair.two, 20);
@@ -90,7 +93,7 @@ describe("one exchange makes two lists equal", () => {
     expect(pair.two.table.get(held.address)?.record).toMatchObject(both);
   });
 
-  test("when either side knows only itself", () => {
+  test("one anti-entropy exchange makes two member lists equal when either peer knows only itself", () => {
     for (const joins of ["one", "two"] as const) {
       const pair = newPair();
       fill(joins === "one" ? pair.two : pair.one, MEMBERS);
@@ -101,7 +104,7 @@ describe("one exchange makes two lists equal", () => {
     }
   });
 
-  test("or, if records change during the exchange, the next exchange makes them equal", () => {
+  test("if member records change during an anti-entropy exchange, the next exchange makes the two lists equal", () => {
     const pair = newPair();
     fill(pair.one, 50);
     fill(pair.two, 50);
@@ -122,7 +125,7 @@ describe("one exchange makes two lists equal", () => {
 });
 
 describe("an exchange uses the fewest messages", () => {
-  test("the exchange ends with the probe's answer if the lists are equal or the probe has no fingerprint", () => {
+  test("an anti-entropy exchange takes only a probe and its answer if the member lists are equal or the probe has no fingerprint", () => {
     const pair = newPair();
     fill(pair.one, MEMBERS);
     fill(pair.two, MEMBERS);
@@ -133,7 +136,7 @@ describe("an exchange uses the fewest messages", () => {
     expect(pair.two.counters.differencesFound).toBe(0);
   });
 
-  test("the initiator sends its extra records at once, and requests those that it lacks", () => {
+  test("the initiator of an anti-entropy exchange sends the records that only it has without being asked, and requests those that it lacks", () => {
     const pair = newPair();
     fill(pair.one, MEMBERS);
     fill(pair.two, MEMBERS);
@@ -144,7 +147,7 @@ describe("an exchange uses the fewest messages", () => {
     expect(frames).toEqual(["probe", "different", "records-request", "records"]);
   });
 
-  test("a larger difference needs more symbols, and a very large one needs the whole list", () => {
+  test("an anti-entropy exchange requests a longer sketch of the member list when 60 records differ, and the whole list when 400 differ", () => {
     const pair = newPair();
     fill(pair.one, MEMBERS);
     fill(pair.two, MEMBERS);
@@ -179,14 +182,14 @@ describe("a record that the responder lacked when it answered", () => {
     );
   }
 
-  test("is sent to the responder, unless the responder's copy of that member's record has changed since", () => {
+  test("the initiator of an exchange sends a member record that the responder lacks, but not if the responder has received it since answering the probe", () => {
     expect(answered(false)).toEqual([addressOf(5)]);
     expect(answered(true)).toEqual([]);
   });
 });
 
 describe("a busy peer", () => {
-  test("suggests a few live members instead of sending its list, until its budget recovers", () => {
+  test("a peer that has exceeded its rate limit for sending whole member lists names eight other live members instead, until the limit recovers", () => {
     const pair = newPair();
     fill(pair.two, 20_000);
     for (let index = 2; index < 10_000; index += 1) {
@@ -216,7 +219,7 @@ describe("a busy peer", () => {
     expect(ask(NOW + 1_000).comparison.type).toBe("whole-list");
   });
 
-  test("sends its list to 200 newcomers in one burst if the records' only metadata is their capabilities", () => {
+  test("a peer sends its whole member list to 200 newcomers in one burst if the records' only metadata is their capability flags", () => {
     const { two } = newPair();
     const metadata = { "gossip.caps": "2047" };
     for (let index = 2; index < 202; index += 1) {
@@ -226,7 +229,7 @@ describe("a busy peer", () => {
     expect(two.counters.wholeListsSent).toBe(200);
   });
 
-  test("limits the list bytes that it sends per second, even for requests for all records", () => {
+  test("a peer limits the bytes per second that it sends as whole member lists, even when all records are explicitly requested", () => {
     const { two } = newPair();
     const metadata = { text: "x".repeat(60_000) };
     for (let index = 2; index < 102; index += 1) {
@@ -255,7 +258,7 @@ describe("a link carries one exchange at a time", () => {
     return pair;
   }
 
-  test("the exchange lasts until it completes, times out or loses its link", () => {
+  test("a link stops being busy with an unfinished anti-entropy exchange when the exchange times out or the link closes", () => {
     const { one } = begun();
     expect(one.exchanges.isBusy(one.link, NOW + SETTLED_MS - 1)).toBe(true);
     expect(one.exchanges.isBusy(one.link, NOW + SETTLED_MS)).toBe(false);
@@ -264,7 +267,7 @@ describe("a link carries one exchange at a time", () => {
     expect(other.exchanges.isBusy(other.link, NOW)).toBe(false);
   });
 
-  test("records of another exchange are merged, but do not end the current one", () => {
+  test("member records with another exchange's sequence number are merged, but do not finish the exchange that is running on the link", () => {
     const { one } = begun();
     const record = nativeRecord(addressOf(30));
     one.receive({ type: "records", seq: 0, records: [record], last: true }, NOW);
@@ -280,7 +283,7 @@ describe("a link carries one exchange at a time", () => {
   });
 });
 
-test("a huge number of forged sketch symbols causes, at worst, a request for the whole list", () => {
+test("a peer that receives a forged sketch of 100,000 symbols in an exchange computes at most 512 symbols itself, and requests the whole member list", () => {
   const { one } = newPair();
   fill(one, 50);
   const forged = Array.from({ length: 100_000 }, (_, index) => ({
@@ -297,11 +300,12 @@ test("a huge number of forged sketch symbols causes, at worst, a request for the
   expect(one.sent.splice(0)).toMatchObject([{ type: "symbols-request", seq: 7 }]);
   one.receive({ type: "symbols", seq: 7, from: 0, symbols: forged }, NOW);
   expect(one.sent.splice(0)).toMatchObject([{ type: "records-request", seq: 7, all: true }]);
-  // We compute no more symbols than we asked for, because each costs a pass over all records.
+  // A sketch is a sequence of coded symbols from which the difference between two lists is decoded. We compute no more
+  // symbols than we requested, because each costs a pass over all records.
   expect(Math.max(...symbols.mock.calls.map(([length]) => length))).toBeLessThanOrEqual(512);
 });
 
-test("counts a probe answer that reports a difference in differencesFound", () => {
+test("the differencesFound counter rises when a probe's answer reports that the member lists differ", () => {
   const parts = loneParts();
   const link = linkedMember(parts, ALICE);
   const symbols = loneParts().table.symbols(8);

@@ -1,5 +1,6 @@
-// Anti-entropy: two peers compare fingerprints, find their difference at a cost that grows only with its size, and send
-// each other the missing records.
+// Anti-entropy: two peers compare the fingerprints of their member lists, and send each other the missing records. They
+// find the difference from a sketch, a sequence of coded symbols, at a cost that grows only with the size of the
+// difference.
 
 import { parseAddress } from "../../../base/core/members/address.js";
 import { type Fingerprint, sameFingerprint } from "../../../base/core/members/fingerprint.js";
@@ -28,23 +29,30 @@ import { type CodedSymbol, type Difference, differenceOf } from "../table/sketch
 import { KEPT_SYMBOLS } from "../table/table-digest.js";
 
 /**
- * The number of symbols in the second sketch, which is requested if the first is too short to decode the difference.
+ * Peers decode the difference between their member lists from a sketch, a sequence of coded symbols. If the first
+ * sketch is too short for that, a second one with this many symbols is requested.
  */
 const MORE_SYMBOLS = 512;
 /** Maximum number of records per frame. */
 const RECORDS_PER_FRAME = 256;
-/** If the record counts differ by more than this, the whole list is sent instead of a sketch. */
+/**
+ * If the lengths of two member lists differ by more than this, the whole list is sent instead of a sketch (a compact
+ * encoding from which a small difference can be decoded).
+ */
 const MAX_COUNT_DIFFERENCE = 64;
-/** The rate limit on records sent in whole lists. Above it, we redirect the requester to other members. */
+/**
+ * The rate limit on member records that are sent as part of whole member lists. Above it, we redirect the requester to
+ * other members.
+ */
 const LIST_RECORDS_PER_SECOND = 50_000;
 /**
- * The burst limit on those records. It is generous because hundreds of peers may join at once, and each redirected peer
- * costs another dial and a second list.
+ * The burst limit on member records that are sent as part of whole member lists. It is generous because hundreds of
+ * peers may join at once, and each peer that is redirected to another member costs another dial and a second list.
  */
 const LIST_RECORDS_AT_ONCE = 4 * LIST_RECORDS_PER_SECOND;
 /** The rate limit on metadata bytes sent in whole lists. Compression handles about ten megabytes per second. */
 const LIST_BYTES_PER_SECOND = 2_097_152;
-/** The number of other members that a busy peer suggests. */
+/** The number of other members that a peer names as alternatives when it is too busy to send its whole member list. */
 const NAMED_OTHERS = 8;
 
 export interface ExchangesContext extends ModuleContext<"table" | "views" | "dials"> {
@@ -53,14 +61,19 @@ export interface ExchangesContext extends ModuleContext<"table" | "views" | "dia
   readonly absence: LongAbsence;
 }
 
-/** The initiator's state while it resolves a difference. */
+/** The state that the initiator of an exchange keeps while it reconciles two member lists that differ. */
 interface Session {
   readonly seq: number;
   readonly begunAtMs: number;
-  /** The records received from the other side, by hash and by address. */
+  /**
+   * The hashes of the member records received from the other peer in this exchange. `receivedOf` has their addresses.
+   */
   readonly received: Set<number>;
   readonly receivedOf: Set<string>;
-  /** The hashes of the records that only we hold. Undefined until the difference has been decoded. */
+  /**
+   * The hashes of the member records that we have and the other peer lacks. Undefined until the difference between the
+   * two lists has been decoded.
+   */
   ours: readonly RecordHash[] | undefined;
   /** The number of records that we requested from the other side. */
   asked: number;
@@ -110,7 +123,8 @@ export class Exchanges implements Module {
   }
 
   /**
-   * Answers a probe with the result of comparing fingerprints, followed by our whole list if the answer promises it.
+   * Answers a probe with the result of comparing its fingerprint with that of our member list. If the result is
+   * `whole-list`, our whole list is sent after the answer.
    */
   onProbe(link: LinkState, probe: Probe, now: number, turnInMs?: number): void {
     const { table, counters, control } = this.#context;
@@ -158,7 +172,8 @@ export class Exchanges implements Module {
 
   onRecordsRequest(link: LinkState, { seq, hashes, all }: RecordsRequest, now: number): void {
     if (all) {
-      // A rate-limited requester gets no records, and retries in its next exchange.
+      // If our rate limit for sending whole lists is exceeded, answer with no records. The requester retries in its
+      // next exchange.
       if (this.#takeListRate(now)) this.#sendWholeList(link, seq);
       else this.#sendRecords(link, seq, []);
       return;
@@ -167,8 +182,8 @@ export class Exchanges implements Module {
   }
 
   /**
-   * Tracks the records received in an exchange, and finishes it after the last batch. The caller must already have
-   * merged them.
+   * Tracks the member records received in an exchange, and finishes the exchange after the last batch. The caller must
+   * already have merged the records into the table.
    */
   onRecords(link: LinkState, { seq, records, last }: Records): void {
     const session = this.#sessions.get(link.id);
@@ -194,12 +209,15 @@ export class Exchanges implements Module {
     return false;
   }
 
-  /** Dials one of the members that a busy peer suggested. */
+  /**
+   * Handles the answer of a peer that is too busy to send its member list: queues a dial to one of the members that it
+   * suggested instead.
+   */
   #onBusy(link: LinkState, addresses: readonly string[], now: number): void {
     const usable = addresses.filter((address) => parseAddress(address) !== undefined);
     const { address: own, table, dials, random, control } = this.#context;
-    // In a mass join only the seed announces new members, so the seed needs our record even though we fetch the list
-    // from another member.
+    // Send the busy peer our own record, even though we fetch the list from another member. When many peers join at
+    // once, only the seed announces new members, so it needs our record.
     if (usable.length > 0) control.sendRecord(link, table.own);
     const address = usable[randomIndex(usable.length, random)] ?? own;
     if (address !== own && !table.live(address)) dials.suggest(address, now);
@@ -235,8 +253,8 @@ export class Exchanges implements Module {
   }
 
   /**
-   * Returns the "different" answer with our sketch. It is identical for all requesters, so it is cached until our table
-   * changes.
+   * Returns the "different" answer to a probe. It carries a sketch of our member list, from which the requester decodes
+   * the difference. The answer is identical for all requesters, so it is cached until our table changes.
    */
   #differenceFrom(fingerprint: Fingerprint): Comparison {
     if (this.#difference?.fingerprint !== fingerprint) {
@@ -260,7 +278,8 @@ export class Exchanges implements Module {
   }
 
   #differenceTo(symbols: readonly CodedSymbol[]): Difference | undefined {
-    // Use no more symbols than we asked for, because each costs a pass over all records.
+    // Use at most `MORE_SYMBOLS` coded symbols of the other peer's sketch, the most that we ever request. Computing
+    // each matching symbol of our own costs a pass over all records.
     const length = Math.min(symbols.length, MORE_SYMBOLS);
     return differenceOf(this.#context.table.symbols(length), symbols);
   }
@@ -288,16 +307,16 @@ export class Exchanges implements Module {
   #finish(link: LinkState, session: Session): void {
     this.#sessions.delete(link.id);
     const { ours, asked, received, receivedOf } = session;
-    // Every record that we requested has changed at the responder since it answered, so it has probably also received
-    // the records that it lacked. On a slow connection, sending them would delay our answers to other peers. The next
-    // exchange repairs any remaining difference.
+    // The responder sent none of the records that we requested, so they have all changed there since it answered. It
+    // has then probably also received the records that it lacked, so do not send them: on a slow connection they would
+    // delay our answers to other peers. The next exchange repairs any remaining difference.
     if (asked > 0 && received.size === 0) return;
     const wanted = ours === undefined ? undefined : namesOf(ours);
     const lacking = this.#context.table.records().filter((record) => {
       const name = nameOf(record);
       if (received.has(name)) return false;
-      // If the responder sent a record for this member, each side may have had a newer part of it. The responder then
-      // lacks the merged record.
+      // Also send our record of any member for which the responder sent a record. Each side may have had a newer part
+      // of it, in which case the responder lacks the merged record.
       return wanted === undefined || wanted.has(name) || receivedOf.has(record.address);
     });
     if (lacking.length > 0) this.#sendRecords(link, 0, lacking);

@@ -10,7 +10,8 @@ import { isMember } from "../table/member-views.js";
 import { FULL_MESH_MEMBERS, NeighbourSearch } from "../table/rings.js";
 
 /**
- * How many of the most recently failed members are dialled in every period. After a split, they are on the other side.
+ * How many of the most recently failed members are dialled in every reconnect period. After a network split, these
+ * members are on the other side of it.
  */
 const RECENTLY_LOST = 4;
 
@@ -21,7 +22,10 @@ export interface ReconnectsContext
   readonly exchanges: Exchanges;
 }
 
-/** Dials members that this peer does not list. */
+/**
+ * Dials addresses that are not live members: failed members, members known from before a restart, and other queued
+ * addresses.
+ */
 export class Reconnects implements Module {
   readonly #context: ReconnectsContext;
   #atMs: number;
@@ -66,8 +70,8 @@ export class Reconnects implements Module {
     table.forgetExpired(wallClock.minutes(now));
     // Skip slow members: they still have a link, and will rejoin without being dialled.
     const failed = table.failed().filter((address) => !control.congestion.isSlow(address));
-    // Only a member's would-be watchers dial it. They are always the same few peers, so they can track the dials that
-    // it has not answered yet.
+    // A failed member is dialled only by the peers that would be its watchers if it returned. These are always the same
+    // few peers, so they can track how many of their dials it has left unanswered.
     const watched = this.#watchedOf(failed);
     const address = watched[randomIndex(watched.length, random)];
     // An overloaded peer dials less often, and relies on the member's other watchers.
@@ -111,7 +115,8 @@ export class Reconnects implements Module {
         else control.open(address, { type: "dial" }, true, now);
         continue;
       }
-      // A link exists, so the member can reach us. Its ack to this exchange shows whether we can reach it.
+      // A link to the address already exists, so the member can reach us. Start an exchange instead of dialling: its
+      // ack shows whether we can reach the member.
       dials.end(address);
       exchanges.begin(address, now);
     }

@@ -14,7 +14,10 @@ export interface SeedLinksContext extends ModuleContext<"table" | "seedSchedule"
   readonly exchanges: Exchanges;
 }
 
-/** The links to seeds, and to addresses whose dialect is unknown. */
+/**
+ * Opens links to the seeds, and reports the result of dials that test whether an address speaks the native or the
+ * legacy protocol.
+ */
 export class SeedLinks implements Module {
   readonly dials: SeedDials;
   readonly #context: SeedLinksContext;
@@ -27,7 +30,8 @@ export class SeedLinks implements Module {
   readonly facts: FactHandlers = {
     linked: ({ link }, now) => this.#markAnsweredIfDone(link, now),
     "probe-answered": ({ link }, now) => this.#markAnsweredIfDone(link, now),
-    // A seed that sent a hello and then nothing still counts as answered.
+    // Re-check all seed links once per ping period, so that a seed that sent a hello and then nothing more still counts
+    // as answered.
     period: (_, now) => {
       for (const link of this.#context.links.values()) this.#markAnsweredIfDone(link, now);
     },
