@@ -110,13 +110,13 @@ export const ACK_PATIENCE_MS = 250;
 /** The suspicion timeout for a closed port when there is no other watcher, as in a cluster of two. */
 export const REFUSED_ALONE_MS = 100;
 /**
- * When several watchers suspect the same member, each waits a different multiple of this delay before it starts to
- * collect indirect probes. Usually only the first watcher then does so.
+ * When several watchers find the same member's port closed, each waits a different multiple of this delay before it
+ * requests indirect probes. Usually only the first watcher then requests them.
  */
 export const COORDINATOR_STEP_MS = 20;
 /**
- * How long a watcher waits for the verdict of another watcher that is already collecting indirect probes for the same
- * suspected member.
+ * When another watcher has asked this peer for an indirect probe of a member, this peer waits this long before it
+ * requests indirect probes of that member itself.
  */
 export const COORDINATOR_PATIENCE_MS = 1_500;
 /** The upper bound of `stallMs`. */

@@ -54,7 +54,7 @@ describe("a seed", () => {
     expect(seeds.takeDue(NOW)).toEqual([]);
   });
 
-  test("adding a seed fails when maxSeeds is reached, unless that seed is already known", () => {
+  test("adding a seed fails when the seed limit is reached, unless that seed is already known", () => {
     const seeds = seedList(undefined, { maxSeeds: 2 });
     expect([seeds.add("a", NOW), seeds.add("b", NOW), seeds.add("c", NOW)]).toEqual([
       true,
@@ -73,7 +73,7 @@ describe("a seed", () => {
   });
 });
 
-test("SeedSchedule.takeDue returns only the seeds that are due to be dialled, and nextAtMs returns the earliest due time", () => {
+test("takeDue returns only the seeds that are due to be dialled, and the earliest seed sets the seed schedule's next wake-up", () => {
   const seeds = seedList();
   seeds.add("a", NOW);
   fail(seeds, NOW);
