@@ -1,5 +1,5 @@
-// Bundles all checkers of a simulation except those for application messaging. Some check every step, and others run at
-// the end of a simulation.
+// Combines all invariant checkers of a simulation, except those for application messaging. Some run after every
+// simulated event, and others at the end of the simulation.
 
 import type { PeerInfo } from "../../base/core/members/record.js";
 import { knownOptions } from "../../base/input/call-options.js";
@@ -44,14 +44,14 @@ export interface CheckerSetOptions {
   readonly clusterOf?: (peer: SimPeer) => number;
 }
 
-/** Agreement is checked after each change, and at least this often. */
+/** Whether the peers agree on the member list is checked after each change to a list, and at least this often. */
 const AGREE_STEP_MS = 100;
 /** Only this many violations are recorded, because further ones add no information. */
 const MOST_VIOLATIONS = 100;
 
 /**
- * Checks a simulation against all invariants except those of messages, questions, owners, shards and shared state. It
- * collects violations in `violations`, and does not stop the run.
+ * Checks a simulation against all invariants except those of application features: topics, requests, key owners, shards
+ * and shared state. It collects violations in `violations`, and does not stop the simulation.
  */
 export class CheckerSet implements StepObserver {
   /** The first hundred violations, in order. */
@@ -91,7 +91,8 @@ export class CheckerSet implements StepObserver {
     const basis = { pingPeriodMs, probeTimeoutMs, roundTripMs: 2 * sim.network.longestOneWayMs };
     const context = { sim, calm: this.#calm, words: this.#words, pingPeriodMs, violate };
     this.#observers = [
-      // `LeaveChecker` must run before `#state`, which marks a leaving peer as troubled.
+      // `LeaveChecker` must run before `#state`. That checker records a leave as a fault of the leaving peer, and
+      // `LeaveChecker` needs to know whether the peer was healthy before it.
       ...(isNative ? [new LeaveChecker(sim, reach, violate)] : []),
       this.#state,
       ...(this.#recovery === undefined ? [] : [this.#recovery]),
@@ -124,7 +125,10 @@ export class CheckerSet implements StepObserver {
     return this.#state.doubtfulRemovals;
   }
 
-  /** The running peers, grouped by cluster. Peers that have yielded their address to another process are omitted. */
+  /**
+   * The running peers, grouped by cluster. A peer is omitted if it has withdrawn from the cluster because another
+   * process advertises the same address.
+   */
   get groups(): SimPeer[][] {
     const groups = new Map<number, SimPeer[]>();
     for (const peer of this.#sim.running) {
@@ -154,7 +158,8 @@ export class CheckerSet implements StepObserver {
 
   /**
    * Advances time until all peers agree on the member list, and returns how long that took. If they do not agree within
-   * `withinMs`, plus any rejoin back-off, it records a violation and returns undefined.
+   * `withinMs`, it records a violation and returns undefined. The limit is extended by the back-off that a repeatedly
+   * failing member waits before it rejoins.
    */
   checkAgreement(withinMs: number): number | undefined {
     const tookMs = this.#state.checkAgreement(withinMs, () => this.#agree());
@@ -185,8 +190,8 @@ export class CheckerSet implements StepObserver {
   }
 
   /**
-   * Whether all peers agree. The check runs after a table has changed, and also periodically, because a simulated
-   * legacy peer can become stuck without any change.
+   * Whether all peers agree on the member list. The lists are compared after one of them has changed, and also
+   * periodically, because a simulated legacy peer can become stuck without any list changing.
    */
   #agree(): boolean {
     const { nowMs } = this.#sim;
@@ -241,7 +246,10 @@ export class CheckerSet implements StepObserver {
     for (const checker of this.#observers) checker.onEnd?.(peer);
   }
 
-  /** Updates `#calm` last, so that the checkers still see the state from before the fault. */
+  /**
+   * Passes a fault to all checkers. `#calm`, which tracks the time since the last fault, is updated last, so that the
+   * checkers still see its state from before this fault.
+   */
   onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
     for (const checker of this.#observers) checker.onFault?.(kind, processes);
     this.#calm.onFault(kind);

@@ -1,6 +1,6 @@
-// Checks the wall-clock time that a peer uses. It must be the peer's own clock or, if that is far off, a time that at
-// least one other peer shares. A peer must never adopt the single clock that is furthest ahead or behind. Its time may
-// jump forward as far as its machine's clock did, because the machine may have been suspended.
+// Checks the wall-clock time that a peer uses. That time must come from the peer's own clock or, if its clock is far
+// off, match the time of at least one other peer. A peer must never adopt the single clock that is furthest ahead or
+// behind. Its time may jump forward as far as its machine's clock did, because the machine may have been suspended.
 
 import type { StepObserver } from "../world/observers.js";
 import type { SimPeer } from "../world/sim-peer.js";
@@ -8,12 +8,16 @@ import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 
 /**
- * Clocks that differ by less than this count as equal, because a peer's reported time is only as recent as its link.
+ * Clocks that differ by less than this count as equal. The tolerance is needed because a peer learns another peer's
+ * time over their link, and that reading may be out of date.
  */
 const SAME_MS = 60_000;
 /** How long a peer may keep following another peer's reported clock after that clock was corrected. */
 const REMEMBERED_MS = 60_000;
-/** In a smaller cluster the check is skipped, because a peer has only one linked peer to compare its clock with. */
+/**
+ * The clock check is skipped in a cluster with fewer peers than this, because a peer there may have only one linked
+ * peer to compare its clock with.
+ */
 const FEW_PEERS = 4;
 
 /** Watches for jumps in the wall-clock time that a peer uses. */
@@ -27,9 +31,15 @@ export class ClockChecker implements StepObserver {
    * peer's time.
    */
   readonly #machineOffsets = new Map<SimPeer, number>();
-  /** The peers that listed no other native member at their last step. Legacy peers do not report their time. */
+  /**
+   * The peers that listed no other native member when they last handled an event. Legacy members are not counted,
+   * because they do not report their time.
+   */
   readonly #alone = new Set<SimPeer>();
-  /** For each peer, how far its earlier times were ahead of the true time, and until when it used them. */
+  /**
+   * For each peer, the wall-clock times that it used before its recent jumps: how far each was ahead of the
+   * simulation's true time, and until when it was used.
+   */
   readonly #former = new Map<SimPeer, { readonly leadMs: number; readonly untilMs: number }[]>();
 
   constructor(sim: Simulator, violate: Violate) {
@@ -63,7 +73,8 @@ export class ClockChecker implements StepObserver {
     if (held === undefined) return;
     this.#remember(peer, held);
     if (offsetMs > held && Math.abs(offsetMs - held - machineStepMs) < SAME_MS) return;
-    // A peer that knew no member has only its first link to compare its clock with.
+    // Skip the check for a peer that was alone until now, because it can compare its clock only with the first peer
+    // that it links to.
     if (
       wasAlone ||
       this.#sim.running.length < FEW_PEERS ||
@@ -89,7 +100,8 @@ export class ClockChecker implements StepObserver {
   }
 
   /**
-   * True if the peer's time is, or recently was, at least as late as `wallMs`. If `way` is negative: at least as early.
+   * Whether the peer's wall-clock time is, or recently was, at least as far off as `wallMs`. `way` gives the direction:
+   * positive means at least as late, and negative means at least as early.
    */
   #wasAsFar(peer: SimPeer, wallMs: number, way: number): boolean {
     const { nowMs } = this.#sim;

@@ -28,7 +28,7 @@ function violations(): string[] {
 }
 
 test.each([true, false])(
-  "the dial checker reports a violation only if peers redial without backoff (backoff enabled: %s)",
+  "the dial checker reports peers that redial without backoff, and accepts peers that back off (backoff enabled: %s)",
   (rests) => {
     core.rests = rests;
     const found = violations();

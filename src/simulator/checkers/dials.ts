@@ -15,8 +15,8 @@ const SECOND_MS = 1_000;
  */
 const DIALS_TO_EACH = 4;
 /**
- * An extra allowance for each second. Some addresses are dialled for several reasons at once: from the dial queue, as a
- * seed, as a neighbour, or for messages and probes.
+ * Extra dials that a peer is allowed in each second, in addition to the limit per address. Some addresses are dialled
+ * for several reasons at once: from the dial queue, as a seed, as a neighbour, or for messages and probes.
  */
 const DIALS_MORE = 16;
 
@@ -48,7 +48,10 @@ export class DialChecker implements StepObserver {
     if (kind === "hostile") for (const process of processes) this.#liars.add(process);
   }
 
-  /** More than a second may pass between two steps of a peer, so the limit scales with the time. */
+  /**
+   * Checks a peer's dial count after it has handled an event. More than a second may have passed since the last check,
+   * so the limit scales with the elapsed time.
+   */
   onStep(peer: SimPeer): void {
     const count = this.#counts.get(peer);
     if (count === undefined) return this.#begin(peer);

@@ -7,7 +7,10 @@ import { CheckerSet } from "./checker-set.js";
 
 const PING_PERIOD_MS = 200;
 
-/** Runs `happens` on a healthy cluster of eight, and returns the number of doubtful removals. */
+/**
+ * Runs `happens` on a healthy cluster of eight. Returns how often a running member was removed although a minority of
+ * the peers could still reach it.
+ */
 function doubtfulRemovals(happens: (sim: Simulator) => void): number {
   const sim = new Simulator({ seed: 1, peers: 8, options: { pingPeriodMs: PING_PERIOD_MS } });
   const checkers = new CheckerSet(sim, { pingPeriodMs: PING_PERIOD_MS });
@@ -19,12 +22,12 @@ function doubtfulRemovals(happens: (sim: Simulator) => void): number {
   return checkers.doubtfulRemovals;
 }
 
-test("removing a member that exactly one peer can still reach is counted as a doubtful removal", () => {
+test("the simulator counts the removal of a member that one peer can still reach in doubtfulRemovals, and reports no violation", () => {
   const removals = doubtfulRemovals((sim) => sim.partition([sim.peer(0)], sim.peers.slice(2)));
   expect(removals).toBeGreaterThan(0);
 });
 
-test("removing a crashed or fully unreachable member is not counted as a doubtful removal", () => {
+test("the simulator does not count the removal of a crashed or fully unreachable member in doubtfulRemovals", () => {
   expect(doubtfulRemovals((sim) => sim.crash(sim.peer(5)))).toBe(0);
   expect(doubtfulRemovals((sim) => sim.partition([sim.peer(7)], sim.peers.slice(0, 7)))).toBe(0);
 });

@@ -15,11 +15,17 @@ interface ReplayedList {
   readonly suspected: Set<string>;
   /** Members whose latest event was a failure. */
   readonly failed: Set<string>;
-  /** Whether an event or a change has occurred since the last comparison. */
+  /**
+   * Whether the peer has emitted an event or changed a member record since its events were last compared with its
+   * member list.
+   */
   isDirty: boolean;
 }
 
-/** Lists with more members than this are compared at only one in every `SAMPLE` changes. */
+/**
+ * To save time, a member list with more members than this is compared with the peer's events only after one in every
+ * `SAMPLE` changes.
+ */
 const SAMPLED_SIZE = 32;
 const SAMPLE = 16;
 
@@ -34,7 +40,10 @@ export class EventStreamChecker implements StepObserver {
     for (const peer of sim.running) this.onStart(peer);
   }
 
-  /** The initial members produce no events: the application reads them from the list. */
+  /**
+   * Starts the replay from the peer's initial member list. Those members produce no events, because an application
+   * reads them from the list.
+   */
   onStart(peer: SimPeer): void {
     const listed = new Map(Array.from(peer.peer.members().values(), (m) => [m.address, m.info]));
     const told = { listed, suspected: new Set<string>(), failed: new Set<string>() };
@@ -54,7 +63,9 @@ export class EventStreamChecker implements StepObserver {
     told.isDirty = true;
   }
 
-  /** Also compare after a record change, to catch changes for which no event was emitted. */
+  /**
+   * Compare the events with the member list after a record change too, to catch changes for which no event was emitted.
+   */
   onRecordChange(peer: SimPeer): void {
     this.#markDirty(peer);
   }
@@ -63,7 +74,10 @@ export class EventStreamChecker implements StepObserver {
     this.#markDirty(peer);
   }
 
-  /** Compares at the end of a step, when the peer has emitted the events for all its changes. */
+  /**
+   * Compares the replayed events with the member list after the peer has handled a message or timer. By then it has
+   * emitted the events for all its changes.
+   */
   onStep(peer: SimPeer): void {
     const told = this.#told.get(peer);
     if (told === undefined || !told.isDirty || !peer.isRunning) return;

@@ -14,8 +14,8 @@ interface ProbeResults {
   /** For each suspect, the watchers that found it silent or its port closed. */
   readonly confirmedBy: Map<string, Set<string>>;
   /**
-   * The declaration that the peer has just made, with the number of confirmations that it had and the number that it
-   * needed.
+   * The peer's latest declaration that a member has failed, with the number of watchers that confirmed the failure and
+   * the number that was required.
    */
   declared:
     | {
@@ -64,8 +64,8 @@ export class DeclarationChecker implements StepObserver {
     this.#checkExpiry(observer, after);
     const { declared } = this.#of(observer);
     if (declared?.address !== after.address || before?.status !== "live") return;
-    // Ignore a failure with another cause. The grace period of another member's failure report may end in the same
-    // step.
+    // Ignore a failure that this peer's own declaration did not cause. Another member's failure report about the same
+    // member may take effect at the same moment.
     if (declared.atMs !== observer.host.monotonicMs() || declared.reason !== reason) return;
     if (after.status !== "failed" || declared.confirmed >= declared.needed) return;
     const { address, confirmed, needed } = declared;
@@ -88,8 +88,8 @@ export class DeclarationChecker implements StepObserver {
   }
 
   /**
-   * Records a declaration. A member declared failed for answering too rarely is skipped, because that follows a
-   * link-quality check whose results are not in the history.
+   * Records that a peer has declared a member failed. A declaration for answering too rarely is not checked, because it
+   * rests on link-quality probes whose results do not appear in the history that `explain` returns.
    */
   #onDeclared(observer: SimPeer, results: ProbeResults, address: string, reason: string): void {
     const others = (observer.native?.watchersOf(address) ?? []).filter(

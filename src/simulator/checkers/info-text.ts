@@ -1,5 +1,5 @@
-// Serialises a member's info to one string, for the checkers. It does not use the core's hashes or ordering, which are
-// under test.
+// Serialises a member's info to one string, so that the checkers can compare infos. It does not use the membership
+// protocol's own hashes or ordering, because those are under test.
 
 import type { MetadataValue } from "../../base/core/members/record.js";
 import type { MemberRecord, MetadataEntry } from "../../membership/core/table/member-record.js";

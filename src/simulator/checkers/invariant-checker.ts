@@ -8,7 +8,7 @@ import type { Simulator } from "../world/simulator.js";
 import { harmDone } from "./original-check.js";
 import type { Concerned, Invariant, Violate, Violation } from "./violation.js";
 
-/** The expensive checks run only once in this many steps. */
+/** The expensive checks of whole member lists run only once in this many simulated events (steps). */
 const SAMPLE_STEPS = 64;
 /**
  * The number of recent records of each address that are merged in different orders, to check that the order does not
@@ -49,16 +49,17 @@ export abstract class InvariantChecker<Entry extends { readonly address: string 
   }
 
   /**
-   * Our peers must never cause a simulated legacy peer (an "original") to adopt another peer's record as its own, or to
-   * list an address at which no process ever ran.
+   * Checks a simulated peer of the legacy Go program (an "original") after it has handled an event. This library's
+   * peers must never cause it to adopt another peer's record as its own, or to list an address at which no process ever
+   * ran.
    */
   onOriginalStep(original: SimOriginal): void {
     for (const harm of harmDone(this.sim, original)) this.violate("original-unharmed", harm);
   }
 
   /**
-   * The final invariant: advances time until all live peers agree. Returns how long that took, or records a violation
-   * and returns undefined.
+   * Checks the last invariant of a simulation: advances time until all live peers agree on the member list. Returns how
+   * long that took, or records a violation and returns undefined.
    */
   checkAgreement(withinMs: number, agree = () => this.sim.agrees): number | undefined {
     const { sim } = this;
@@ -86,10 +87,13 @@ export abstract class InvariantChecker<Entry extends { readonly address: string 
   protected abstract isSame(a: Entry, b: Entry): boolean;
   protected abstract recordsOf(peer: SimPeer): readonly Entry[];
   protected abstract checkAgreedLists(): void;
-  /** The extra time allowed for agreement. */
+  /**
+   * The extra time that the peers get to agree on the member list: the longest back-off that a repeatedly failing
+   * member may wait before it rejoins.
+   */
   protected longestRejoinBackoffMs?(): number;
 
-  /** Counts a step, and returns true if the expensive checks are due. */
+  /** Counts one simulated event, and returns true if the expensive checks of whole member lists are due. */
   protected isSampled(): boolean {
     this.#steps += 1;
     return this.#steps % this.#sampleSteps === 0;
@@ -114,7 +118,7 @@ export abstract class InvariantChecker<Entry extends { readonly address: string 
    * Checks that merging this peer's list with another peer's gives the same result in either order, and when repeated.
    */
   protected checkListMerge(peer: SimPeer): void {
-    // A different peer for each sample, and never the peer itself.
+    // Choose a different peer to merge with each time that this check runs, and never the peer itself.
     const { peers } = this.sim;
     const sample = Math.floor(this.#steps / this.#sampleSteps);
     const other = peers[(peer.index + 1 + (sample % Math.max(1, peers.length - 1))) % peers.length];

@@ -11,10 +11,7 @@ import type { Violate } from "./violation.js";
 /** The peers that could receive a leave announcement. `life` identifies the run of each peer's process at that time. */
 type HeardBy = readonly { readonly peer: SimPeer; readonly life: number }[];
 
-/**
- * How long the network and the peers must have been healthy before a leave, for every peer to be expected to learn of
- * it.
- */
+/** All peers must learn of a leave only if the network and the peers were healthy for at least this long before it. */
 const WELL_MS = 5_000;
 /** Faults that may halt a peer during its hand-over, before it has announced its leave. */
 const HALTS: ReadonlySet<FaultKind> = new Set(["crash", "kill-host", "pause", "sleep", "block"]);
@@ -25,8 +22,8 @@ export class LeaveChecker implements StepObserver {
   readonly #reach: Reach;
   readonly #violate: Violate;
   /**
-   * Keyed by the leaving peer's address. The list is empty if that peer was itself affected by a fault when it began to
-   * leave.
+   * For each leaving peer's address, the peers that could receive its leave announcement. The list is empty if the
+   * leaving peer was itself affected by a fault when it began to leave.
    */
   readonly #leaves = new Map<string, HeardBy>();
 
@@ -46,8 +43,8 @@ export class LeaveChecker implements StepObserver {
   }
 
   /**
-   * Forgets the leave at this peer's addresses, because it does not apply to a new process. That process may advertise
-   * another process's address, so both are cleared.
+   * Stops tracking a leave of this peer, because the leave does not apply to a new process. The entries for both its
+   * listen address and its advertised address are cleared, since it may advertise another process's address.
    */
   #forget({ address, advertised }: SimPeer): void {
     this.#leaves.delete(address);
@@ -61,7 +58,8 @@ export class LeaveChecker implements StepObserver {
     if (!heardBy.some(({ peer, life }) => peer.isRunning && peer.host.life === life)) return;
     const subject = this.#sim.peerAt(member.address);
     if (subject === undefined || observer.isLeaving) return;
-    // A peer that has yielded its address to another process drops all members.
+    // Skip an observer that has withdrawn because another process advertises its address. Such a peer drops all
+    // members.
     if (observer.hasYielded) return;
     if (!this.#reach.wasSound(observer, WELL_MS)) return;
     if (!this.#reach.wasWhole(observer, subject, WELL_MS)) return;

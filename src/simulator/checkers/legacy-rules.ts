@@ -1,5 +1,5 @@
-// The invariants that must hold after every step in a simulation of peers that use the legacy protocol. They are cheap
-// enough to be always on, because each check examines only what the step changed.
+// The invariants that must hold after every simulated event (step) for peers that use the legacy protocol. They are
+// cheap enough to be always on, because each check examines only what that event changed.
 
 import { RecordSum, sameFingerprint } from "../../base/core/members/fingerprint.js";
 import { type PeerRecord, sameRecord } from "../../base/core/members/record.js";
@@ -39,7 +39,7 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
   readonly #ownVersions = new Map<string, OwnVersions>();
   /** When each process was last affected by a fault or a stall. */
   readonly #troubles = new Map<SimProcess, number>();
-  /** The sender and receiver of the answer that the latest step handled. Undefined if that step was not an answer. */
+  /** If the latest simulated event was the arrival of an answer, its sender and its receiver. Otherwise undefined. */
   #answer: { readonly to: SimPeer; readonly from: SimProcess | undefined } | undefined;
 
   onStep(peer: SimPeer, kind: StepKind, other: SimProcess | undefined): void {
@@ -107,8 +107,8 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
   }
 
   /**
-   * Only a record's owner may raise its version. No peer may see the version fall, unless the owner restarted with a
-   * lower version because its clock was set back or it restarted within a second.
+   * Checks that only a member itself raises the version of its record. No peer may see the version fall, unless that
+   * member restarted with a lower version, because its clock was set back or it restarted within a second.
    */
   #checkVersion(
     observer: SimPeer,
@@ -159,7 +159,8 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
     if (core === undefined) return;
     const { live, dead, candidates, seeds, calls } = core.sizes;
     const limits = this.limits;
-    // Allow for the periodic exchanges, plus `maxDials` calls each for the dial queue, the seeds and the leave.
+    // The limit on concurrent calls: the periodic exchanges, plus `maxDials` calls each for the dial queue, the seeds
+    // and the leave.
     const maxCalls = limits.maxExchanges + 3 * limits.maxDials;
     const isWithin =
       live <= limits.maxMembers &&
@@ -175,7 +176,10 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
       );
   }
 
-  /** The incrementally maintained fingerprint must match the list. */
+  /**
+   * Checks that the incrementally maintained hash of the member list (the fingerprint) equals a hash computed from
+   * scratch.
+   */
   #checkFingerprint(peer: SimPeer): void {
     const { core } = peer;
     if (core === undefined) return;
@@ -190,7 +194,10 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
     return peer.core?.liveRecords() ?? [];
   }
 
-  /** Peers with equal fingerprints must have equal lists. */
+  /**
+   * Checks that all running peers have equal member lists. Call it when the hashes of their lists (the fingerprints)
+   * are equal.
+   */
   protected checkAgreedLists(): void {
     const lists = this.sim.running.map((peer) => {
       return this.recordsOf(peer)

@@ -1,5 +1,5 @@
-// Checks of a native peer's whole member list: the values derived from the list must match it, and peers with equal
-// fingerprints must have equal lists.
+// Checks of a native peer's whole member list. The values derived from the list must match it, and peers whose lists
+// have equal hashes (fingerprints) must have equal lists.
 
 import { sameFingerprint } from "../../base/core/members/fingerprint.js";
 import type { Node } from "../../membership/core/node.js";
@@ -9,7 +9,10 @@ import { KEPT_SYMBOLS, TableDigest } from "../../membership/core/table/table-dig
 import type { SimPeer } from "../world/sim-peer.js";
 import { infoText } from "./info-text.js";
 
-/** Yields the name of each incrementally maintained value of a core that does not match its member list. */
+/**
+ * Recomputes the values that a peer maintains incrementally from its member list, such as the list's hash and the
+ * member counts. Yields the name of each value that does not match.
+ */
 export function* staleDerivedValues(core: Node): Generator<string> {
   const sum = new TableDigest();
   let [live, dead] = [0, 0];
@@ -37,8 +40,8 @@ export function* staleDerivedValues(core: Node): Generator<string> {
 }
 
 /**
- * Returns the total size of the other members' metadata, as the core counts it. A peer's own metadata is excluded,
- * because the limit never rejects it.
+ * Returns the total size of the other members' metadata, counted as for `maxMetadataOfAllBytes`. A peer's own metadata
+ * is excluded, because that limit never rejects it.
  */
 export function othersMetadataBytes(core: Node): number {
   let bytes = 0;
@@ -62,7 +65,10 @@ function recordText(record: MemberRecord): string {
   return text;
 }
 
-/** Returns a peer that has the same fingerprint as `peer` but a different list, if there is one. */
+/**
+ * Returns a peer whose member list has the same hash (fingerprint) as that of `peer` but different contents, if there
+ * is one.
+ */
 export function fingerprintCollision(
   peer: SimPeer,
   others: Iterable<SimPeer>,
@@ -92,7 +98,10 @@ function sameList(
   });
 }
 
-/** True if the records are equal, judged by their fields and not by the ordering under test. */
+/**
+ * True if two member records are equal. It compares their fields directly, and does not use the protocol's record
+ * ordering, which is under test.
+ */
 export function sameInAll(a: MemberRecord, b: MemberRecord): boolean {
   if (a === b) return true;
   const isSameLife =

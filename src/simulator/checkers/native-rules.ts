@@ -1,5 +1,6 @@
-// The invariants that must hold after every step in a simulation of native peers. They are cheap enough to be always
-// on: each check examines only what the step changed, and whole lists are checked only at sampled steps.
+// The invariants that must hold after every simulated event (step) for peers that use the native protocol. They are
+// cheap enough to be always on: each check examines only what that event changed, and whole member lists are checked
+// only for a sample of the events.
 
 import { MAX_GENERATION_LEAD_MS } from "../../base/core/members/own-record.js";
 import {
@@ -35,30 +36,34 @@ const FAST_PERIOD_MS = 200;
 const SUSPECTED_PERIODS = 12;
 /** In a cluster N times this size, the expensive checks run N times less often. */
 const SMALL_CLUSTER = 8;
-/** How long after a fault or stall a member's removal is still excused. */
+/** For this long after a fault or stall, the removal of the affected member does not count as a false removal. */
 const TROUBLE_MS = 5_000;
 /**
- * The longer excuse period for a member that was removed for answering too rarely, which takes two consecutive
- * link-quality checks.
+ * Replaces `TROUBLE_MS` for a member that was removed for answering too rarely. Such a removal takes two consecutive
+ * link-quality checks, so the fault that justifies it may lie further back.
  */
 const QUALITY_CHECKS_MS = 2 * QUALITY_CHECK_PROBES * QUALITY_CHECK_STEP_MS + TROUBLE_MS;
 /** A peer that has received nothing for this long may remove the other members from its own list. */
 const SILENCE_MS = 500;
 /**
- * How long a fault excuses a peer that suspects its own connectivity and removes members from its list without
- * declaring them failed. It is long because links that were cut stay in TCP's backoff for a while.
+ * A peer that suspects its own connectivity may remove members from its list without declaring them failed. For this
+ * long after a fault, such a removal is not a violation. The period is long because links that were cut stay in TCP's
+ * backoff for a while.
  */
 const OWN_DOUBT_MS = 15_000;
 /**
- * Faults that do not excuse a removal, because the process either does not notice them or must recover from them by
- * itself.
+ * Faults that do not justify removing the affected member, because its process either does not notice them or must
+ * recover from them by itself.
  */
 const HARMLESS: ReadonlySet<FaultKind> = new Set(["jump-clock", "drift-clock", "reset", "forget"]);
 const NETWORK_FAULTS: ReadonlySet<FaultKind> = new Set(["cut", "refuse", "lose", "heal"]);
 
 /** The settings to check against, and a listener in addition to {@link NativeRules.violations}. */
 export interface NativeInvariantOptions extends InvariantOptions {
-  /** The ping period of all peers. Default 200, which the excuse periods in this file assume. */
+  /**
+   * The ping period of all peers. Default 200. With a longer period, the checker extends the time for which a fault
+   * justifies a member's removal.
+   */
   readonly pingPeriodMs?: number;
   readonly reach?: Reach;
 }
@@ -67,15 +72,15 @@ export interface NativeInvariantOptions extends InvariantOptions {
 export class NativeRules extends InvariantChecker<MemberRecord> {
   protected readonly merge = mergeRecords;
   protected readonly isSame = sameInAll;
-  /** The time added to each excuse period if the ping period is longer than `FAST_PERIOD_MS`. */
+  /** If the ping period is longer than `FAST_PERIOD_MS`, a fault justifies a member's removal for this much longer. */
   readonly #slowerMs: number;
   readonly #reach: Reach;
   readonly #words = new OwnerRecords();
   /** The latest record that each peer has written about itself. */
   readonly #own = new Map<SimPeer, { readonly life: number; readonly record: MemberRecord }>();
   /**
-   * The failure declarations about each address. They are counted because a peer that failed repeatedly has a longer
-   * rejoin back-off.
+   * The distinct failure declarations about each address. They are counted because a peer that has failed repeatedly
+   * waits longer before it rejoins.
    */
   readonly #declarations = new Map<string, Set<string>>();
   readonly #clockSetAtMs = new Map<SimProcess, number>();
@@ -127,8 +132,8 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     this.checkMerge(after);
     if (change.wasListed && !change.isListed) this.#checkRemoval(observer, subject, after);
     if (after.status === "failed") this.#noteDeclaration(after);
-    // Treat this as a declaration: an operator can use `forget` at a peer to remove from all lists any member that this
-    // peer does not list.
+    // Count this as a failure declaration. An operator can call `forget` at a peer for any member that this peer does
+    // not list, and that removes the member from all lists.
     if (after.status === "forgotten" && !change.wasListed) this.#noteDeclaration(after);
     if (after.status === "forgotten") this.#checkForgetting(observer, after);
   }
@@ -169,8 +174,8 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
   }
 
   /**
-   * Whether two processes advertise this address. One of them may then raise its counters before it has seen the
-   * other's latest record.
+   * Whether two processes advertise this address. One of them may then raise its incarnation or version before it has
+   * seen the other's latest record.
    */
   #hasTwoOwners(address: string): boolean {
     return this.sim.peers.filter(({ advertised }) => advertised === address).length > 1;
@@ -207,9 +212,9 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     this.violate("no-false-removal", `${observer.address} ${what}`);
   }
 
-  // Removals.
+  // The following methods check that no healthy member is removed.
 
-  /** Returns how far in the past a fault may lie and still excuse this removal. */
+  /** Returns how long ago a fault may have occurred and still justify this removal of a member. */
   #explainedMs(observer: SimPeer, address: string, after: MemberRecord): number {
     if (after.status === "live") return OWN_DOUBT_MS + this.#slowerMs;
     return (
@@ -233,7 +238,8 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     }
     if (isOwnDoubt && this.#mayHaveSlept(observer, withinMs)) return;
     if (2 * reached <= sound) {
-      // Do not count after a hostile fault, because it is impossible to know which removals the hostile peer caused.
+      // After a hostile peer has acted, do not count doubtful removals, because it is impossible to know which removals
+      // that peer caused.
       if (!this.#wasDeceived) this.doubtfulRemovals += 1;
       return;
     }
@@ -255,7 +261,10 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     return clockSetAtMs > sinceMs && this.#otherFaultAtMs > sinceMs;
   }
 
-  /** True if this failure was declared earlier, and the record is merely spreading. */
+  /**
+   * True if some peer has already declared this failure (same generation and incarnation), so that the record is merely
+   * spreading.
+   */
   #isKnown({ address, generation, incarnation }: MemberRecord): boolean {
     return this.#declarations.get(address)?.has(`${generation} ${incarnation}`) === true;
   }
@@ -266,8 +275,8 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
   }
 
   /**
-   * True if the observer can reach most of the healthy peers. A stall of the observer itself is ignored, because it
-   * does not excuse a removal.
+   * True if the observing peer can reach most of the healthy peers. A stall of the observer itself is ignored, because
+   * it does not justify removing another member.
    */
   #isConnected(observer: SimPeer, withinMs: number): boolean {
     if (this.#reach.wasForgotten(observer, withinMs)) return false;
@@ -291,7 +300,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     return Math.min(MAX_REJOIN_BACKOFF_MS, REJOIN_BACKOFF_BASE_MS * 2 ** (failures - 2));
   }
 
-  // Lists and limits.
+  // The following methods check whole member lists and the peers' limits.
 
   protected recordsOf(peer: SimPeer): readonly MemberRecord[] {
     return peer.native?.records() ?? [];
@@ -341,15 +350,15 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
   }
 }
 
-/** True when the observer has just declared that member failed for answering too rarely. */
+/** True if the observer has just declared the member at `address` failed for answering too rarely. */
 function failedQualityCheck(observer: SimPeer, address: string): boolean {
   const last = observer.native?.explain(address).at(-1);
   return last?.type === "declared-failed" && last.reason === QUALITY_CHECK_REASON;
 }
 
 /**
- * True if the record's generation is so far ahead of the cluster's common time that no peer would accept it. Its owner
- * then starts a new generation.
+ * True if the record's generation is so far ahead of the time that the cluster agrees on that no peer would accept it.
+ * The member that wrote the record then starts a new generation.
  */
 function isGenerationTooFarAhead(peer: SimPeer, { generation }: MemberRecord): boolean {
   const commonMs = peer.native?.commonMs(peer.host.monotonicMs()) ?? generation;

@@ -1,5 +1,6 @@
-// Checks how the simulated legacy Go peers ("originals") list our peers. Some time after the last fault, they must list
-// each running peer under its current name, and no dead peer. How originals list each other is not checked.
+// Checks how simulated peers of the legacy Go program ("originals") list this library's peers. Some time after the last
+// fault, they must list each running peer under its current name, and no dead peer. How the legacy peers list each
+// other is not checked.
 
 import type { FaultKind, StepObserver } from "../world/observers.js";
 import type { SimOriginal } from "../world/original.js";
@@ -9,11 +10,15 @@ import type { Calm } from "./calm.js";
 import type { Violate } from "./violation.js";
 import type { WrittenInfoChecker } from "./written-info.js";
 
-/** A wrong entry is a violation if it lasts this many ping periods while no fault occurs and our peers agree. */
+/**
+ * A wrong entry in a legacy Go peer's member list is a violation if it lasts this many ping periods, while no fault
+ * occurs and this library's peers agree.
+ */
 const SETTLED_PERIODS = 10;
 /**
- * Extra time for a second dial. A peer that has no native member to ask, or that uses the legacy protocol, dials a
- * member once more before it reports its death to legacy peers. For a vanished host that takes several seconds.
+ * Extra time for a dead member to disappear from the legacy peers' lists. A peer that has no native member to ask, or
+ * that uses the legacy protocol, dials a member once more before it reports that member's death to legacy peers. For a
+ * vanished host that takes several seconds.
  */
 const SECOND_DIAL_MS = 10_000;
 /**
@@ -30,11 +35,12 @@ export interface OriginalListsContext {
   readonly violate: Violate;
 }
 
-/** Checks the lists of all originals once in each ping period. */
+/** Checks the member lists of all simulated legacy Go peers once in each ping period. */
 export class OriginalListsChecker implements StepObserver {
   readonly #context: OriginalListsContext;
   /**
-   * The wrong entries, keyed by the addresses of the original and the peer, with the time at which each was first seen.
+   * The wrong entries in the legacy Go peers' member lists, with the time at which each was first seen. The key is the
+   * legacy peer's address and the address of the wrongly listed peer.
    */
   readonly #wrong = new Map<string, number>();
   #lookedAtMs = Number.NEGATIVE_INFINITY;
@@ -69,8 +75,8 @@ export class OriginalListsChecker implements StepObserver {
   }
 
   /**
-   * Whether the original is running and one of our peers lists it. An original that reached no seed, and that no peer
-   * knows, stays alone for ever and is not checked.
+   * Whether a simulated legacy Go peer is running, and one of this library's peers lists it. A legacy peer that reached
+   * no seed, and that no peer knows, stays alone for ever and is not checked.
    */
   #isKnown({ address, isRunning }: SimOriginal): boolean {
     const { running } = this.#context.sim;
@@ -88,9 +94,9 @@ export class OriginalListsChecker implements StepObserver {
       // If all our peers have restarted and none remembers this dead peer, none can report it as dead.
       const isKnown =
         said !== undefined || sim.running.some((one) => one.remembers(peer.advertised));
-      // Tolerate a nameless entry. It arises if the original got only a ping answered, for example by a peer that was
-      // already leaving. Our peers cannot know that this address is not an original, and never dial it, while the
-      // original keeps passing it on.
+      // Tolerate an entry without a name for a dead peer. It arises if the legacy Go peer got an answer only to a ping,
+      // for example from a peer that was already leaving. This library's peers cannot know that the address does not
+      // belong to a legacy peer, so they never dial it, while the legacy peer keeps passing it on.
       const isNameless = name === "" && said === undefined;
       // A leaving peer stays listed until it has handed over its work.
       const isLeaving = peer.isRunning && peer.isLeaving;
@@ -100,7 +106,10 @@ export class OriginalListsChecker implements StepObserver {
     }
   }
 
-  /** Returns true, only one time, when this wrong entry has lasted for `settledMs`. */
+  /**
+   * Returns true when the wrong list entry identified by `key` has lasted for `settledMs`. It returns true only one
+   * time for each entry, so that the violation is reported once.
+   */
   #isViolationDue(key: string, settledMs: number): boolean {
     const { nowMs } = this.#context.sim;
     const sinceMs = this.#wrong.get(key) ?? nowMs;

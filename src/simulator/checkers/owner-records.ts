@@ -1,4 +1,5 @@
-// Keeps every record that each simulated peer has written about itself. Other peers may hold only these records.
+// Keeps every record that each simulated peer has written about itself. The checkers use this to verify that no peer
+// holds info or counters that the described member never wrote.
 
 import type { MemberRecord } from "../../membership/core/table/member-record.js";
 import { infoText } from "./info-text.js";
@@ -10,8 +11,8 @@ interface Words {
   /** The serialised infos written at each version. */
   readonly infos: Map<number, Set<string>>;
   /**
-   * Each name with the version at which it was written. For a dead member, other peers keep only these two fields of
-   * its info.
+   * Each name that the peer has had, with the version at which it was written. For a dead member, other peers keep only
+   * the name and the version, and drop the metadata.
    */
   readonly names: Set<string>;
   /** The incarnations in which the peer announced a leave. */
@@ -41,7 +42,10 @@ export class OwnerRecords {
     return this.#byAddress.get(address)?.get(generation)?.left.has(incarnation) === true;
   }
 
-  /** Describes a part of the record that its owner never wrote, or returns undefined if the owner wrote all of it. */
+  /**
+   * Describes a part of a member's record that the member itself never wrote. Returns undefined if the member wrote all
+   * of it.
+   */
   faultOf(record: MemberRecord): string | undefined {
     const { address, generation, incarnation, version, status } = record;
     const words = this.#byAddress.get(address)?.get(generation);

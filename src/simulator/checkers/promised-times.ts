@@ -14,7 +14,7 @@ import { sameInfo } from "./written-info.js";
 /** An event's latency is checked only if the cluster was free of faults for this long before it. */
 const SETTLED_MS = 5_000;
 
-/** Maps each fault kind to the promised event ("act") that other peers must see. */
+/** For each kind of injected fault, the event that all other peers must see within a promised time. */
 const ACTS: Readonly<Partial<Record<FaultKind, PromisedAct>>> = {
   crash: "crash",
   "kill-host": "vanish",
@@ -31,7 +31,10 @@ export interface PromisedTimesContext {
   readonly violate: Violate;
 }
 
-/** Checks the latency of each act that occurs in a cluster without other faults. */
+/**
+ * Checks that all peers see an update, crash, pause, leave or join within the promised time, if it occurs in a cluster
+ * without other faults.
+ */
 export class PromisedTimesChecker implements StepObserver {
   readonly #context: PromisedTimesContext;
 
@@ -43,7 +46,10 @@ export class PromisedTimesChecker implements StepObserver {
     this.#begin("update", peer, 0);
   }
 
-  /** This is called before `calm` has counted the fault, so the expected fault count is one higher. */
+  /**
+   * Starts the latency check for a crash, pause, leave or restart. This runs before `calm.count` includes the fault, so
+   * the check expects that count to rise by one.
+   */
   onFault(kind: FaultKind, [process]: readonly SimProcess[]): void {
     const act = ACTS[kind];
     if (act === undefined || !(process instanceof SimPeer)) return;
@@ -66,7 +72,8 @@ export class PromisedTimesChecker implements StepObserver {
     const said = words.of(subject);
     const check = (): void => {
       if (calm.count !== expected || !calm.isFor(0, act === "pause" ? subject : undefined)) return;
-      // A later update has its own deadline.
+      // Skip the check if the peer has updated its info again, because the later update is checked against its own
+      // deadline.
       if (act === "update" && (subject.isLeaving || words.of(subject) !== said)) return;
       for (const [index, observer] of observers.entries()) {
         if (observer.host.life !== lives[index] || observer.isLeaving) continue;

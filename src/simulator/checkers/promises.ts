@@ -1,7 +1,8 @@
-// The numbers from the table under "Promises" in docs/internals/membership-protocol.md. They are deliberately not
-// imported from the core, because a core that broke a promise would then be checked against its own behaviour.
+// The promised times from the table under "Promises" in docs/internals/membership-protocol.md. They are deliberately
+// not imported from the protocol's code, because code that broke a promise would then be checked against its own
+// behaviour.
 
-/** The peer settings and network properties that the times depend on. */
+/** The peer settings and network properties from which the promised detection and propagation times are computed. */
 export interface PromiseBasis {
   readonly pingPeriodMs: number;
   readonly probeTimeoutMs: number;
@@ -14,7 +15,7 @@ export type PromisedAct = "update" | "crash" | "vanish" | "pause" | "leave" | "j
 
 /** Tombstones expire at multiples of this, so that all peers drop them at the same time. */
 export const EXPIRY_STEP_MINUTES = 10;
-/** A process must detect a stall that exceeds a ping period by this much. */
+/** A process must detect its own stall if the stall lasts this much longer than a ping period. */
 export const NOTICED_STALL_MS = 1_000;
 
 /** The members on an overloaded machine must be on all lists again within this time after its last pause. */
@@ -23,7 +24,7 @@ export const OVERLOAD_ENDS_MS = 60_000;
 /** The longest interval between two dials of a seed that answers. */
 export const SEED_REDIAL_MS = 45_000;
 
-/** Returns the time within which all healthy peers must see an act. */
+/** Returns the time within which all healthy peers must see an event of the given kind, such as a crash or a join. */
 export function promisedMs(act: PromisedAct, basis: PromiseBasis): number {
   const { pingPeriodMs, probeTimeoutMs, roundTripMs } = basis;
   switch (act) {
@@ -40,8 +41,9 @@ export function promisedMs(act: PromisedAct, basis: PromiseBasis): number {
       return 1_000 + pingPeriodMs + 12 * roundTripMs;
     case "vanish":
     case "pause":
-      // The sum of the wait for a watcher's next probe, the probe's timeout, and the longest suspicion. That is the
-      // suspicion of a peer that receives nothing from any other member, and so uses longer timeouts.
+      // The sum of the wait for a watcher's next probe, that probe's timeout, and the longest time for which a member
+      // stays suspected. The suspicion lasts longest at a peer that receives nothing from any other member, because
+      // such a peer uses longer timeouts.
       return (
         2 * pingPeriodMs +
         4 * probeTimeoutMs +
@@ -52,12 +54,17 @@ export function promisedMs(act: PromisedAct, basis: PromiseBasis): number {
   }
 }
 
-/** Returns the time after the last fault within which all peers must list each other, excluding any rejoin back-off. */
+/**
+ * Returns the time after the last fault within which all peers must list each other. It excludes the back-off that a
+ * repeatedly failing member waits before it rejoins.
+ */
 export function recoveryMs(pingPeriodMs: number): number {
   return 10_000 + 10 * pingPeriodMs;
 }
 
-/** Returns the rejoin back-off of a member that has failed this many times because of its own network. */
+/**
+ * Returns how long a member waits before it rejoins, after it has failed this many times because of its own network.
+ */
 export function rejoinBackoffMs(failures: number): number {
   return failures < 2 ? 0 : Math.min(300_000, 10_000 * 2 ** (failures - 2));
 }

@@ -3,7 +3,7 @@ import { forkRandom } from "../world/random.js";
 import { Simulator } from "../world/simulator.js";
 import { Reach } from "./reach.js";
 
-test("Reach does not count a process as healthy while its messages are queued on a slow link", () => {
+test("the simulator's Reach tracker does not count a process as healthy while its messages are queued on a slow link", () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
   sim.runFor(1_000);
   const [peer, reach] = [sim.peer(0), new Reach(sim)];

@@ -24,7 +24,7 @@ export class Reach {
     this.#clusterOf = clusterOf;
   }
 
-  /** Records that a process stalled or was absent. */
+  /** Records that a process has just stalled, or was affected by a fault such as a crash or a pause. */
   noteTrouble(process: SimProcess): void {
     this.#troubles.set(process, this.#sim.nowMs);
   }

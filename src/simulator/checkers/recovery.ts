@@ -11,20 +11,20 @@ import type { Reach } from "./reach.js";
 import type { Violate } from "./violation.js";
 
 /**
- * A member's failure counts towards its rejoin back-off if this many live members did not answer its probes, or all of
- * them if there are fewer.
+ * A member's failure is blamed on its own network, and lengthens its wait before rejoining, if at least this many live
+ * members did not answer its probes. If there are fewer live members, all of them must have been silent.
  */
 const FEW_SILENT = 3;
 /**
- * How long a fault can explain a missed probe. This covers how long a member remembers misses, and how long a dead link
- * can hang.
+ * For this long after a fault, a missed probe may still be caused by that fault. The time covers how long a member
+ * remembers missed probes, and how long a dead link can hang.
  */
 const MISS_MEMORY_MS = 30_000;
 /** Faults that delay probes although no network path is cut. */
 const HINDRANCES: ReadonlySet<FaultKind> = new Set(["block", "slow", "narrow", "forget", "sleep"]);
 /**
- * Faults that may justify a rejoin back-off for a member on an overloaded machine. A mere lack of CPU must not cause
- * one.
+ * Faults that may justify a member's back-off before it rejoins, in a simulation with overloaded machines. A mere lack
+ * of CPU must not cause such a back-off.
  */
 const LINE_FAULTS: ReadonlySet<FaultKind> = new Set([
   "cut",
@@ -97,7 +97,10 @@ export class RecoveryChecker implements StepObserver {
     }
   }
 
-  /** Advances time until the peers of each group list each other. Call it when all faults have ended. */
+  /**
+   * Advances time until the peers of each cluster in `groups` list each other, and records a violation if that takes
+   * too long. Call it when all faults have ended.
+   */
   check(groups: () => readonly (readonly SimPeer[])[]): void {
     const { sim, violate } = this.#context;
     const startMs = sim.nowMs;
@@ -134,8 +137,8 @@ export class RecoveryChecker implements StepObserver {
   }
 
   /**
-   * Advances time until no member is missing from any list, and returns false if the bound passes first. The bound is
-   * recomputed in the loop, because it grows if a member learns of another failure of its own.
+   * Advances time until no member is missing from any list. Returns false if the promised recovery time passes first.
+   * That time is recomputed in the loop, because it grows when a member learns that it was declared failed once more.
    */
   #runUntilWhole(absences: () => readonly Absence[], sinceMs: number): boolean {
     const { sim } = this.#context;
@@ -160,8 +163,8 @@ export class RecoveryChecker implements StepObserver {
   }
 
   /**
-   * True if this peer's probes may have gone unanswered at enough members to justify a rejoin back-off. The peer's own
-   * pauses and a split do not count.
+   * True if so many members may have left this peer's probes unanswered that the peer is justified in backing off
+   * before it rejoins. The peer's own pauses and a split do not count.
    */
   #hadBadNetwork(peer: SimPeer): boolean {
     if (this.#wasDeceived || this.#hindered.has(peer)) return true;

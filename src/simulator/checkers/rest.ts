@@ -13,9 +13,15 @@ const WATCHED_MS = 10_000;
  * exchanges.
  */
 const MESSAGES_PER_PERIOD = 6;
-/** An extra allowance for an exchange with a non-neighbour, and a few dials. */
+/**
+ * Extra messages that an idle peer may send during the whole observation, for an exchange with a member that is not a
+ * neighbour and for a few dials.
+ */
 const MESSAGES_MORE = 40;
-/** The dials allowed to an idle peer: to failed members, to seeds that are not members, and to non-neighbours. */
+/**
+ * The dials per second that an idle peer is allowed. It dials failed members, seeds that are not members, and members
+ * that are not its neighbours.
+ */
 const DIALS_PER_SECOND = 0.5;
 const DIALS_MORE = 8;
 /** A peer that has more dead members than this may also redial this many of the most recent ones every two seconds. */
@@ -45,8 +51,8 @@ export class RestWatch {
   readonly #startMs: number;
   readonly #before: ReadonlyMap<SimPeer, ActivityCounters>;
   /**
-   * The peers that have yielded their address. If one of them resumes, the cluster is not idle, and the check is
-   * skipped.
+   * The peers that have withdrawn because another process advertises their address. If one of them becomes active
+   * again, the cluster is not idle, and the check is skipped.
    */
   readonly #still: readonly SimPeer[];
 
@@ -103,8 +109,9 @@ export class RestWatch {
     return {
       messages: MESSAGES_PER_PERIOD * periods + MESSAGES_MORE + calls * this.#before.size,
       dials: (DIALS_PER_SECOND * watchedMs) / 1_000 + DIALS_MORE + calls,
-      // A legacy peer may detect only now that its connection to a vanished machine is dead. It then deletes the peer
-      // that runs at that address, and that peer refutes the deletion. Allow one such change for each pair.
+      // A legacy peer may notice only during this observation that its connection to a vanished machine is dead. It
+      // then deletes the peer that runs at that address, and that peer refutes the deletion. Allow one such record
+      // change for each pair of a legacy and a native peer.
       records: originals.length * this.#before.size,
       suspicions: network.isSound && !hasDeadLinks ? 0 : Number.POSITIVE_INFINITY,
     };

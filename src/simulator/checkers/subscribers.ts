@@ -18,8 +18,8 @@ export class SubscriberAccount {
   readonly #latestInstances: Map<string, number>;
 
   /**
-   * Creates an account. For a subscriber that resumes from a cursor, pass its earlier account as `before` to continue
-   * from that state.
+   * Creates a checker for one subscriber. If the subscriber resumes from a cursor, pass its earlier `SubscriberAccount`
+   * as `before` to continue from that state.
    */
   constructor(before?: SubscriberAccount) {
     this.#last = new Map(before === undefined ? [] : before.#last);
@@ -61,8 +61,8 @@ export class SubscriberAccount {
     if (last === undefined) return undefined;
     if (sequence <= last) return `was given ${id} after number ${last}`;
     const missing = sequence - last - 1;
-    // Gaps may report more than is missing here, because a gap does not identify its process instance and may belong to
-    // an earlier one.
+    // Gaps may have reported more messages than are missing here. A gap does not identify the publisher's process
+    // instance, so it may refer to messages from before a restart.
     if (missing <= told) return undefined;
     return `was told that ${told} are missing before ${id}, and ${missing} are`;
   }

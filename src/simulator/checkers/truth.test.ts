@@ -23,7 +23,7 @@ function cluster() {
   return { sim, one, check };
 }
 
-test("the truth checker accepts a correct health report, whether or not the peer has joined", () => {
+test("the simulator's TruthChecker accepts a correct health report, both from a joined peer and from a peer that has lost its cluster", () => {
   const { sim, one, check } = cluster();
   expect(one.peer.health().isJoined).toBe(true);
   expect(check()).toEqual([]);
@@ -34,14 +34,14 @@ test("the truth checker accepts a correct health report, whether or not the peer
   expect(check()).toEqual([]);
 });
 
-test("the truth checker reports a joined peer whose health gives a reason for not having joined", () => {
+test("the simulator's TruthChecker reports a joined peer whose health() gives a reason for not having joined", () => {
   const { one, check } = cluster();
   const health: PeerHealth = { isJoined: true, score: 0, reason: "its seeds are silent" };
   vi.spyOn(one.peer, "health").mockReturnValue(health);
   expect(check()).toEqual([expect.stringMatching(/^truth: .* its seeds are silent$/)]);
 });
 
-test("the truth checker reports a peer that has not joined but gives no reason", () => {
+test("the simulator's TruthChecker reports a peer whose health() says that it has not joined but gives no reason", () => {
   const { sim, one, check } = cluster();
   sim.crash(sim.peer(0));
   sim.crash(sim.peer(2));
@@ -51,7 +51,7 @@ test("the truth checker reports a peer that has not joined but gives no reason",
 });
 
 test.each<QueueName>(["unsentBytes", "links"])(
-  "the truth checker reports a peer whose queue %s exceeds its limit",
+  "the simulator's TruthChecker reports a peer whose queue %s exceeds its limit",
   (name) => {
     const { one, check } = cluster();
     const stats = one.peer.stats();

@@ -12,7 +12,7 @@ import type { Simulator } from "../world/simulator.js";
 import { NOTICED_STALL_MS } from "./promises.js";
 import type { Violate } from "./violation.js";
 
-/** The checks run once in this many steps, and proportionally less often in large clusters. */
+/** The checks run once in this many simulated events (steps), and proportionally less often in large clusters. */
 const SAMPLE_STEPS = 97;
 const SMALL_CLUSTER = 8;
 /** With more dead members than this, `explain` may have no history for some. */
@@ -27,7 +27,7 @@ export interface TruthContext {
   readonly violate: Violate;
 }
 
-/** Queries peers as an operator would. */
+/** Calls each peer's `health`, `stats` and `explain`, as an operator would, and checks that the results are true. */
 export class TruthChecker implements StepObserver {
   readonly #context: TruthContext;
   /** When each peer was paused, and its stall count at that time. */
@@ -55,7 +55,8 @@ export class TruthChecker implements StepObserver {
       if (peer === undefined || !peer.isRunning || peer.isLeaving) continue;
       if (kind === "pause" && !peer.host.isPaused) this.#onPaused(peer);
       if (kind === "resume") this.#onResumed(peer);
-      // Expect no stall after a suspension. The peer's clock may not advance during it, so the peer may not notice it.
+      // Do not expect the peer to count a stall after its machine was suspended. Its clock may not advance during a
+      // suspension, so it may not notice one.
       if (kind === "sleep") this.#paused.delete(peer);
     }
   }
@@ -92,15 +93,15 @@ export class TruthChecker implements StepObserver {
       this.#reportViolation(peer, `${peer.address} says that it ${what}`);
     }
     const isListed = !peer.hasYielded && (peer.native?.own.status ?? "live") === "live";
-    // Skip the check if the lone peer has no failed members left, because we cannot know whether an operator removed
-    // them or their records expired.
+    // Skip the check if a peer that saw all other members fail has no failed members in its list any more. The checker
+    // cannot know whether an operator removed them or their records expired.
     if (this.#lone.has(peer) && !peer.peer.details().some(({ status }) => status === "failed"))
       return;
     const isLone = this.#lone.has(peer) || (peer.hasSeeds && !this.#last.has(peer));
     const isAlone = peer.listSize === 1 && isLone;
     if (isJoined === (isListed && !isAlone)) return;
-    // A lone peer is joined if it is the first member: each seed either answered and knew no other member, or is a name
-    // that lists this peer.
+    // A peer that is alone may report itself as joined if it is the cluster's first member. That is the case if each
+    // seed either answered and knew no other member, or is a DNS name that resolves to this peer.
     const isAnswered = peer.peer
       .seeds()
       .every(
@@ -156,7 +157,8 @@ export class TruthChecker implements StepObserver {
   }
 
   #onPaused(peer: SimPeer): void {
-    // A peer that has yielded its address has no timers that could be late.
+    // Do not expect a stall from a peer that has withdrawn because another process advertises its address. It has no
+    // timers that could be late.
     if (peer.hasYielded) return;
     const stalls = peer.native?.counters.stalls ?? 0;
     this.#paused.set(peer, { atMs: this.#context.sim.nowMs, stalls });
@@ -184,7 +186,7 @@ export class TruthChecker implements StepObserver {
   }
 }
 
-/** The history steps that can remove a member from the list. */
+/** The types of entries in a member's `explain` history that can remove it from the member list. */
 const ENDS: ReadonlySet<string> = new Set(["changed", "declared-failed", "out-of-reach"]);
 
 /** True if the last status change in the history matches the member's reported status. */

@@ -1,6 +1,6 @@
 // The invariants that the checkers watch, and the violations that they report.
 
-/** Invariants of the peers' internal state, which must hold after every step. */
+/** Invariants of the peers' internal state, which must hold after every simulated event. */
 const STATE_INVARIANTS = [
   "owner-writes",
   "returns-by-itself",
@@ -12,7 +12,7 @@ const STATE_INVARIANTS = [
   "original-unharmed",
 ] as const;
 
-/** Guarantees to applications and operators. */
+/** The invariants that check the membership guarantees given to applications and operators. */
 const PROMISES = [
   "own-words",
   "event-stream",
@@ -40,8 +40,8 @@ export const INVARIANTS = [...STATE_INVARIANTS, ...PROMISES, ...MESSAGE_PROMISES
 export type Invariant = (typeof INVARIANTS)[number];
 
 /**
- * The invariants that a hostile member may break. Their violations are ignored until it has stopped and all peers agree
- * again.
+ * The invariants that a hostile member may break. Their violations are ignored until that member has stopped and all
+ * peers agree on the member list again.
  */
 export const DECEIVED: ReadonlySet<Invariant> = new Set([
   "owner-writes",

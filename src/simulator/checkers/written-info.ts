@@ -1,5 +1,6 @@
-// Checks that the info which an application writes appears immediately at its own peer, and eventually in every other
-// peer's list. It compares against what the application wrote, never against a core's copy.
+// Checks that the info (name and metadata) that an application writes appears immediately at its own peer, and
+// eventually in every other peer's list. It compares against what the application wrote, never against the protocol's
+// own copy.
 
 import type { PeerInfo } from "../../base/core/members/record.js";
 import type { StepObserver } from "../world/observers.js";
@@ -71,7 +72,7 @@ export class WrittenInfoChecker implements StepObserver {
       observer: peer.address,
       subject: peer.address,
     });
-    // Report it only once.
+    // Adopt the peer's actual info as the expected value, so that this mismatch is reported only once.
     this.#words.set(peer, peer.peer.info);
   }
 }

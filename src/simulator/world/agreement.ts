@@ -28,8 +28,8 @@ export function listEachOther(running: readonly SimPeer[], processes: Processes)
 }
 
 /**
- * Whether a simulated legacy peer can be discovered. It cannot if it has stopped dialling and none of our peers
- * remembers it.
+ * Whether a simulated legacy peer can be discovered. It cannot if it has stopped dialling and none of this library's
+ * peers remembers it.
  */
 function canBeFound(original: SimOriginal, { running }: Processes): boolean {
   if (!original.isRunning) return false;
@@ -38,8 +38,9 @@ function canBeFound(original: SimOriginal, { running }: Processes): boolean {
 }
 
 /**
- * Whether a simulated legacy peer is connected to one of our peers through a chain of member lists. Legacy peers that
- * started while none of ours was running may have found only each other, and they never look for further members.
+ * Whether a simulated legacy peer is connected to one of this library's peers through a chain of member lists. Legacy
+ * peers that started while no such peer was running may have found only each other, and they never look for further
+ * members.
  */
 function leadsToOurs(original: SimOriginal, processes: Processes): boolean {
   const { running } = processes;
@@ -55,7 +56,10 @@ function leadsToOurs(original: SimOriginal, processes: Processes): boolean {
   return false;
 }
 
-/** Describes the first address on which the first running peer and another one disagree. */
+/**
+ * Describes the first address for which the member list of the first running peer differs from that of another peer.
+ * Returns undefined if the lists agree.
+ */
 export function firstDifference({ running, all }: Processes): string | undefined {
   const [first, ...others] = running;
   if (first === undefined) return undefined;

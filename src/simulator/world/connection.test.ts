@@ -48,8 +48,8 @@ function connected(options: BareWorldOptions = {}): Scene {
   return made;
 }
 
-describe("a dial", () => {
-  test("takes one round trip", () => {
+describe("a simulated dial", () => {
+  test("a simulated dial takes one round trip", () => {
     const made = scene();
     dial(made);
     made.world.advance(1_000);
@@ -59,7 +59,7 @@ describe("a dial", () => {
     ]);
   });
 
-  test("takes two additional round trips with TLS", () => {
+  test("a simulated dial takes two additional round trips with TLS", () => {
     const made = scene({ network: { ...TEN_MS, tls: true } });
     dial(made);
     made.world.advance(1_000);
@@ -69,7 +69,7 @@ describe("a dial", () => {
     ]);
   });
 
-  test("to a host without a running process is refused within one round trip", () => {
+  test("a simulated dial to a host without a running process is refused after one round trip", () => {
     const made = scene();
     made.to.endProcess();
     dial(made);
@@ -77,7 +77,7 @@ describe("a dial", () => {
     expect(made.notes.all).toEqual([[20, "refused"]]);
   });
 
-  test("to a host that has vanished is never answered", () => {
+  test("a simulated dial to a host that has vanished gets no answer and stays pending", () => {
     const made = scene();
     made.to.isUp = false;
     dial(made);
@@ -89,24 +89,27 @@ describe("a dial", () => {
   test.each([
     ["there", true],
     ["back", false],
-  ])("is retried after 1 s, 2 s and 4 s while the path is cut on the way %s", (_way, isThere) => {
-    const made = scene();
-    const { world, from, to } = made;
-    world.network.cut([isThere ? from : to], [isThere ? to : from]);
-    dial(made);
-    world.advance(3_500);
-    world.network.heal();
-    world.advance(10_000);
-    // The attempts at 0 s, 1 s and 3 s fail, and the attempt at 7 s succeeds. If the return path is cut, each attempt
-    // fails 10 ms later, when its answer is lost.
-    const late = isThere ? 0 : 3 * 10;
-    expect(made.notes.all).toEqual([
-      [7_010 + late, "accepted"],
-      [7_020 + late, "ready"],
-    ]);
-  });
+  ])(
+    "a simulated dial is retried after 1 s, 2 s and 4 s while the path is cut on the way %s",
+    (_way, isThere) => {
+      const made = scene();
+      const { world, from, to } = made;
+      world.network.cut([isThere ? from : to], [isThere ? to : from]);
+      dial(made);
+      world.advance(3_500);
+      world.network.heal();
+      world.advance(10_000);
+      // The attempts at 0 s, 1 s and 3 s fail, and the attempt at 7 s succeeds. If the return path is cut, each attempt
+      // fails 10 ms later, when its answer is lost.
+      const late = isThere ? 0 : 3 * 10;
+      expect(made.notes.all).toEqual([
+        [7_010 + late, "accepted"],
+        [7_020 + late, "ready"],
+      ]);
+    },
+  );
 
-  test("is refused by a one-way firewall, and succeeds in the opposite direction", () => {
+  test("a one-way firewall refuses a simulated dial in one direction, and allows a dial in the opposite direction", () => {
     const made = scene();
     const { world, from, to } = made;
     world.network.refuse([from], [to]);
@@ -121,7 +124,7 @@ describe("a dial", () => {
     ]);
   });
 
-  test("never becomes ready if the dialling process exits first", () => {
+  test("a simulated connection does not become ready if the dialling process exits during the dial", () => {
     const made = scene();
     dial(made);
     made.world.advance(15);
@@ -131,7 +134,7 @@ describe("a dial", () => {
     expect(made.notes.all).toEqual([[10, "accepted"]]);
   });
 
-  test("to a paused process succeeds, because the operating system accepts the connection", () => {
+  test("a simulated dial to a paused process succeeds, because the operating system accepts the connection", () => {
     const made = scene();
     made.to.pause();
     dial(made);
@@ -140,8 +143,8 @@ describe("a dial", () => {
   });
 });
 
-describe("a message", () => {
-  test("arrives in the order in which it was sent, whatever the jitter", () => {
+describe("a message on a simulated connection", () => {
+  test("messages on a simulated connection arrive in the order in which they were sent, despite jitter and packet loss", () => {
     const { world, connection } = connected({
       network: { latency: { oneWayMs: 1, jitterMs: 50 }, lossRate: 0.2 },
     });
@@ -155,7 +158,7 @@ describe("a message", () => {
     expect(arrived).toEqual(sent);
   });
 
-  test("is retransmitted after 0.2, 0.4 and 0.8 s while packets are lost", () => {
+  test("a simulated connection retransmits a message after 0.2, 0.4 and 0.8 s while packets are lost", () => {
     const { world, notes, from, to, connection } = connected();
     world.network.cut([from], [to]);
     connection.forward.send(100, notes.noting("arrived"));
@@ -166,7 +169,7 @@ describe("a message", () => {
     expect(notes.all).toEqual([[100 + 1_400 + 10, "arrived"]]);
   });
 
-  test("waits behind a lost message, and triggers its fast retransmit", () => {
+  test("on a simulated connection, a message waits behind an earlier lost message, and triggers the fast retransmit of that lost message", () => {
     const { world, notes, from, to, connection } = connected();
     world.network.cut([from], [to]);
     connection.forward.send(100, notes.noting("first"));
@@ -181,7 +184,7 @@ describe("a message", () => {
     ]);
   });
 
-  test("that is lost is not fast-retransmitted when an earlier message is acknowledged", () => {
+  test("on a simulated connection, the acknowledgement of an earlier message does not trigger the fast retransmit of a later lost message", () => {
     const { world, notes, from, to, connection } = connected();
     connection.forward.send(100, notes.noting("first"));
     world.network.cut([from], [to]);
@@ -195,7 +198,7 @@ describe("a message", () => {
     ]);
   });
 
-  test("does not wait for a retransmission in the other direction or on another connection", () => {
+  test("a lost message on a simulated connection does not delay messages in the other direction or on another connection", () => {
     const { world, notes, from, to, connection } = connected();
     const other = world.host();
     const second = new Connection(world.world, from, other);
@@ -209,7 +212,7 @@ describe("a message", () => {
     expect(notes.all.map(([, what]) => what)).toEqual(["the other way", "on another connection"]);
   });
 
-  test("is delayed by the sender's bandwidth, and queues behind earlier messages", () => {
+  test("a message on a simulated connection is delayed by the sender's bandwidth, and queues behind earlier messages", () => {
     const { world, notes, from, connection } = connected({
       network: { ...TEN_MS, bytesPerMs: 1_000 },
     });
@@ -223,7 +226,7 @@ describe("a message", () => {
     expect(from.counters.bytesSent).toBe(100_000);
   });
 
-  test("counts towards the receiver's bytes only after it has arrived", () => {
+  test("a message on a simulated connection counts towards the receiver's bytesReceived only after it has arrived", () => {
     const { world, from, to, connection } = connected();
     world.network.cut([from], [to]);
     connection.forward.send(100, () => {});
@@ -235,15 +238,15 @@ describe("a message", () => {
   });
 });
 
-describe("the end of a connection", () => {
-  test("is a reset when the other process crashes", () => {
+describe("the end of a simulated connection", () => {
+  test("a simulated connection is reset when the process at the other end crashes", () => {
     const { world, notes, to } = connected();
     world.crash(to);
     world.advance(10_000);
     expect(notes.all).toEqual([[110, "reset"]]);
   });
 
-  test("is not noticed when the other machine vanishes", () => {
+  test("a simulated connection stays open when the machine at the other end vanishes", () => {
     const { world, notes, to, connection } = connected();
     to.isUp = false;
     world.crash(to);
@@ -253,7 +256,7 @@ describe("the end of a connection", () => {
     expect(connection.isEnded).toBe(false);
   });
 
-  test("is not noticed when the other process crashes while the return path is cut", () => {
+  test("the dialler is not notified when the process at the other end of a simulated connection crashes while the return path is cut", () => {
     const { world, notes, from, to, connection } = connected();
     world.network.cut([to], [from]);
     world.crash(to);
@@ -262,7 +265,7 @@ describe("the end of a connection", () => {
     expect(connection.isAnswered).toBe(false);
   });
 
-  test("drops the messages in flight", () => {
+  test("closing a simulated connection drops the messages in flight", () => {
     const { world, notes, connection } = connected();
     connection.forward.send(100, notes.noting("arrived"));
     connection.end("closed");
@@ -270,14 +273,14 @@ describe("the end of a connection", () => {
     expect(notes.all).toEqual([[100, "closed"]]);
   });
 
-  test("is reported once", () => {
+  test("a simulated connection reports its end only once, even if end() is called twice", () => {
     const { notes, connection } = connected();
     connection.end("reset");
     connection.end("closed");
     expect(notes.all).toEqual([[100, "reset"]]);
   });
 
-  test("is not reported to a removed listener", () => {
+  test("the end of a simulated connection is not reported to a listener that was removed", () => {
     const { notes, connection } = connected();
     const forget = connection.onEnd(notes.noting("told"));
     forget();

@@ -10,7 +10,8 @@ import type { FailureDetection } from "../../peer/options/options.js";
 import { EPOCH_MS, type SimPeer } from "./sim-peer.js";
 
 /**
- * Starts all peers with complete member lists. A peer uses its seeds only after a restart, unless `keepsSeeds` is set.
+ * Starts all simulated peers with complete member lists, so that they need not join. A peer then dials its seeds only
+ * after a restart, unless `keepsSeeds` is set.
  */
 export function startConverged(
   peers: readonly SimPeer[],

@@ -14,8 +14,8 @@ beforeEach(() => {
   notes = new Notes(world);
 });
 
-describe("timers", () => {
-  test("run after their delay", () => {
+describe("a simulated host's timers", () => {
+  test("a simulated host's timer runs after its delay", () => {
     host.setTimer(notes.noting("timer"), 50);
     world.advance(49);
     expect(notes.all).toEqual([]);
@@ -23,14 +23,14 @@ describe("timers", () => {
     expect(notes.all).toEqual([[50, "timer"]]);
   });
 
-  test("do not run after they are cancelled", () => {
+  test("a simulated host's timer does not run after it is cancelled", () => {
     const cancel = host.setTimer(notes.noting("timer"), 50);
     cancel();
     world.advance(100);
     expect(notes.all).toEqual([]);
   });
 
-  test("of a process that has exited never run, even after a restart", () => {
+  test("a timer of a simulated process that has exited does not run, even after a new process starts on the host", () => {
     host.setTimer(notes.noting("timer"), 50);
     host.endProcess();
     host.startProcess();
@@ -40,7 +40,7 @@ describe("timers", () => {
 });
 
 describe("a paused process", () => {
-  test("runs its overdue timers in order when it is resumed", () => {
+  test("a paused simulated process runs its overdue timers in order when it is resumed", () => {
     host.setTimer(notes.noting("second"), 20);
     host.setTimer(notes.noting("first"), 10);
     host.pause();
@@ -54,7 +54,7 @@ describe("a paused process", () => {
     ]);
   });
 
-  test("does not run an overdue timer that an earlier overdue timer cancels", () => {
+  test("a resumed simulated process does not run an overdue timer that an earlier overdue timer cancels", () => {
     host.setTimer(() => cancelSecond(), 10);
     const cancelSecond = host.setTimer(notes.noting("second"), 20);
     host.pause();
@@ -64,7 +64,7 @@ describe("a paused process", () => {
     expect(notes.all).toEqual([]);
   });
 
-  test("defers work until it is resumed, and is charged the CPU time only then", () => {
+  test("a paused simulated process defers work until it is resumed, and is charged the CPU time only then", () => {
     host.pause();
     host.work(5, notes.noting("work"));
     world.advance(100);
@@ -75,7 +75,7 @@ describe("a paused process", () => {
     expect(host.counters.cpuMs).toBe(5);
   });
 
-  test("completes work that was in progress when it is resumed", () => {
+  test("work that was in progress when a simulated process was paused completes when the process is resumed", () => {
     host.work(5, notes.noting("work"));
     world.advance(2);
     host.pause();
@@ -89,20 +89,23 @@ describe("a paused process", () => {
     ["pause", "resume", 7],
     ["pause", "resume", 100],
     ["block", "unblock", 7],
-  ])("keeps its work in order across a %s followed by %s after %i ms", (stop, goOn, atMs) => {
-    const receive = (name) => host.work(5, () => host.onMessage(notes.noting(name)));
-    receive("first");
-    receive("second");
-    host[stop]();
-    receive("third");
-    world.advance(atMs);
-    host[goOn]();
-    receive("fourth");
-    world.advance(100);
-    expect(notes.all.map(([, what]) => what)).toEqual(["first", "second", "third", "fourth"]);
-  });
+  ])(
+    "a simulated process keeps its work in order across a %s followed by %s after %i ms",
+    (stop, goOn, atMs) => {
+      const receive = (name) => host.work(5, () => host.onMessage(notes.noting(name)));
+      receive("first");
+      receive("second");
+      host[stop]();
+      receive("third");
+      world.advance(atMs);
+      host[goOn]();
+      receive("fourth");
+      world.advance(100);
+      expect(notes.all.map(([, what]) => what)).toEqual(["first", "second", "third", "fourth"]);
+    },
+  );
 
-  test("drops its pending work when it exits", () => {
+  test("a paused simulated process drops its pending work when it exits", () => {
     host.pause();
     host.setTimer(notes.noting("timer"), 10);
     host.work(0, notes.noting("work"));
@@ -126,7 +129,7 @@ describe("a machine that sleeps", () => {
     world.advance(0);
   }
 
-  test("defers its work until it wakes", () => {
+  test("a sleeping simulated machine defers its work and timers until it wakes", () => {
     host.sleep();
     host.work(5, notes.noting("work"));
     host.setTimer(notes.noting("timer"), 10);
@@ -143,7 +146,7 @@ describe("a machine that sleeps", () => {
     expect(host.counters.cpuMs).toBe(5);
   });
 
-  test("advances the wall clock, but not a monotonic clock that excludes sleep", () => {
+  test("a simulated machine's sleep advances its wall clock, but not a monotonic clock that excludes sleep", () => {
     sleepAndWake(false);
     expect(host.monotonicMs()).toBe(100);
     expect(host.wallClockMs(5_000)).toBe(5_600);
@@ -151,13 +154,13 @@ describe("a machine that sleeps", () => {
     expect(host.monotonicMs()).toBe(150);
   });
 
-  test("advances both clocks if the monotonic clock includes sleep", () => {
+  test("a simulated machine's sleep advances both its wall clock and a monotonic clock that includes sleep", () => {
     sleepAndWake(true);
     expect(host.monotonicMs()).toBe(600);
     expect(host.wallClockMs(5_000)).toBe(5_600);
   });
 
-  test("runs each timer after its remaining delay if the monotonic clock excludes sleep", () => {
+  test("after a simulated machine wakes, each timer waits for its remaining delay if the monotonic clock excludes sleep", () => {
     host.setTimer(notes.noting("due asleep"), 150);
     host.setTimer(notes.noting("due after it woke"), 650);
     sleepAndWake(false);
@@ -169,7 +172,7 @@ describe("a machine that sleeps", () => {
     ]);
   });
 
-  test("runs overdue timers on waking, and later timers on time, if the monotonic clock includes sleep", () => {
+  test("a simulated machine runs overdue timers on waking, and later timers on time, if its monotonic clock includes sleep", () => {
     host.setTimer(notes.noting("due asleep"), 150);
     host.setTimer(notes.noting("due after it woke"), 650);
     sleepAndWake(true);
@@ -178,7 +181,7 @@ describe("a machine that sleeps", () => {
     expect(notes.all.at(-1)).toEqual([650, "due after it woke"]);
   });
 
-  test("runs and cancels timers normally before and after a sleep", () => {
+  test("a simulated machine runs and cancels timers normally before and after a sleep", () => {
     host.setTimer(notes.noting("over before"), 50);
     const cancel = host.setTimer(notes.noting("cancelled"), 150);
     sleepAndWake(false);
@@ -191,7 +194,7 @@ describe("a machine that sleeps", () => {
     ]);
   });
 
-  test("counts only the time awake towards a timer's delay, across two sleeps", () => {
+  test("a simulated machine that sleeps twice counts only the time awake towards a timer's delay", () => {
     host.setTimer(notes.noting("timer"), 150);
     sleepAndWake(false);
     world.advance(20);
@@ -205,7 +208,7 @@ describe("a machine that sleeps", () => {
     expect(notes.all).toEqual([[1_650, "timer"]]);
   });
 
-  test("does not resume on SIGCONT until it wakes", () => {
+  test("a paused process on a sleeping simulated machine does not run after resume() until the machine wakes", () => {
     host.pause();
     host.sleep();
     host.work(0, notes.noting("work"));
@@ -216,7 +219,7 @@ describe("a machine that sleeps", () => {
     expect(notes.all).toEqual([[100, "work"]]);
   });
 
-  test("leaves a paused process paused after waking", () => {
+  test("a paused process stays paused after its simulated machine wakes from sleep", () => {
     host.pause();
     host.sleep();
     host.setTimer(notes.noting("timer"), 10);
@@ -229,7 +232,7 @@ describe("a machine that sleeps", () => {
     expect(notes.all).toEqual([[200, "timer"]]);
   });
 
-  test("drops its pending work when its process exits", () => {
+  test("a sleeping simulated machine drops its pending timers when its process exits", () => {
     host.setTimer(notes.noting("timer"), 10);
     host.sleep();
     world.advance(50);
@@ -243,7 +246,7 @@ describe("a machine that sleeps", () => {
 });
 
 describe("a blocked process", () => {
-  test("runs its timers, but holds back its messages", () => {
+  test("a blocked simulated process runs its timers, but holds back its messages until it is unblocked", () => {
     host.block();
     host.setTimer(notes.noting("timer"), 10);
     host.onMessage(notes.noting("first message"));
@@ -261,7 +264,7 @@ describe("a blocked process", () => {
 });
 
 describe("the CPU", () => {
-  test("runs one job at a time", () => {
+  test("a simulated host's CPU runs one job at a time", () => {
     host.work(5, notes.noting("first"));
     host.work(3, notes.noting("second"));
     expect(host.backlogMs).toBe(8);
@@ -274,7 +277,7 @@ describe("the CPU", () => {
     expect(host.counters.cpuMs).toBe(8);
   });
 
-  test("runs a zero-cost job immediately when idle, and queues it when busy", () => {
+  test("a simulated host's CPU runs a zero-cost job immediately when idle, and queues it when busy", () => {
     host.work(0, notes.noting("idle"));
     expect(notes.all).toEqual([[0, "idle"]]);
     host.work(5, () => {});
@@ -283,14 +286,14 @@ describe("the CPU", () => {
     expect(notes.all.at(-1)).toEqual([5, "busy"]);
   });
 
-  test("delays timers while it is busy", () => {
+  test("a simulated host's timers are delayed while its CPU is busy", () => {
     host.setTimer(notes.noting("timer"), 10);
     host.work(25, () => {});
     world.advance(100);
     expect(notes.all).toEqual([[25, "timer"]]);
   });
 
-  test("scales each job by its slowdown factor", () => {
+  test("a simulated host's cpuFactor multiplies the duration of a job", () => {
     host.cpuFactor = 10;
     host.work(5, notes.noting("work"));
     world.advance(100);
@@ -300,7 +303,7 @@ describe("the CPU", () => {
 });
 
 describe("the clocks", () => {
-  test("a clock jump moves the wall clock, but not the monotonic clock or timers", () => {
+  test("a clock jump on a simulated host moves the wall clock, but not the monotonic clock or timers", () => {
     host.setTimer(notes.noting("timer"), 100);
     world.advance(50);
     host.jumpClock(-3_600_000);
@@ -310,7 +313,7 @@ describe("the clocks", () => {
     expect(notes.all).toEqual([[100, "timer"]]);
   });
 
-  test("a drift changes the rate of both clocks from then on, without a jump", () => {
+  test("setting a simulated host's clock rate changes the speed of its wall clock and monotonic clock from then on, without a jump", () => {
     world.advance(1_000);
     host.setClockRate(1.1);
     expect(host.monotonicMs()).toBe(1_000);
@@ -323,14 +326,14 @@ describe("the clocks", () => {
     expect(host.wallClockMs(5_000)).toBeCloseTo(8_100, 6);
   });
 
-  test("timers follow the drifting clock", () => {
+  test("a simulated host's timer fires in half the time when its clock runs twice as fast", () => {
     host.setClockRate(2);
     host.setTimer(notes.noting("timer"), 100);
     world.advance(1_000);
     expect(notes.all).toEqual([[50, "timer"]]);
   });
 
-  test("keep running while the process is paused or has exited", () => {
+  test("a simulated host's monotonic clock keeps running while its process is paused or has exited", () => {
     host.pause();
     world.advance(500);
     host.endProcess();
@@ -340,7 +343,7 @@ describe("the clocks", () => {
 });
 
 describe("the process", () => {
-  test("counts as running only between its start and its exit, and only while its machine is up", () => {
+  test("a simulated process counts as running only between its start and its exit, and only while its machine is up", () => {
     expect(host.isRunning).toBe(true);
     host.endProcess();
     expect(host.isRunning).toBe(false);
@@ -350,7 +353,7 @@ describe("the process", () => {
     expect(host.isRunning).toBe(false);
   });
 
-  test("can be ended more than once", () => {
+  test("ending a simulated process twice is harmless, and a new process can start afterwards", () => {
     host.endProcess();
     host.endProcess();
     expect(host.isRunning).toBe(false);
@@ -358,7 +361,7 @@ describe("the process", () => {
     expect(host.isRunning).toBe(true);
   });
 
-  test("does not inherit pending work from the previous process on the same host", () => {
+  test("a simulated process does not inherit pending work from the previous process on the same host", () => {
     host.work(1_000, notes.noting("work of the first process"));
     host.endProcess();
     host.startProcess();

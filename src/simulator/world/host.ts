@@ -78,7 +78,10 @@ export class Host {
   #asleepSinceMs: number | undefined;
   /** The total sleep time that the monotonic clock has not counted. */
   #frozenMs = 0;
-  /** Work waiting for the CPU. Each CPU slot runs the oldest entry, so a pause cannot reorder work. */
+  /**
+   * Work that is waiting for the CPU. Whenever the CPU becomes free, it runs the oldest entry, so pausing the process
+   * cannot reorder work.
+   */
   #queuedWork = new LinkedQueue<() => void>();
   #missedCpuSlots = 0;
   #blockedMessages: (() => void)[] = [];
@@ -117,7 +120,7 @@ export class Host {
     return this.#asleepSinceMs !== undefined;
   }
 
-  /** True while the process handles no input. */
+  /** True while the process is paused or blocked, and so handles no incoming messages. */
   get isDeaf(): boolean {
     return this.isPaused || this.isBlocked;
   }
