@@ -1,18 +1,20 @@
-// One member of a cluster that is being upgraded. It continuously uses metadata and, if its build has them, topics and
-// requests.
+// A child process that runs one member of a cluster that is being upgraded. It continuously updates its metadata. If
+// its version of the package has topics and requests, it also publishes messages and answers requests.
 
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import type * as Gossip from "gossip";
 import { serve } from "../support/child.js";
 
-/** A member's observations. Other members are keyed by name, because names are never reused. */
+/**
+ * What one member has observed of the cluster. Other members are keyed by name, because the test never reuses a name.
+ */
 export interface View {
   readonly hasMessages: boolean;
   /** The latest counter value that this member has written to its metadata and published on the topic. */
   readonly tick: number;
-  /** The tick in the metadata of each listed member. */
+  /** For each listed member's name, the latest counter value (`tick`) seen in that member's metadata. */
   readonly listed: Record<string, number>;
-  /** The latest tick received from each publisher. */
+  /** For each publisher's name, the latest counter value (`tick`) received from it on the topic. */
   readonly received: Record<string, number>;
   /** The reason given for each member that was reported as failed. */
   readonly failed: Record<string, string>;

@@ -13,7 +13,10 @@ import { join } from "node:path";
 import { type BuiltRevision, ROOT } from "../../scripts/revision.js";
 import { startNode } from "../support/child.js";
 
-/** The paths that the release's tests read. From `src` they import only helpers, such as generated clients. */
+/**
+ * The paths that are copied from the release, because its tests read them. From `src` the tests import only helpers,
+ * such as generated clients.
+ */
 const COPIED = ["test", "examples", "bench", "proto", "src", "docs", "packages/agent/package.json"];
 
 /** The Vitest options that select a release's tests. */
@@ -26,12 +29,14 @@ interface Selection {
 const REPLACES_AN_INTERNAL = "a journal stays while the process lacks file descriptors";
 const SKIPPED_OF_0_4 = [
   REPLACES_AN_INTERNAL,
-  // This test expects a loss of data that did not happen in 0.3.0.
+  // Skipped because it asserts that a failed write deletes the old value. That loss of data did not happen in 0.3.0, so
+  // later builds need not preserve it.
   "a cache write that fails with (STORE_FULL|INVALID_VALUE) deletes the old value",
 ];
 const SKIPPED_OF_0_5 = [
   REPLACES_AN_INTERNAL,
-  // This test expects a 1 ms timer to cut a shutdown short and lose data, which did not happen in 0.4.0.
+  // Skipped because it asserts that a 1 ms timer cuts a shutdown short and loses data. That did not happen in 0.4.0, so
+  // later builds need not preserve it.
   "a watchdog's timer ends the process",
 ];
 
@@ -69,9 +74,9 @@ export const STORE_AND_ADAPTER_TESTS: Readonly<Record<string, Selection>> = {
 };
 
 /**
- * Returns the release's application tests that `test:long` does not already cover. If test/applications differs from
- * the checkout's, that is all of them. If only the examples differ, it is the tests that use an example. Otherwise it
- * is none.
+ * Returns the release's application tests that `npm run test:long` does not already cover. If the release's
+ * test/applications differs from the checkout's, returns all its tests. If only the examples differ, returns the tests
+ * that use an example. Otherwise returns none.
  */
 export function applicationTestsOf({ source }: BuiltRevision): string[] {
   const folder = "test/applications";
@@ -102,7 +107,8 @@ export async function runOwnTests(
   symlinkSync(join(build.source, "node_modules/gossip/dist"), join(cwd, "dist"), "junction");
   const manifest = JSON.parse(readFileSync(join(release.source, "package.json"), "utf8"));
   const test = { ...selection, testTimeout: 120_000, expect: { poll: { timeout: 20_000 } } };
-  // Replace these files, because the release's own versions would resolve `gossip` to the release itself.
+  // Write new config files, because the release's own package.json and tsconfig would resolve `gossip` to the release
+  // instead of the build under test.
   const files = {
     "package.json": JSON.stringify({ ...manifest, name: "tests" }),
     "tsconfig.base.json": '{"compilerOptions":{"target":"es2022"}}',

@@ -8,9 +8,12 @@ import { entriesOf, settle } from "./build.js";
 
 interface View {
   readonly members: number;
-  /** Undefined in a release without owners. */
+  /**
+   * The member's `peer.epoch`, which is equal at members that agree on the key owners. Undefined in a release without
+   * key owners.
+   */
   readonly epoch?: string;
-  /** Undefined in a release without shards. */
+  /** The number of shards that are open at the member. Undefined in a release without shards. */
   readonly open?: number;
   readonly errors: readonly string[];
 }

@@ -10,15 +10,18 @@ import { outputOf, settle, startAgent } from "./build.js";
 /** How long to watch a long-running program for errors after it has joined. */
 const WATCH_MS = 1_500;
 
-/** Patterns for output that is ignored, because it differs between runs or no release guarantees it. */
+/**
+ * Patterns for program output that the comparison between builds ignores, because it differs between runs or no release
+ * guarantees it.
+ */
 const VARYING = [
-  // The ids of traces, spans and messages.
+  // Ignore the random IDs of traces, spans and messages.
   /\b[\da-f]{16,}\b|(?<= id: ).*/g,
-  // Ports, times and heap sizes, and a key's owner, which depends on the ports.
+  // Ignore long numbers (ports, times and heap sizes), and the name of a key's owner, which depends on the ports.
   /\d{5,}|(?<=belongs to ).*/g,
-  // Log lines.
+  // Ignore the peers' log lines.
   /^\[peer\d\] .*/gm,
-  // A simulation's trace hash and changes of leader.
+  // Ignore a simulation's trace hash and its reported changes of leader.
   /(?<=trace |changes of leader: ).*/g,
 ];
 
@@ -31,7 +34,8 @@ export async function runPrograms(release: BuiltRevision, build: BuiltRevision):
   cpSync(join(release.source, "examples"), folder, { recursive: true });
   const readme = readFileSync(join(release.source, "README.md"), "utf8");
   for (const [index, [, code = ""]] of [...readme.matchAll(/^```ts\n(.*?)^```/gms)].entries()) {
-    // Make each program listen on a free loopback port, and replace every other address with the agent's.
+    // Make each program listen on a free loopback port. Replace every other address with the program's first argument,
+    // which is the address of the test's agent.
     const local = code.replaceAll(/(address: )?"[\w.]+:\d+"/g, (_, own) =>
       own === undefined ? "String(process.argv[2])" : `${own}"127.0.0.1:0"`,
     );
@@ -94,7 +98,7 @@ async function visitShop(path: string): Promise<string> {
 
 function linesOf(output: string): string[] {
   const steady = VARYING.reduce((text, pattern) => text.replace(pattern, ""), output);
-  // A printed object may gain fields.
+  // Strip trailing commas, so that a line still matches if a printed object has gained more fields after it.
   return steady.split("\n").map((line) => line.replace(/,$/, ""));
 }
 
@@ -104,8 +108,8 @@ export function typeUsesOf({ name }: BuiltRevision): string {
 }
 
 /**
- * Compiles the release's file in types/ against both builds. It must also compile against the release, or it would
- * prove nothing.
+ * Type-checks the release's sample code in types/ against both the release and the new build. If the sample did not
+ * compile against the release, it would prove nothing about compatibility.
  */
 export async function compileTypeUses(release: BuiltRevision, build: BuiltRevision): Promise<void> {
   for (const { source } of [release, build]) {

@@ -1,4 +1,5 @@
-// socket.io servers of a release and of this build form one cluster.
+// Checks that socket.io servers that use the adapter of an earlier release and of this build work together in one
+// cluster.
 
 import { deepEqual } from "node:assert/strict";
 import { once } from "node:events";

@@ -1,5 +1,5 @@
-// Checks that one build can read what another build stored: the snapshots, config files and certificates of two agents,
-// and a subscriber's cursor.
+// Checks that one build can read what another build stored: the saved member lists, config files and certificates of
+// two agents, and a subscriber's cursor.
 
 import { deepEqual } from "node:assert/strict";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -39,7 +39,8 @@ export async function openStored(release: BuiltRevision, build: BuiltRevision): 
   await settle(() => (isSaved() ? [] : ["the release wrote no snapshot"]));
   await Promise.all([oldA.child.stop(), oldB.child.stop()]);
 
-  // The agents have no seeds, so they can find each other only through the snapshot.
+  // The agents have no seeds, so they can find each other only through the member list that the release saved in
+  // snapshot.json.
   await using b = await startAgent(build, [...config("b"), "--listen", oldB.address]);
   await using a = await startAgent(build, [...config("a"), "--listen", oldA.address]);
   await settle(() =>

@@ -7,7 +7,10 @@ import ts from "typescript";
 import type { BuiltRevision } from "../../scripts/revision.js";
 import { entriesOf, gossip, outputOf, packagesOf, startAgent } from "./build.js";
 
-/** Each name is `subject: name`, like `flag events: --latest`. */
+/**
+ * A list of public names, each in the form `subject: name`. For example, `flag events: --latest` is the flag --latest
+ * of the command `events`.
+ */
 type Names = string[];
 
 /**
@@ -15,7 +18,8 @@ type Names = string[];
  * list them.
  */
 const SUPERSEDED = [
-  // In a flat list of figures, an alias would be counted twice by anyone who sums over the kinds.
+  // These statistics were renamed without an alias. They appear in a flat list of counters, so anyone who sums the
+  // counters of a group would count an alias twice.
   /figures: (frames|bytes)(In|Out)\.(ask|evidence)$/,
   /figures: rejected\.(teller-often-wrong|verdict-unknown|too-many-accusations)$/,
   // The output of --json has metadata values as plain strings, where early releases had { "text": … }.
@@ -32,7 +36,10 @@ export async function freeze(build: BuiltRevision): Promise<string> {
   return `${[...lines.values()].join("\n")}\n`;
 }
 
-/** Returns the names in `frozen`, a release's recorded list, that the build lacks. */
+/**
+ * Returns the public names of a release that the build lacks. `frozen` is the text of the release's file in names/, and
+ * `names` holds the build's names.
+ */
 export async function missingFrom(build: BuiltRevision, names: Set<string>, frozen: string) {
   const missing: Names = [];
   for (const line of frozen.trim().split("\n")) {
@@ -77,7 +84,7 @@ async function valueNames(build: BuiltRevision): Promise<Names> {
   return names;
 }
 
-/** Returns the names of the exported types, of their members, and of those members' own members. */
+/** Returns the names of the exported types, of their properties, and of the properties nested one level deeper. */
 function typeNames(build: BuiltRevision): Names {
   const entries = entriesOf(build);
   const files = Array.from(entries.values(), ({ types }) => types);
@@ -157,7 +164,7 @@ async function agentNames(build: BuiltRevision): Promise<Names> {
     // A JSON error, such as for a missing parameter, also proves that the route exists.
     if (response.ok || isJson) names.push(`route GET: ${route}`);
     if (route === "/metrics") names.push(...metricNames(await response.text()));
-    // Skip the fields of the history, because whether it is empty depends on timing.
+    // Skip the JSON fields of the statistics history route, because whether its list is empty depends on timing.
     else if (!response.ok || !isJson || route.endsWith("/history")) await response.body?.cancel();
     else names.push(...fieldsOf(`json ${route}`, await response.json()));
   }

@@ -19,7 +19,10 @@ function clusterOf(peers: number, more: Partial<SimulatorOptions> = {}): Simulat
   return sim;
 }
 
-/** Runs until `others` have forgotten `dead`, and returns a watch on the member lists from then on. */
+/**
+ * Runs the simulation until the peers in `others` have dropped their tombstones of `dead`. Returns a recorder of all
+ * later changes to the member lists.
+ */
 function forgottenBy(sim: Simulator, others: readonly SimPeer[], dead: SimPeer): ListWatch {
   sim.runFor(AWAY_MS);
   expect(others.filter((peer) => peer.remembers(dead.address))).toEqual([]);
@@ -32,7 +35,7 @@ describe("a dead member whose tombstone has expired at the other members", () =>
     { sleepers: 1, countsSleep: true },
     { sleepers: 2, countsSleep: false },
   ])(
-    "is not listed again when $sleepers suspended peers wake up (their clocks include the time asleep: $countsSleep)",
+    "a dead member whose tombstone has expired elsewhere is not listed again when $sleepers suspended peers wake up (their clocks include the time asleep: $countsSleep)",
     (how) => {
       const sim = clusterOf(6);
       const sleepers = sim.peers.slice(0, how.sleepers);
@@ -49,7 +52,7 @@ describe("a dead member whose tombstone has expired at the other members", () =>
   );
 
   test.each(["its own", "old"] as const)(
-    "is not listed again when a peer that was down restarts with %s disk contents",
+    "a dead member whose tombstone has expired elsewhere is not listed again when a peer that was down restarts from a data directory with %s contents",
     (disk) => {
       const sim = clusterOf(6, { options: { ...OPTIONS, dataDir: "disk" } });
       const [back, dead] = [sim.peer(0), sim.peer(2)];
@@ -70,7 +73,7 @@ describe("a dead member whose tombstone has expired at the other members", () =>
 });
 
 test.each([1, 3, 4])(
-  "a peer that wakes from a long sleep does not gossip a long-dead member to a legacy peer (seed %i)",
+  "a peer that wakes from a long machine sleep does not report a long-dead member to a legacy peer (random seed %i)",
   (seed) => {
     const sim = new Simulator({
       seed,
@@ -97,7 +100,7 @@ test.each([1, 3, 4])(
 );
 
 test.each(["asleep", "paused"])(
-  "a peer that was %s does not gossip a legacy peer that died during its absence",
+  "a peer that was %s for 25 minutes does not report a legacy peer that died during that time to another legacy peer",
   (how) => {
     const options = { ...OPTIONS, pingPeriodMs: 5_000 };
     const sim = new Simulator({ seed: 1, peers: 4, originals: 2, options });
@@ -122,7 +125,7 @@ test.each(["asleep", "paused"])(
   },
 );
 
-test("a forward clock jump changes no member list, because the intact links show that the peer did not sleep", () => {
+test("a forward jump of a peer's clock is not mistaken for a long sleep while its links are intact, and changes no member list", () => {
   const sim = clusterOf(6);
   const lists = new ListWatch(sim);
   sim.jumpClock(sim.peer(0), AWAY_MS);
@@ -131,7 +134,7 @@ test("a forward clock jump changes no member list, because the intact links show
   expect(sim.agrees).toBe(true);
 });
 
-test("a forward clock jump changes no member list, even if the peer has stale links to a majority of hosts that vanished", () => {
+test("a forward jump of a peer's clock changes no member list, even if most members' hosts have vanished and left the peer with stale links", () => {
   const sim = clusterOf(8);
   const rest = sim.peers.slice(0, 3);
   for (const peer of sim.peers.slice(3)) sim.killHost(peer);
@@ -181,13 +184,16 @@ function linksOpened({ native }: SimPeer): number {
   return native?.counters.linksOpened ?? 0;
 }
 
-/** Returns the number of members that the peer would save, and dial after a restart. */
+/**
+ * Returns the number of member addresses that the peer would save in its data directory, in order to dial them after a
+ * restart.
+ */
 function kept({ native, host }: SimPeer): number {
   return [...(native?.keptMembers(host.monotonicMs()) ?? [])].length;
 }
 
 alone(
-  "a peer refuses to exchange its member list just after a sleep that may have outlasted the tombstones",
+  "after a clock jump that suggests it slept for longer than tombstones are kept, a peer answers anti-entropy probes with `busy` for a few seconds",
   (scene) => {
     const { stage, subject, forger } = scene;
     const asker = nth(forger.members(subject, 3), 0);
@@ -206,7 +212,7 @@ alone(
 );
 
 alone(
-  "a peer discards its member list after a long isolation, and redials at most maxFormerMembers of the former members",
+  "a peer discards its member list after an isolation longer than deadRetentionMs, and redials at most maxFormerMembers of the discarded members",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 20);
     stage.pass(SECOND_MS);
@@ -233,7 +239,7 @@ alone(
 );
 
 alone(
-  "a peer stops dialling former members when their retention expires",
+  "a peer that discarded its member list after a long isolation stops redialling the discarded members when their retention time expires",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 5);
     stage.pass(SECOND_MS);
@@ -254,7 +260,7 @@ alone(
 );
 
 scenario(
-  "three peers reunite after a split that outlasted their tombstones",
+  "three peers reunite after a network split that lasted longer than their tombstones of each other",
   { peers: 3, options: SLOW, isChecked: false },
   (stage) => {
     const { sim } = stage;

@@ -37,7 +37,7 @@ alone(
 );
 
 alone(
-  "a peer respects maxLinks while `askLinks` queries many members",
+  "a peer's number of links stays within one of maxLinks while `askLinks` queries 16 members that it has no link to",
   ({ stage, subject, forger }) => {
     forger.members(subject, 25, 100);
     stage.pass(LINKED_MS);
@@ -58,7 +58,7 @@ alone(
 );
 
 scenario(
-  "repeated stalls raise the local health score, but not above its maximum",
+  "repeated stalls raise a peer's local health score (its timeout multiplier), but not above the maximum of 8",
   { peers: 1, isChecked: false },
   (stage) => {
     const { sim } = stage;

@@ -12,9 +12,12 @@ import {
   twoNeighbours,
 } from "./support/scene.js";
 
-/** A failure report takes effect after two probe timeouts. */
+/** How long a peer waits for a refutation before it applies a failure report: two probe timeouts. */
 const GRACE_MS = 1_000;
-/** An unconfirmed failure report about a member that still answers takes effect after eight ping periods. */
+/**
+ * How long a peer waits before it applies a failure report that other watchers have not confirmed, if the reported
+ * member still answers probes: eight ping periods.
+ */
 const LONG_GRACE_MS = 8_000;
 const MANY = 24;
 
@@ -34,7 +37,7 @@ function watched({ subject }: Scene, links: readonly ForgedLink[]): ForgedLink[]
 }
 
 alone(
-  "a peer applies a report about an unwatched member at once only if it is plausible and comes from a member, even one that has just left",
+  "a peer immediately applies a failure or leave report about a member that it does not monitor only if the report is plausible and its sender is a member or has just left",
   (scene) => {
     const { stage, subject, forger } = scene;
     const links = forger.members(subject, MANY);
@@ -62,7 +65,7 @@ alone(
 );
 
 alone(
-  "a peer delays a report that a responsive member left or failed, so that the member can refute it",
+  "a peer delays applying a report that a responsive member has left or failed, so that the member can refute the report",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 4);
     const [reporter, member] = [nth(links, 0), nth(links, 1)];
@@ -106,7 +109,7 @@ alone(
 );
 
 alone(
-  "a peer sends a failed member's record to that member when it reconnects, even after a restart",
+  "when a member that was declared failed reconnects, even after a restart, the peer sends it the record of its failure",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 3);
     const [reporter, member] = [nth(links, 0), nth(links, 1)];
@@ -133,7 +136,7 @@ alone(
 );
 
 alone(
-  "a peer raises its version above the version that its previous process instance had",
+  "a peer raises its info version above the version in a record that it receives about its own previous process instance",
   ({ stage, subject, forger }) => {
     const reporter = nth(forger.members(subject, 1), 0);
     stage.pass(DELIVERY_MS);
@@ -148,7 +151,7 @@ alone(
 );
 
 alone(
-  "when one member reports more new members than its allowance, a peer dials the excess members before it lists them",
+  "when one member reports 40 unknown members, a peer lists at most 8 of them on trust, and dials the others to verify them",
   ({ stage, subject, forger }) => {
     const reporters = forger.members(subject, 3);
     stage.pass(32_000);
@@ -163,7 +166,7 @@ alone(
 );
 
 alone(
-  "three newly joined members share one allowance for the new members that they report",
+  "a peer lists at most 8 unverified members in total from the reports of three members that have themselves just joined",
   ({ stage, subject, forger }) => {
     const newcomers = forger.members(subject, 3);
     stage.pass(DELIVERY_MS);
@@ -178,17 +181,20 @@ alone(
   },
 );
 
-alone("a peer immediately dials an unverified member whose incarnation has risen", (scene) => {
-  const { stage, subject } = scene;
-  const [reporter] = twoNeighbours(scene, 2);
-  reporter.tells(Array.from({ length: 9 }, (_, index) => forged(unusedAddressOf(100 + index))));
-  const address = unusedAddressOf(108);
-  stage.pass(20_000);
-  stage.check("the ninth member is not listed", !lists(subject, address));
-  const dials = effectsOf(subject, "open-link");
-  deliverRumor(scene, reporter, forged(address, { incarnation: 1 }));
-  stage.check(
-    "the candidate is dialled at once",
-    dials.some((dial) => dial.address === address),
-  );
-});
+alone(
+  "a peer immediately dials a reported member that it has not yet verified when a rumor raises that member's incarnation",
+  (scene) => {
+    const { stage, subject } = scene;
+    const [reporter] = twoNeighbours(scene, 2);
+    reporter.tells(Array.from({ length: 9 }, (_, index) => forged(unusedAddressOf(100 + index))));
+    const address = unusedAddressOf(108);
+    stage.pass(20_000);
+    stage.check("the ninth member is not listed", !lists(subject, address));
+    const dials = effectsOf(subject, "open-link");
+    deliverRumor(scene, reporter, forged(address, { incarnation: 1 }));
+    stage.check(
+      "the candidate is dialled at once",
+      dials.some((dial) => dial.address === address),
+    );
+  },
+);

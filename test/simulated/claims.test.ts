@@ -1,5 +1,5 @@
-// Tests forged claims about members. No claim may block a peer's own updates, and implausible or excessive claims are
-// rejected.
+// Tests forged member records. No forged record may block a peer's own updates, and implausible or excessive records
+// are rejected.
 
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
@@ -24,19 +24,19 @@ function coreAndForger() {
 
 describe("a forged record about another member", () => {
   test.each([
-    ["an incarnation beyond the range", { incarnation: MAX_COUNTER + 1 }, "version-out-of-range"],
-    ["a version beyond the range", { version: MAX_COUNTER + 1 }, "version-out-of-range"],
+    ["an incarnation above the maximum", { incarnation: MAX_COUNTER + 1 }, "version-out-of-range"],
+    ["a version above the maximum", { version: MAX_COUNTER + 1 }, "version-out-of-range"],
     [
-      "a generation from the far future",
+      "a generation (start time) 48 hours in the future",
       { generation: GENERATION + 48 * HOUR_MS },
       "generation-out-of-range",
     ],
     [
-      "a tombstone that would last for ever",
+      "a tombstone expiry 400 days in the future",
       { status: "left", expiresAt: GENERATION_MINUTES + 400 * DAY_MINUTES },
       "generation-out-of-range",
     ],
-  ] as const)("with %s is rejected", (_, what, reason) => {
+  ] as const)("a peer rejects a forged member record with %s", (_, what, reason) => {
     const { lone, forger } = coreAndForger();
     forger.tells(forged(SUBJECT));
     forger.tells(forged(SUBJECT, what));
@@ -47,7 +47,7 @@ describe("a forged record about another member", () => {
 });
 
 describe("the rejection reason that `explain` shows for an unlisted member", () => {
-  test("is recorded only once for a member whose clock is too far ahead", () => {
+  test("`explain` shows one rejection, not two, for a member that announces itself twice with a clock that is too far ahead", () => {
     const lone = new LoneNode();
     const ahead = lone.meets(OTHER);
     const itself = forged(OTHER, { generation: GENERATION + 48 * HOUR_MS });
@@ -57,14 +57,14 @@ describe("the rejection reason that `explain` shows for an unlisted member", () 
     expect(steps).toMatchObject([{ by: OTHER, reason: expect.stringMatching(/set the clock/) }]);
   });
 
-  test("names maxMembers if the member table is full", () => {
+  test("`explain` names limits.maxMembers as the reason why a member was rejected when the member table is full", () => {
     const lone = new LoneNode({ limits: { maxMembers: 1 } });
     lone.meets(OTHER).tells(forged(OTHER));
     const reason = expect.stringContaining("limits.maxMembers, 1");
     expect(lone.core.explain(OTHER)).toMatchObject([{ type: "rejected", reason }]);
   });
 
-  test("is not recorded for a member that only a third party reported", () => {
+  test("`explain` records no rejection for an unlisted member whose invalid record came only from a third party", () => {
     const { lone, forger } = coreAndForger();
     forger.tells(forged(SUBJECT, { generation: GENERATION + 48 * HOUR_MS }));
     expect(lone.core.explain(SUBJECT)).toEqual([]);
@@ -73,53 +73,66 @@ describe("the rejection reason that `explain` shows for an unlisted member", () 
 
 describe("a forged record about the peer itself", () => {
   test.each([
-    ["a declaration at the highest incarnation", { incarnation: MAX_COUNTER, status: "failed" }],
-    ["a goodbye at the highest incarnation", { incarnation: MAX_COUNTER, status: "left" }],
-    ["info of the highest version", { version: MAX_COUNTER }],
-  ] as const)("with %s makes the peer start a new generation with its own info", (_, what) => {
-    const { lone, forger } = coreAndForger();
-    forger.tells(forged(US, what));
-    lone.advance(5_000);
-    expect(lone.core.own).toMatchObject({
-      generation: GENERATION + 1,
-      incarnation: 0,
-      status: "live",
-      name: "me",
-    });
-    expect(forger.heardOf(US)).toMatchObject({ generation: GENERATION + 1, status: "live" });
-  });
+    [
+      'the status "failed" at the highest possible incarnation',
+      { incarnation: MAX_COUNTER, status: "failed" },
+    ],
+    [
+      'the status "left" at the highest possible incarnation',
+      { incarnation: MAX_COUNTER, status: "left" },
+    ],
+    ["the highest possible info version", { version: MAX_COUNTER }],
+  ] as const)(
+    "a peer that receives a forged record of itself with %s starts a new generation, and stays live under its own name",
+    (_, what) => {
+      const { lone, forger } = coreAndForger();
+      forger.tells(forged(US, what));
+      lone.advance(5_000);
+      expect(lone.core.own).toMatchObject({
+        generation: GENERATION + 1,
+        incarnation: 0,
+        status: "live",
+        name: "me",
+      });
+      expect(forger.heardOf(US)).toMatchObject({ generation: GENERATION + 1, status: "live" });
+    },
+  );
 
   test.each([
-    ["at the limit is exceeded, with a warning", 24, 1],
-    ["beyond the limit is ignored, with a warning", 47, 1],
-    ["minutes ahead is exceeded without a warning", 0.5, 0],
-  ])("with a generation %s", (_, hours, warnings) => {
-    const { lone, forger } = coreAndForger();
-    for (let count = 0; count < 3; count += 1) {
-      forger.tells(forged(US, { generation: GENERATION + hours * HOUR_MS }));
-    }
-    const isFollowed = hours <= 24;
-    expect(lone.core.own.generation).toBe(GENERATION + (isFollowed ? hours * HOUR_MS + 1 : 0));
-    const told = lone.events.filter((event) => event.type === "peer-warned");
-    expect(told.map(({ warning }) => warning)).toEqual(
-      Array.from({ length: warnings }, () => "generation-ahead"),
-    );
-    expect(lone.core.warnings(lone.now)).toHaveLength(warnings);
-  });
+    ["24 hours ahead raises its own generation above the forged one, and warns", 24, 1],
+    ["47 hours ahead keeps its own generation, and warns", 47, 1],
+    ["30 minutes ahead raises its own generation above the forged one, without a warning", 0.5, 0],
+  ])(
+    "a peer that receives a forged record of itself with a generation (start time) %s",
+    (_, hours, warnings) => {
+      const { lone, forger } = coreAndForger();
+      for (let count = 0; count < 3; count += 1) {
+        forger.tells(forged(US, { generation: GENERATION + hours * HOUR_MS }));
+      }
+      const isFollowed = hours <= 24;
+      expect(lone.core.own.generation).toBe(GENERATION + (isFollowed ? hours * HOUR_MS + 1 : 0));
+      const told = lone.events.filter((event) => event.type === "peer-warned");
+      expect(told.map(({ warning }) => warning)).toEqual(
+        Array.from({ length: warnings }, () => "generation-ahead"),
+      );
+      expect(lone.core.warnings(lone.now)).toHaveLength(warnings);
+    },
+  );
 });
 
 describe("failure reports that do not change which members are listed", () => {
-  test("still raise the incarnation, so a live record at incarnation 2 does not revive a member that failed at incarnation 10", () => {
+  test("a failure report about an already dead member still raises its recorded incarnation, so a live record at incarnation 2 does not revive a member that failed at incarnation 10", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER), forged(SUBJECT, { incarnation: 1 }));
     other.tells(forged(SUBJECT, { incarnation: 1, status: "failed" }));
-    // The member is already dead, so the list does not change.
+    // The member is already dead, so this report changes only its recorded incarnation.
     other.tells(forged(SUBJECT, { incarnation: 10, status: "failed" }));
     other.tells(forged(SUBJECT, { incarnation: 2 }));
     expect(lone.core.lists(SUBJECT)).toBe(false);
 
-    // The member has never answered this peer, so it must confirm its return itself.
+    // A third party's report of a higher incarnation is not enough. The member has never answered this peer, so the
+    // peer must hear from the member directly before listing it.
     other.tells(forged(SUBJECT, { incarnation: 11 }));
     expect(lone.core.lists(SUBJECT)).toBe(false);
     lone.advance(10);
@@ -128,7 +141,7 @@ describe("failure reports that do not change which members are listed", () => {
     expect(lone.core.lists(SUBJECT)).toBe(true);
   });
 
-  test("are forwarded to other members", () => {
+  test("a peer forwards a failure report that only raises the incarnation of an already dead member", () => {
     const lone = new LoneNode();
     const [other, third] = [lone.meets(OTHER), lone.meets("10.0.0.3:7946")];
     other.tells(forged(OTHER), forged("10.0.0.3:7946"));
@@ -138,7 +151,7 @@ describe("failure reports that do not change which members are listed", () => {
     expect(third.heardOf(SUBJECT)).toMatchObject({ incarnation: 10, status: "failed" });
   });
 
-  test("are refuted by the reported member, however high their incarnation", () => {
+  test("a peer refutes failure reports about itself with an incarnation above the highest reported one", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER));
@@ -158,18 +171,21 @@ describe("a member that floods a peer with requests", () => {
   test.each([
     ["symbols", { type: "symbols-request", seq: 1, from: 0, count: 512 }],
     ["records", { type: "records-request", seq: 1, hashes: [], all: true }],
-  ] as const)("for %s is rate limited to maxRequestsPerSecond", (_, frame) => {
-    const lone = new LoneNode();
-    const liar = lone.meets("10.0.0.9:7946");
-    for (let count = 0; count <= maxRequestsPerSecond; count += 1) liar.sends(frame);
-    expect(lone.rejected("frame-too-often")).toBe(1);
-    lone.advance(1_000);
-    liar.sends(frame);
-    expect(lone.rejected("frame-too-often")).toBe(1);
-  });
+  ] as const)(
+    "a peer limits one member's anti-entropy requests of the type %s-request to maxRequestsPerSecond",
+    (_, frame) => {
+      const lone = new LoneNode();
+      const liar = lone.meets("10.0.0.9:7946");
+      for (let count = 0; count <= maxRequestsPerSecond; count += 1) liar.sends(frame);
+      expect(lone.rejected("frame-too-often")).toBe(1);
+      lone.advance(1_000);
+      liar.sends(frame);
+      expect(lone.rejected("frame-too-often")).toBe(1);
+    },
+  );
 });
 
-test("a member's failure reports stop taking effect immediately after maxRefutedReports of them were refuted", () => {
+test("after maxRefutedReports of a member's failure reports were refuted, a peer does not apply that member's next failure report immediately", () => {
   const limits = { maxRefutedReports: 3 };
   const lone = new LoneNode({ limits });
   const liar = lone.meets("10.0.0.9:7946");
@@ -191,7 +207,7 @@ test("a member's failure reports stop taking effect immediately after maxRefuted
   );
   expect(struck).toEqual([true, true, true, false]);
   expect(lone.rejected("reporter-often-wrong")).toBe(1);
-  // Another reporter is still believed.
+  // A failure report from a different member still takes effect immediately.
   honest.tells(forged(members[1] ?? "", { status: "failed" }));
   expect(lone.core.lists(members[1] ?? "")).toBe(false);
 });

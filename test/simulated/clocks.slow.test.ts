@@ -6,7 +6,7 @@ import { alone, hoursOff } from "./support/scene.js";
 import { STABLE_AFTER_MS, scenario } from "./support/stage.js";
 
 scenario(
-  "a member that restarts with its clock 30 days ahead is listed, and again after the clock is corrected",
+  "a member is listed after it restarts with its clock 30 days ahead, and also after it restarts again with the clock corrected",
   { peers: 6 },
   (stage) => {
     const { sim } = stage;
@@ -49,7 +49,7 @@ scenario(
 );
 
 alone(
-  "one other member's correct clock overrides a wrong time that the peer has stored",
+  "a peer that restarts with a wrong time saved in its data directory adopts another member's correct clock",
   ({ stage, subject, forger }) => {
     const { sim } = stage;
     sim.jumpClock(subject, 20 * HOUR_MS);
@@ -60,7 +60,8 @@ alone(
     sim.restart(subject);
     stage.check("the peer uses its stored time", hoursOff(subject) > 19);
     const clock = GENERATION + Math.floor(sim.nowMs);
-    // Three members that share the wrong time are on one host, so together they count as one vote.
+    // These three members share the wrong time, but they are on one host, so they count as one vote when the peer
+    // estimates the cluster's time.
     for (const port of [1, 2, 3]) {
       forger.links(subject, `10.7.7.7:${port}`, { clock: clock + 20 * HOUR_MS });
     }

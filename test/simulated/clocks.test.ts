@@ -1,4 +1,4 @@
-// Peers that restart with a wrong clock.
+// Tests peers that restart with a wrong clock.
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -46,16 +46,19 @@ describe("a clock that was set back before a restart", () => {
     ["almost a day", 23 * HOUR_MS],
     ["three days", 3 * DAY_MS],
     ["years", 1_000 * DAY_MS],
-  ])("by %s: the peer uses its previous generation plus one", (_, byMs) => {
-    restartSetBackBy(byMs);
-  });
+  ])(
+    "a peer that restarts with its clock set back by %s takes its previous generation plus one, and is listed under its new name",
+    (_, byMs) => {
+      restartSetBackBy(byMs);
+    },
+  );
 
   test.each([
     ["two days behind", -2 * DAY_MS],
     ["weeks behind", -20 * DAY_MS],
     ["two days ahead", 2 * DAY_MS],
   ])(
-    "a peer without seeds rejoins through its data directory although its clock is %s",
+    "a peer without seeds rejoins through the members saved in its data directory although its clock is %s",
     (_, byMs) => {
       const sim = new Simulator({
         seed: 1,
@@ -76,7 +79,7 @@ describe("a clock that was set back before a restart", () => {
     },
   );
 
-  test("causes no member to be removed from any list", () => {
+  test("a peer that restarts with its clock set back by an hour causes no member to be removed from any list", () => {
     const sim = new Simulator({ seed: 1, peers: 12, start: "converged" });
     sim.runFor(5_000);
     const peer = sim.peer(3);
@@ -89,7 +92,7 @@ describe("a clock that was set back before a restart", () => {
   });
 });
 
-test("peers that adopted the time of a first member whose clock was two days ahead agree again after that clock is corrected", () => {
+test("peers that adopted the time of the cluster's first member, whose clock was two days ahead, agree on the member list again after that clock is corrected", () => {
   const sim = new Simulator({ seed: 1, peers: 3, start: "stopped" });
   const twoDaysMs = 48 * 3_600_000;
   const [first, second] = [sim.peer(0), sim.peer(1)];
@@ -106,7 +109,7 @@ test("peers that adopted the time of a first member whose clock was two days ahe
   sim.expectAgreement({ withinMs: 20_000 });
 });
 
-test("a peer discards the tombstones that it created while its clock was years ahead, because other members reject them", async () => {
+test("members converge even though one peer created tombstones while its clock was years ahead, which the other members reject", async () => {
   const run = { seed: 8_004_605, peers: 6, faults: [2, 6, 7, 9, 10], faultsForMs: 20_000 };
   expect((await runRandom(run)).violations).toEqual([]);
 });

@@ -31,7 +31,7 @@ test.each([
   ["older", 4_000],
   ["newer", 61_000],
 ])(
-  "a member that owns jobs but has no coordinator causes exactly one warning, if it is the %s member",
+  "gossip/cron logs exactly one warning if a member owns jobs but never called `runCoordinator`, when that member is the %s of two",
   async (age, withinMs) => {
     const { sim, first, add, warnings } = await start();
     const second = await add();
@@ -45,23 +45,26 @@ test.each([
 );
 
 test.each([
-  ["creates its coordinator late", (peer) => runCoordinator(peer)],
+  ["calls `runCoordinator` after 40 s", (peer) => runCoordinator(peer)],
   ["leaves", (peer) => peer.leave()],
   ["crashes", (peer) => peer.stop()],
   ["is cordoned", (peer) => peer.cordon()],
-])("a new member that %s causes no warning", async (_, act) => {
-  const { sim, first, add, warnings } = await start();
-  const coordinator = runCoordinator(first);
-  const newcomer = await add();
-  for (let second = 0; second < 130; second += 10) {
-    fireJobs(coordinator);
-    await sim.runForAsync(10_000);
-    if (second === 30) void act(newcomer);
-  }
-  expect(warnings()).toEqual([]);
-});
+])(
+  "gossip/cron logs no warning about a missing coordinator for a new member that %s",
+  async (_, act) => {
+    const { sim, first, add, warnings } = await start();
+    const coordinator = runCoordinator(first);
+    const newcomer = await add();
+    for (let second = 0; second < 130; second += 10) {
+      fireJobs(coordinator);
+      await sim.runForAsync(10_000);
+      if (second === 30) void act(newcomer);
+    }
+    expect(warnings()).toEqual([]);
+  },
+);
 
-test("a member without a coordinator causes no warning if `where` excludes it", async () => {
+test("gossip/cron logs no warning about a member that never called `runCoordinator` if the `where` option excludes that member", async () => {
   const { sim, add, warnings } = await start();
   const worker = await add();
   fireJobs(runCoordinator(worker, { where: ({ address }) => address === worker.address }));

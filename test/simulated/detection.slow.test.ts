@@ -20,7 +20,7 @@ test("40 peers remove no member when every path loses 25 % of its packets for a 
 });
 
 test.each(["crash", "killHost"] as const)(
-  "the survivors agree and spread an update after 40 of 50 peers die at once (%s)",
+  "the survivors agree on the member list and spread an update after 40 of 50 peers die at once (%s)",
   (how) => {
     const sim = new Simulator({ seed: 1, peers: 50, start: "converged" });
     sim.runFor(5_000);
@@ -39,37 +39,45 @@ test.each(["crash", "killHost"] as const)(
   },
 );
 
-scenario("a stall of 1.4 s removes no member", { peers: 16 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(STABLE_AFTER_MS);
-  const watch = new ListWatch(sim);
-  sim.pause(sim.peer(5));
-  stage.pass(1_400);
-  sim.resume(sim.peer(5));
-  stage.pass(5_000);
-  stage.atMost("members removed", watch.removals.length, 0);
-  stage.pass(20_000);
-  stage.atMost("health score of the stalled peer", sim.peer(5).native?.healthScore ?? 9, 0);
-});
-
-scenario("detecting a vanished host takes a bounded number of probes", { peers: 24 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(STABLE_AFTER_MS);
-  const before = counted(sim);
-  sim.killHost(sim.peer(7));
-  stage.until("the member is dead", () => sim.agrees, 5_000);
-  stage.pass(1_000);
-  const { indirectProbesServed, probesLate, differencesFound } = counterDeltas(
-    before,
-    counted(sim),
-  );
-  stage.atMost("indirect probes", indirectProbesServed, 18);
-  stage.atMost("unanswered probes", probesLate, 19);
-  stage.atMost("exchanges that found a difference", differencesFound, 2);
-});
+scenario(
+  "a peer that stalls for 1.4 s is not removed, and removes no other member",
+  { peers: 16 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(STABLE_AFTER_MS);
+    const watch = new ListWatch(sim);
+    sim.pause(sim.peer(5));
+    stage.pass(1_400);
+    sim.resume(sim.peer(5));
+    stage.pass(5_000);
+    stage.atMost("members removed", watch.removals.length, 0);
+    stage.pass(20_000);
+    stage.atMost("health score of the stalled peer", sim.peer(5).native?.healthScore ?? 9, 0);
+  },
+);
 
 scenario(
-  "a crash is confirmed by two refused dials and a bounded number of probes",
+  "in a cluster of 24, detecting a vanished host takes at most 18 indirect probes",
+  { peers: 24 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(STABLE_AFTER_MS);
+    const before = counted(sim);
+    sim.killHost(sim.peer(7));
+    stage.until("the member is dead", () => sim.agrees, 5_000);
+    stage.pass(1_000);
+    const { indirectProbesServed, probesLate, differencesFound } = counterDeltas(
+      before,
+      counted(sim),
+    );
+    stage.atMost("indirect probes", indirectProbesServed, 18);
+    stage.atMost("unanswered probes", probesLate, 19);
+    stage.atMost("exchanges that found a difference", differencesFound, 2);
+  },
+);
+
+scenario(
+  "in a cluster of 24, a crashed member is removed after more than 50 ms and within 200 ms, with at most 14 indirect probes",
   { peers: 24 },
   (stage) => {
     const { sim } = stage;
@@ -103,7 +111,7 @@ scenario(
 );
 
 scenario(
-  "a member that stalled for 12 s rejoins with a bounded number of probes and exchanges",
+  "a member that stalled for 12 s rejoins with at most 14 indirect probes and 6 anti-entropy repairs",
   { peers: 16 },
   (stage) => {
     const { sim } = stage;
@@ -133,7 +141,7 @@ scenario("a member that loses half of its packets stays listed", { peers: 12 }, 
 });
 
 scenario(
-  "when 20 of 24 peers restart together, they open a bounded number of links",
+  "when 20 of 24 peers restart together, the cluster opens at most 300 links",
   { peers: 24 },
   (stage) => {
     const { sim } = stage;
@@ -151,15 +159,19 @@ scenario(
   },
 );
 
-scenario("five members that leave together cause no suspicion", { peers: 16 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(STABLE_AFTER_MS);
-  const before = counted(sim);
-  for (const peer of sim.peers.slice(11)) sim.leave(peer);
-  stage.until("the five members have left", () => sim.agrees && sim.running.length === 11, 200);
-  stage.pass(1_000);
-  stage.atMost("suspicions", counterDeltas(before, counted(sim)).suspicions, 0);
-});
+scenario(
+  "five members that leave together cause no peer to suspect a failure",
+  { peers: 16 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(STABLE_AFTER_MS);
+    const before = counted(sim);
+    for (const peer of sim.peers.slice(11)) sim.leave(peer);
+    stage.until("the five members have left", () => sim.agrees && sim.running.length === 11, 200);
+    stage.pass(1_000);
+    stage.atMost("suspicions", counterDeltas(before, counted(sim)).suspicions, 0);
+  },
+);
 
 scenario(
   "a member stays listed when a firewall refuses most peers' connections to it",

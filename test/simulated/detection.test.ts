@@ -1,4 +1,4 @@
-// Which members are removed when hosts vanish or links fail, and how soon.
+// Tests which members are removed when hosts vanish or links fail, and how soon.
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
@@ -8,8 +8,8 @@ import { eventsOf } from "./support/sim-events.js";
 const SEEDS = [1, 2, 3, 4, 5];
 
 /**
- * Creates a converged cluster. The warm-up time depends on the seed, so that each seed hits a different phase of the
- * watchers' probe schedule.
+ * Creates a cluster whose member lists already agree. The warm-up time depends on the random seed, so that each seed
+ * injects its fault at a different point of the probe schedule.
  */
 function cluster(seed: number, peers: number): Simulator {
   const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
@@ -35,7 +35,8 @@ test.each([2, 5, 16])(
     const sent = () => sim.peers.reduce((sum, { host }) => sum + host.counters.messagesSent, 0);
     const before = sent();
     sim.runFor(60_000);
-    // Divide by two, because each probe also causes an acknowledgement.
+    // Divide the message count by two, because each probe also causes an acknowledgement. The result is probes per peer
+    // per second.
     expect((sent() - before) / 2 / peers / 60).toBeLessThan(0.56);
   },
 );
@@ -64,7 +65,7 @@ function pair(): Simulator {
 }
 
 describe("in a cluster of two, a peer", () => {
-  test("removes a vanished host only after the maximum suspicion timeout, 8 to 12 s", () => {
+  test("in a cluster of two, a peer removes a member whose host vanished only after the maximum suspicion timeout, 8 to 12 s", () => {
     const sim = pair();
     const [left, dead] = [sim.peer(0), sim.peer(1)];
     sim.killHost(dead);
@@ -79,7 +80,7 @@ describe("in a cluster of two, a peer", () => {
     expect(namesListedBy(left)).toEqual(["peer-0", "peer-1"]);
   });
 
-  test("keeps a member that is silent for 5 s", () => {
+  test("in a cluster of two, a peer does not remove a member that is unreachable for 5 s", () => {
     const sim = pair();
     const lists = new ListWatch(sim);
     sim.partition([sim.peer(0)], [sim.peer(1)]);
@@ -90,14 +91,14 @@ describe("in a cluster of two, a peer", () => {
     expect(sim.agrees).toBe(true);
   });
 
-  test("removes a crashed member within half a ping period", () => {
+  test("in a cluster of two, a peer removes a crashed member within half a ping period", () => {
     const sim = pair();
     sim.crash(sim.peer(1));
     const isAlone = (): boolean => sim.peer(0).listSize === 1;
     expect(sim.runUntil(isAlone, { withinMs: 500 })).toBeDefined();
   });
 
-  test("removes a crashed member within half a ping period, even if a third peer left a minute earlier", () => {
+  test("in a cluster of two, a peer removes a crashed member within half a ping period, even if a third peer left a minute earlier", () => {
     const sim = new Simulator({ seed: 1, peers: 3, start: "converged" });
     sim.leave(sim.peer(2));
     sim.runFor(60_000);
@@ -132,26 +133,29 @@ describe.each([
     else sim.cut([bad], others);
   }
 
-  test.each([1, 2, 3, 4])("is the only member removed (seed %i)", (seed) => {
-    const sim = new Simulator({ seed, peers: 20, start: "converged" });
-    sim.runFor(5_000);
-    const bad = sim.peer(3);
-    const others = sim.peers.filter((peer) => peer !== bad);
-    const lists = new ListWatch(sim);
-    cutOneWay(sim, bad, others);
-    expect(sim.runUntil(() => isListedByNone(others, bad), { withinMs: 20_000 })).toBeDefined();
-    sim.runFor(180_000);
-    expect(isListedByNone(others, bad)).toBe(true);
-    expect(lists.removedByOthersThan(bad)).toEqual([bad.name]);
-    expect(lists.relistedBy(bad)).toEqual([]);
-    // The isolated peer probes to check whether it is cut off, and the number of these probes must be bounded too.
-    expect(bad.peer.stats().probesSent).toBeLessThan(20 * 200);
+  test.each([1, 2, 3, 4])(
+    "a peer whose network works in only one direction is the only member that the other peers remove, and it rejoins after the repair (seed %i)",
+    (seed) => {
+      const sim = new Simulator({ seed, peers: 20, start: "converged" });
+      sim.runFor(5_000);
+      const bad = sim.peer(3);
+      const others = sim.peers.filter((peer) => peer !== bad);
+      const lists = new ListWatch(sim);
+      cutOneWay(sim, bad, others);
+      expect(sim.runUntil(() => isListedByNone(others, bad), { withinMs: 20_000 })).toBeDefined();
+      sim.runFor(180_000);
+      expect(isListedByNone(others, bad)).toBe(true);
+      expect(lists.removedByOthersThan(bad)).toEqual([bad.name]);
+      expect(lists.relistedBy(bad)).toEqual([]);
+      // The isolated peer probes to check whether it is cut off, and the number of these probes must be bounded too.
+      expect(bad.peer.stats().probesSent).toBeLessThan(20 * 200);
 
-    sim.heal();
-    const isWhole = (): boolean => isListedByAll(sim.peers, bad) && sim.agrees;
-    expect(sim.runUntil(isWhole, { withinMs: 15_000 })).toBeDefined();
-    expect(lists.removedByOthersThan(bad)).toEqual([bad.name]);
-  });
+      sim.heal();
+      const isWhole = (): boolean => isListedByAll(sim.peers, bad) && sim.agrees;
+      expect(sim.runUntil(isWhole, { withinMs: 15_000 })).toBeDefined();
+      expect(lists.removedByOthersThan(bad)).toEqual([bad.name]);
+    },
+  );
 });
 
 test("every member-suspected event is followed by suspicion-cleared, member-failed or member-left", async () => {
@@ -188,7 +192,7 @@ test("every member-suspected event is followed by suspicion-cleared, member-fail
   expect(cleared).toBeGreaterThan(0);
 });
 
-test("a peer that was declared failed while cut off emits self-refuted", async () => {
+test("a peer that was declared failed while it was partitioned from the cluster emits a self-refuted event when it rejoins", async () => {
   const sim = new Simulator({ seed: 1, peers: 10, start: "converged" });
   sim.runFor(3_000);
   const cutOff = sim.peer(6);

@@ -8,7 +8,10 @@ import { settle } from "./support/settle.js";
 const text = (value: string) => Buffer.from(value);
 const NAME = "pods.test:7946";
 
-/** Makes a peer hold shards, and counts in `opens` the shards that open without state. */
+/**
+ * Makes a peer hold the shards named "carts". Counts in `opens.empty` each shard that opens without state from a
+ * previous holder.
+ */
 function host({ peer }: SimPeer, opens = { empty: 0 }) {
   const open = (_: number, bytes?: Uint8Array) => {
     if (bytes === undefined) opens.empty += 1;
@@ -36,7 +39,7 @@ describe.each([0, 300, 3_000, 11_000, 60_000])("a seed that restarts after %i ms
     [5, "leave"],
     [5, "crash"],
   ] as const)(
-    "rejoins a cluster of %i after a %s, and finds the cluster's existing state",
+    "a restarted seed peer rejoins a cluster of %i after its %s, and finds the cluster's existing map entries",
     async (peers, how) => {
       const sim = new Simulator({ seed: awayMs + peers, peers });
       const seed = sim.peer(0);
@@ -97,7 +100,7 @@ test("a seed and another member that restart together open no empty shards while
 });
 
 test.each([3_000, 3_300, 3_600])(
-  "a request's abort signal or a remote request does not make a seed that was down for %i ms open empty shards",
+  "a seed peer that restarts after %i ms does not open empty shards while another member has their state, even under shard requests with an abort signal or a short timeout",
   async (awayMs) => {
     const sim = new Simulator({ seed: 1, peers: 3 });
     const [seed, caller] = [sim.peer(0), sim.peer(2)];
@@ -131,7 +134,7 @@ test("a seed that has left is redialled every second for five minutes, and less 
 });
 
 describe("a peer on a fixed port without seeds", () => {
-  test("is ready and owns keys at once, but waits about 2 s for other members before it opens shards", async () => {
+  test("a peer on a fixed port without seeds is ready and owns keys at once, but waits about 2 s for other members before it opens shards", async () => {
     const sim = new Simulator({ seed: 1, peers: 1, options: { ready: "auto" } });
     const { peer } = sim.peer(0);
     host(sim.peer(0));
@@ -145,7 +148,7 @@ describe("a peer on a fixed port without seeds", () => {
     expect([peer.health().stage, peer.stats().shardsOpen]).toEqual(["alone", 8]);
   });
 
-  test("accepts a burst of unretained topic messages while it waits for other members", () => {
+  test("a peer on a fixed port without seeds drops none of a burst of unretained topic messages while it waits for other members", () => {
     const options = { limits: { maxPublishQueueBytes: 2 ** 20 } };
     const { peer } = new Simulator({ seed: 1, peers: 1, options }).peer(0);
     const room = peer.topic("room", { retain: false });
@@ -165,13 +168,16 @@ describe("a peer on a fixed port without seeds", () => {
       ["a request to a shard", (sim, wait) => host(sim).request("key", "get", text(""), wait)],
     ];
 
-    test.each(calls)("completes %s at startup despite a timeout of 100 ms", async (_, call) => {
-      const sim = new Simulator({ seed: 1, peers });
-      await settle(sim, call(sim.peer(0), { timeoutMs: 100 }));
-    });
+    test.each(calls)(
+      "a starting peer without seeds completes %s within a timeout of 100 ms, although it normally waits 2 s for other members",
+      async (_, call) => {
+        const sim = new Simulator({ seed: 1, peers });
+        await settle(sim, call(sim.peer(0), { timeoutMs: 100 }));
+      },
+    );
 
     test.each(calls)(
-      "completes %s at startup before its signal aborts at 1.2 s",
+      "a starting peer without seeds completes %s before the call's signal aborts at 1.2 s, although it normally waits 2 s for other members",
       async (_, call) => {
         const sim = new Simulator({ seed: 1, peers });
         await settle(sim, call(sim.peer(0), { signal: abortAfter(sim, 1_200) }));
@@ -179,9 +185,9 @@ describe("a peer on a fixed port without seeds", () => {
     );
   });
 
-  describe.each([1, 3])("as one of %i candidates for a set of shards", (candidates) => {
+  describe.each([1, 3])("as one of %i members that can hold a set of shards", (candidates) => {
     test.each(["timeout", "signal"])(
-      "answers another member's shard request at startup before the request's %s ends it",
+      "when a whole cluster starts at once, a shard request to another member is answered before the request's %s ends it at 1.2 s",
       async (limit) => {
         const sim = new Simulator({ seed: 1, peers: candidates + 1 });
         for (const peer of sim.peers.slice(0, candidates)) host(peer);
@@ -193,7 +199,7 @@ describe("a peer on a fixed port without seeds", () => {
   });
 
   test.each([0, 200])(
-    "hands its shards over with their state when it leaves %i ms after a second member became ready",
+    "the first peer of a cluster hands its shards over with their state when it leaves %i ms after a second member became ready",
     async (agoMs) => {
       const sim = new Simulator({
         seed: 1,
@@ -215,7 +221,7 @@ describe("a peer on a fixed port without seeds", () => {
 });
 
 test.each([0, 2])(
-  "a peer whose seed is a legacy peer opens empty shards only if the cluster has no native members (native members: %i)",
+  "a peer whose seed is a legacy peer opens shards without state only if no other non-legacy member holds them (other non-legacy members: %i)",
   async (natives) => {
     const seedsOf = (index: number) => (index > natives ? [] : [natives + 1]);
     const sim = new Simulator({
@@ -259,23 +265,23 @@ describe("a peer whose other seed addresses have no running peer", () => {
     return sim.peer(0).peer.health().stage;
   };
 
-  test("starts alone after 10 s of refused connections if its seed name also resolves to its own address", () => {
+  test("a peer starts alone after 10 s of refused connections to its other seeds, if the seeds' DNS name also resolves to its own address", () => {
     const sim = start([NAME]);
     expect([stageAfter(sim, 9_900), stageAfter(sim, 5_500)]).toEqual(["seeking", "alone"]);
   });
 
-  test("keeps waiting if its seeds are static addresses, or if the seed name does not resolve to its own address", () => {
+  test("a peer whose seeds refuse connections does not start alone if the seeds are static addresses, or if their DNS name does not resolve to its own address", () => {
     expect(stageAfter(start(addresses), 60_000)).toBe("seeking");
     expect(stageAfter(start([NAME], ips.slice(1)), 60_000)).toBe("seeking");
   });
 
-  test("keeps waiting if a seed address is silent instead of refusing connections", () => {
+  test("a peer does not start alone if one address of its seed DNS name drops packets instead of refusing connections", () => {
     const sim = start([NAME]);
     sim.partition([sim.peer(0)], [sim.peer(1)]);
     expect(stageAfter(sim, 60_000)).toBe("seeking");
   });
 
-  test("keeps waiting if its data directory lists earlier members", () => {
+  test("a peer whose seeds refuse connections does not start alone if its data directory lists earlier members", () => {
     const sim = start([NAME]);
     sim.peer(1).start();
     sim.runFor(5_000);

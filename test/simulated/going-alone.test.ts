@@ -41,7 +41,7 @@ test("minMembers keeps a peer from starting alone after aloneAfterMs", async () 
   expect(peer.health().reason).toContain("because minMembers is 2");
 });
 
-test("a peer does not start alone while a member refuses its link, or until that member has been gone for aloneAfterMs", async () => {
+test("with aloneAfterMs, a peer does not start alone while another member is running but rejects its link, nor until that member has been down for aloneAfterMs", async () => {
   const { sim, start } = twoHosts({ allow: () => false });
   start(1);
   const peer = start(0);
@@ -53,10 +53,10 @@ test("a peer does not start alone while a member refuses its link, or until that
 });
 
 test.each([
-  ["the last holder", [1, 0]],
-  ["a holder that left first", [0, 1]],
+  ["was the last to leave", [1, 0]],
+  ["was the first to leave", [0, 1]],
 ])(
-  "after starting alone, the store of %s still waits for its recoveryMs before it serves reads",
+  "a store holder that %s, and then starts alone through aloneAfterMs, still waits for the store's recoveryMs before it serves reads",
   async (_, order) => {
     const { sim, start } = twoHosts();
     const open = (index: number) =>

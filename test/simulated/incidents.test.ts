@@ -82,7 +82,7 @@ test("many short event-loop blocks are summed in the metrics and in one log warn
 });
 
 test.each([0, 10_000])(
-  "three crashes of a member are reported as a crash loop, with %i ms between crash and restart",
+  "three crashes of a member are reported as a crash loop in another member's log and metrics, with %i ms between crash and restart",
   async (downMs) => {
     const { sim, lines } = logged();
     const registry = peerMetrics(sim.peer(0).peer);

@@ -1,4 +1,4 @@
-// Joining through late or wrong seeds, merging clusters, and receiving a large member list.
+// Tests joining through late or wrong seeds, merging clusters, and receiving a large member list.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -14,7 +14,7 @@ function metadataOf(index: number): Record<string, string> {
   return { blob: `${index}`.padEnd(METADATA_BYTES, "abcdefghij") };
 }
 
-test("a newcomer lists 24 members with maximum-size metadata", () => {
+test("a joining peer lists all 24 members although each has 8 kB of metadata and maxMessageBytes is 20 kB", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 24,
@@ -70,7 +70,7 @@ test("a new member receives a list of 100 members although maxRecordsPerFrame is
   expect(newcomer.peer.stats().rejected["too-many-records"]).toBe(0);
 });
 
-test("a newcomer eventually lists all members despite a low maxInflatedBytesPerSecond", () => {
+test("a joining peer eventually lists all members despite a low limit on decompression (maxInflatedBytesPerSecond)", () => {
   const limits = { maxInflatedBytesPerSecond: 1_048_576 };
   const sim = new Simulator({ seed: 1, peers: 24, options: { limits }, start: "converged" });
   sim.runFor(2_000);
@@ -103,7 +103,7 @@ scenario(
 );
 
 scenario(
-  "two clusters merge when a seed connects them, but not when one reuses an address of the other",
+  "two clusters merge when a seed connects them, but not when a peer of one cluster reuses a dead member's address in the other",
   {
     peers: 12,
     start: "seeded",
@@ -117,13 +117,15 @@ scenario(
     const moved = sim.peer(2);
     sim.killHost(moved);
     stage.pass(14_000);
-    // A peer of the other cluster starts at this address, which the first cluster still dials.
+    // Restart this host as a peer of the second cluster. The first cluster still dials its address, to look for its
+    // dead member.
     sim.restart(moved, { seeds: [sim.peer(6).address], disk: "lost" });
     stage.pass(10_000);
     stage.check("the first cluster is unchanged", sim.peer(0).listSize === 5);
     stage.check("the second cluster gains a member", sim.peer(6).listSize === 7);
     const [one, other] = [sim.peer(0), sim.peer(6)].map(({ native }) => native?.clusterIds[0] ?? 0);
-    // Take down a peer of the cluster with the larger ID, so that it misses the merge.
+    // The merged cluster keeps the smaller of the two cluster IDs. Crash a peer that has the larger ID, so that it
+    // misses the merge and keeps the outdated ID.
     const late = sim.peer((one ?? 0) < (other ?? 0) ? 9 : 4);
     sim.crash(late);
     stage.pass(3_000);
@@ -156,7 +158,7 @@ scenario(
 );
 
 alone(
-  "a peer warns about a caller that has no cluster ID only if the caller still has none after 11 s",
+  "a peer warns about an incoming link from a peer without a cluster ID only if that peer connects without an ID again 11 s later",
   ({ stage, subject, forger }) => {
     forger.links(subject, unusedAddressOf(1), { process: 7, isMerging: true, clusterIds: [500] });
     stage.pass(DELIVERY_MS);

@@ -1,4 +1,4 @@
-// How peers find their cluster, and stay out of other clusters.
+// Tests how peers find their cluster, and stay out of other clusters.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -16,12 +16,12 @@ test.each([3, 10, 50])(
   },
 );
 
-test("the messages that a seed receives grow only linearly when 400 peers join through it", () => {
+test("when 400 peers join through one seed, the seed receives fewer than 6 messages per peer", () => {
   const peers = 400;
   const sim = new Simulator({ seed: 1, peers });
   const isOne = (): boolean => sim.peers.every(({ listSize }) => listSize === peers) && sim.agrees;
   expect(sim.runUntil(isOne, { withinMs: 5_000 })).toBeDefined();
-  // Each new member sends its hello, its request for the list, its own record, and one or two probes.
+  // Each new member sends the seed a hello, a request for the member list, its own record, and one or two probes.
   expect(sim.peer(0).host.counters.messagesReceived).toBeLessThan(6 * peers);
 });
 

@@ -7,7 +7,7 @@ import { eventsOf } from "./support/sim-events.js";
 
 describe("leaving a small cluster", () => {
   test.each([1, 2, 3, 4, 5])(
-    "a member with no link to the leaving peer learns of the leave through other members (seed %i)",
+    "a member with no link to a leaving peer is notified of the leave through other members, and reports no failure (seed %i)",
     async (seed) => {
       const sim = new Simulator({ seed, peers: 5, start: "converged" });
       sim.runFor(3_000);
@@ -35,7 +35,7 @@ describe("leaving together", () => {
     [12, 6],
     [12, 11],
     [60, 30],
-    // In these cases, most members that a leaving peer has links to are leaving too.
+    // In the next two cases, most of the members that a leaving peer has links to are leaving too.
     [20, 17],
     [30, 28],
   ])(
@@ -47,8 +47,8 @@ describe("leaving together", () => {
         const staying = sim.peers.slice(leaving);
         const leavers = sim.peers.slice(0, leaving);
         const logs = staying.map(eventsOf);
-        // Depending on the seed, the peers leave at the same moment or spread over 10 ms, about the duration of one
-        // leave.
+        // Depending on the random seed, the peers leave at the same moment or spread over 10 ms, which is about the
+        // duration of one leave.
         for (const [index, peer] of leavers.entries()) {
           sim.after(seed > 2 ? (index * 7) % 10 : 0, () => sim.leave(peer));
         }
@@ -74,8 +74,8 @@ describe("leaving together", () => {
 });
 
 test("a peer that is joining through a leaving seed never reports that seed as failed", async () => {
-  // Try leave times across the whole duration of a join. A peer that already lists the seed must learn of its leave, or
-  // it would report a failure.
+  // Try leave times across the whole duration of a join. A joining peer that already lists the seed peer must be
+  // notified of the leave, or it would report the seed peer as failed.
   for (let leavesAtMs = 100; leavesAtMs <= 240; leavesAtMs += 10) {
     const network = { latency: { oneWayMs: 18, jitterMs: 1 }, tls: true };
     const sim = new Simulator({ seed: leavesAtMs, peers: 12, network });
@@ -106,7 +106,8 @@ test("a leave is reported as a leave even if the leaving peer's clock is behind 
 });
 
 test("a leaving peer whose links are all dead announces its leave over a new link", async () => {
-  // The two sides detect the dead links at different times, and the leave falls in between.
+  // Replays a randomized simulation in which the two peers detect their dead links at different times, and one peer
+  // leaves between the two detections.
   const run = { seed: 6_001_499, peers: 2, faults: [1, 8, 9], faultsForMs: 19_000 };
   expect((await runRandom(run)).violations).toEqual([]);
 });

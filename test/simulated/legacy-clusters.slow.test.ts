@@ -1,5 +1,5 @@
-// Tests clusters that use the legacy protocol: our peers in legacy mode (`failureDetection: "immediate"`), and mixed
-// clusters with peers of the original program.
+// Tests clusters that use the legacy protocol: this library's peers in legacy mode (`failureDetection: "immediate"`),
+// and clusters that mix this library's peers with peers of the original Go program.
 
 import type { PeerRecord } from "../../src/base/core/members/record.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
@@ -19,7 +19,7 @@ function ipsFrom(first: number, count: number): string[] {
 }
 
 scenario(
-  "a peer in legacy mode does not dial a seed that resolves to its own address",
+  "a legacy-protocol peer does not dial a seed name that resolves to its own address",
   {
     peers: 1,
     seedNamesOf: () => ["seeds.test:7946"],
@@ -35,7 +35,7 @@ scenario(
 );
 
 scenario(
-  "a peer in legacy mode with a data directory restarts with a higher version, even if its clock was set back",
+  "a legacy-protocol peer with a data directory restarts with a higher record version, even if its clock was set back",
   { peers: 4, options: { ...IMMEDIATE, dataDir: "disk" } },
   (stage) => {
     const { sim } = stage;
@@ -68,7 +68,7 @@ function isNamed(stage: Stage, subject: SimPeer, name: string): boolean {
 }
 
 scenario(
-  "peers in legacy mode agree after updates, crashes, restarts and leaves",
+  "legacy-protocol peers agree on the member list after updates, crashes, restarts and leaves",
   { peers: 8, start: "seeded", options: IMMEDIATE },
   (stage) => {
     const { sim } = stage;
@@ -97,7 +97,7 @@ scenario(
 );
 
 scenario(
-  "a cluster in legacy mode merges again after a split heals",
+  "a cluster of legacy-protocol peers merges again after a network split heals",
   { peers: 8, options: IMMEDIATE },
   (stage) => {
     const { sim } = stage;
@@ -116,7 +116,7 @@ scenario(
 );
 
 scenario(
-  "a peer in legacy mode that restarts with its clock set back is listed under its new name",
+  "a legacy-protocol peer that restarts with its clock set back is listed under its new name",
   { peers: 6, options: IMMEDIATE },
   (stage) => {
     const { sim } = stage;
@@ -132,7 +132,7 @@ scenario(
 );
 
 scenario(
-  "a peer in legacy mode raises its version above a forged record of itself, unless the forged version is out of range",
+  "a legacy-protocol peer raises its version above a forged record of itself, unless the forged version is out of range",
   { peers: 4, options: IMMEDIATE, isChecked: false },
   (stage) => {
     const { sim } = stage;
@@ -155,7 +155,7 @@ scenario(
 );
 
 scenario(
-  "a peer in legacy mode lists at most maxMembers members",
+  "a legacy-protocol peer lists at most maxMembers members",
   {
     peers: 6,
     start: "seeded",
@@ -171,7 +171,7 @@ scenario(
 );
 
 scenario(
-  "a peer in legacy mode remembers at most maxDeadMembers dead members",
+  "a legacy-protocol peer remembers at most maxDeadMembers dead members",
   {
     peers: 8,
     options: { ...IMMEDIATE, limits: { maxDeadMembers: 1 } },
@@ -186,7 +186,7 @@ scenario(
 );
 
 scenario(
-  "a peer in legacy mode forgets a dead member after deadRetentionMs",
+  "a legacy-protocol peer forgets a dead member after deadRetentionMs",
   {
     peers: 4,
     options: { ...IMMEDIATE, deadRetentionMs: 60_000 },
@@ -206,7 +206,7 @@ scenario(
 );
 
 scenario(
-  "a peer in legacy mode stays listed through repeated stalls of 2.3 s",
+  "a legacy-protocol peer stays listed through repeated stalls of 2.3 s",
   { peers: 5, options: IMMEDIATE },
   (stage) => {
     const { sim } = stage;
@@ -223,7 +223,7 @@ scenario(
 );
 
 scenario(
-  "in legacy mode, a leave reaches a cluster of 40 with a bounded number of concurrent calls and bytes",
+  "with the legacy protocol, a leaving peer notifies a cluster of 40 with at most 17 concurrent calls and 90 kB",
   { peers: 40, options: IMMEDIATE },
   (stage) => {
     const { sim } = stage;
@@ -251,7 +251,7 @@ scenario(
 );
 
 scenario(
-  "our peers and legacy peers agree after updates, restarts and leaves",
+  "non-legacy peers and legacy peers agree on the member list after updates, restarts and leaves",
   { peers: 5, originals: 2, start: "seeded" },
   (stage) => {
     const { sim } = stage;

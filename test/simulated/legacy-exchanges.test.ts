@@ -18,7 +18,7 @@ const SOON_MS = 50;
 interface Play {
   readonly stage: Stage;
   readonly subject: SimPeer;
-  /** The scripted members that the peer under test lists. Each answers with its own record. */
+  /** The scripted fake members that the peer under test already lists. Each answers an exchange with its own record. */
   readonly members: readonly StandIn[];
   /** The scripted peers that the peer under test does not know yet. */
   readonly others: readonly StandIn[];
@@ -62,7 +62,10 @@ function nameOf({ peer }: SimPeer, { address }: StandIn): string | undefined {
   return peer.members().get(address)?.info.name;
 }
 
-/** Makes the member stop answering, and runs until it has received one more exchange. */
+/**
+ * Makes the scripted member stop answering exchanges, and runs the simulation until that member has received one more
+ * exchange, which stays pending.
+ */
 function asked(stage: Stage, member: StandIn): void {
   member.answer = undefined;
   const before = member.received.length;
@@ -74,7 +77,7 @@ function asked(stage: Stage, member: StandIn): void {
 }
 
 scriptedScenario(
-  "a peer exchanges with its members in round-robin order",
+  "a legacy-protocol peer makes at least two anti-entropy exchanges with each of its four members within 12 s",
   [4, 0],
   ({ stage, members }) => {
     const before = members.map(({ received }) => received.length);
@@ -84,39 +87,43 @@ scriptedScenario(
   },
 );
 
-scriptedScenario("a peer prefers a member's own record to a relayed record", [2, 0], (scene) => {
-  const { stage, subject, members } = scene;
-  const member = nth(members, 0);
-  const { address } = member;
-  const tell = (version: number, name: string) =>
-    call(subject, legacyRecord(address, version, { name }));
-  tell(OUR_VERSION, "zzz");
-  stage.check(
-    "the member's own record wins at an equal version",
-    nameOf(subject, member) === "said",
-  );
-  tell(OUR_VERSION + 1, "bbb");
-  tell(OUR_VERSION + 1, "aaa");
-  stage.check(
-    "of two relayed names, the one that sorts last wins",
-    nameOf(subject, member) === "bbb",
-  );
-  tell(OUR_VERSION + 100, "forged");
-  stage.check("a newer relayed record is accepted", nameOf(subject, member) === "forged");
-  stage.until(
-    "the member's own record replaces a newer relayed one",
-    () => nameOf(subject, member) === "said",
-    5 * SECOND_MS,
-  );
-  tell(OUR_VERSION + 50, "forged");
-  stage.check(
-    "a superseded relayed record is not accepted again",
-    nameOf(subject, member) === "said",
-  );
-});
+scriptedScenario(
+  "a legacy-protocol peer prefers the record that a member sends about itself to a record that a third party relays",
+  [2, 0],
+  (scene) => {
+    const { stage, subject, members } = scene;
+    const member = nth(members, 0);
+    const { address } = member;
+    const tell = (version: number, name: string) =>
+      call(subject, legacyRecord(address, version, { name }));
+    tell(OUR_VERSION, "zzz");
+    stage.check(
+      "the member's own record wins at an equal version",
+      nameOf(subject, member) === "said",
+    );
+    tell(OUR_VERSION + 1, "bbb");
+    tell(OUR_VERSION + 1, "aaa");
+    stage.check(
+      "of two relayed names, the one that sorts last wins",
+      nameOf(subject, member) === "bbb",
+    );
+    tell(OUR_VERSION + 100, "forged");
+    stage.check("a newer relayed record is accepted", nameOf(subject, member) === "forged");
+    stage.until(
+      "the member's own record replaces a newer relayed one",
+      () => nameOf(subject, member) === "said",
+      5 * SECOND_MS,
+    );
+    tell(OUR_VERSION + 50, "forged");
+    stage.check(
+      "a superseded relayed record is not accepted again",
+      nameOf(subject, member) === "said",
+    );
+  },
+);
 
 scriptedScenario(
-  "a delayed answer does not overwrite a newer update",
+  "in the legacy protocol, a member's delayed answer to an exchange does not overwrite a newer record of that member",
   [1, 0],
   ({ stage, subject, members }) => {
     const member = nth(members, 0);
@@ -128,22 +135,26 @@ scriptedScenario(
   },
 );
 
-scriptedScenario("a delayed answer does not revive a member that has left", [1, 0], (scene) => {
-  const { stage, subject, members } = scene;
-  const member = nth(members, 0);
-  asked(stage, member);
-  call(subject, legacyRecord(member.address, OUR_VERSION + 1, { deleted: true }));
-  member.release(legacyRecord(member.address, OUR_VERSION));
-  member.fallSilent();
-  stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
-  stage.check(
-    "the member is recorded as left",
-    subject.peer.detail(member.address)?.status === "left",
-  );
-});
+scriptedScenario(
+  "in the legacy protocol, a member's delayed answer to an exchange does not revive that member after it has left",
+  [1, 0],
+  (scene) => {
+    const { stage, subject, members } = scene;
+    const member = nth(members, 0);
+    asked(stage, member);
+    call(subject, legacyRecord(member.address, OUR_VERSION + 1, { deleted: true }));
+    member.release(legacyRecord(member.address, OUR_VERSION));
+    member.fallSilent();
+    stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
+    stage.check(
+      "the member is recorded as left",
+      subject.peer.detail(member.address)?.status === "left",
+    );
+  },
+);
 
 scriptedScenario(
-  "a failed ping does not remove a member that has answered an exchange since the ping was sent",
+  "in the legacy protocol, a failed ping does not remove a member that has answered an exchange since the ping was sent",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -162,7 +173,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer immediately dials a dead member that is reported alive",
+  "a legacy-protocol peer immediately dials a dead member that another peer reports as alive, and lists it again",
   [1, 0],
   ({ stage, subject, members }) => {
     const member = nth(members, 0);
@@ -176,7 +187,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer does not list an address whose answer identifies it by another address",
+  "a legacy-protocol peer does not list a reported address if the peer that answers there identifies itself by another address",
   [1, 1],
   ({ stage, subject, members, others }) => {
     const [member, alias] = [nth(members, 0), nth(others, 0)];
@@ -192,20 +203,24 @@ scriptedScenario(
   },
 );
 
-scriptedScenario("a peer contacts its seeds again after it loses a member", [1, 1], (scene) => {
-  const { stage, subject, members, others } = scene;
-  const [member, seed] = [nth(members, 0), nth(others, 0)];
-  seed.answer = () => [legacyRecord(unusedAddressOf(1), OUR_VERSION)];
-  subject.peer.addSeed(seed.address).catch(() => {});
-  stage.pass(4 * SECOND_MS);
-  member.fallSilent();
-  stage.until("the member is removed", () => !lists(subject, member.address), 10 * SECOND_MS);
-  const before = seed.received.length;
-  stage.until("the seed is asked", () => seed.received.length > before, 5_100);
-});
+scriptedScenario(
+  "a legacy-protocol peer contacts its seeds again after one of its members fails",
+  [1, 1],
+  (scene) => {
+    const { stage, subject, members, others } = scene;
+    const [member, seed] = [nth(members, 0), nth(others, 0)];
+    seed.answer = () => [legacyRecord(unusedAddressOf(1), OUR_VERSION)];
+    subject.peer.addSeed(seed.address).catch(() => {});
+    stage.pass(4 * SECOND_MS);
+    member.fallSilent();
+    stage.until("the member is removed", () => !lists(subject, member.address), 10 * SECOND_MS);
+    const before = seed.received.length;
+    stage.until("the seed is asked", () => seed.received.length > before, 5_100);
+  },
+);
 
 scriptedScenario(
-  "a peer keeps raising its version, in doubling steps, while a legacy peer's answers omit it",
+  "a peer keeps raising the version of its own record, in doubling steps, while a legacy peer's answers omit that record",
   [0, 1],
   ({ stage, subject, others }) => {
     const original = nth(others, 0);
@@ -226,7 +241,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer does not send a restarted legacy peer the record from before that restart",
+  "a peer does not send a restarted legacy peer that legacy peer's own record from before the restart",
   [2, 1],
   ({ stage, subject, members, others }) => {
     const original = nth(others, 0);
@@ -251,7 +266,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer reports a member's leave to a legacy peer at once, but a member's failure only after a second failed attempt",
+  "a peer reports a member's leave to a legacy peer at once, but does not report a member's failure in the first exchange after detecting it",
   [2, 1],
   (scene) => {
     const { stage, subject, members, others } = scene;
@@ -285,7 +300,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer does not report a legacy peer as deleted when that legacy peer has taken over the address of one of our peers",
+  "a peer does not gossip an address as deleted when a legacy peer has taken over that address from a non-legacy peer",
   [1, 1],
   (scene) => {
     const { stage, subject, members, others } = scene;
@@ -306,7 +321,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer rejects a relayed record whose version is above 2^30",
+  "a legacy-protocol peer rejects a relayed member record whose version is above 2^30",
   [1, 0],
   ({ stage, subject, members }) => {
     const member = nth(members, 0);
@@ -318,7 +333,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer forwards the unknown fields of a record",
+  "a legacy-protocol peer forwards the unknown protobuf fields of a member record",
   [1, 0],
   ({ subject, members, stage }) => {
     const { address } = nth(members, 0);
@@ -331,7 +346,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer lists a reported address that answers pings but not exchanges",
+  "a legacy-protocol peer lists a reported address that answers pings but not anti-entropy exchanges",
   [0, 2],
   (scene) => {
     const { stage, subject, others } = scene;
@@ -346,7 +361,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer records a member as left when the member's own answer marks it as deleted",
+  "a legacy-protocol peer records a member as left when the member marks its own record as deleted in an exchange",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -358,7 +373,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "an answered ping refutes a member's reported deletion, and a deletion with a stale version is ignored",
+  "in the legacy protocol, a member that answers a ping refutes a report that it has left, and a later report of its leave with a stale version is ignored",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -374,7 +389,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer backs off its checks of a live member that is repeatedly reported as deleted",
+  "a legacy-protocol peer backs off from verifying a live member that other peers repeatedly report as deleted",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -388,7 +403,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "after a member restarts with a lower version, a peer ignores relayed records up to the old version and accepts higher ones",
+  "after a member restarts with a lower version, a legacy-protocol peer ignores relayed records of that member up to its old version, and accepts higher versions",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -406,7 +421,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer does not raise its version because of an answer that is malformed or empty",
+  "a peer does not raise the version of its own record when a legacy peer's answer omits that record but is malformed or empty",
   [0, 1],
   (scene) => {
     const { stage, subject, others } = scene;
@@ -423,7 +438,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer does not make up for the exchanges that it missed during a stall",
+  "after a stall, a legacy-protocol peer does not send a burst of the anti-entropy exchanges that it missed",
   [4, 0],
   (scene) => {
     const { stage, subject } = scene;
@@ -436,19 +451,23 @@ scriptedScenario(
   },
 );
 
-scriptedScenario("a leave ends at leaveTimeoutMs if a member does not answer", [1, 0], (scene) => {
-  const { stage, subject, members } = scene;
-  const member = nth(members, 0);
-  member.fallSilent();
-  stage.sim.leave(subject);
-  stage.pass(SOON_MS);
-  stage.check("the leaver waits for the member", subject.isRunning);
-  stage.until("the leave ends", () => !subject.isRunning, DEFAULT_TIMING.leaveTimeoutMs);
-  stage.equal("pings", member.pings, 0);
-});
+scriptedScenario(
+  "a legacy-protocol peer's leave waits for an unresponsive member, but completes within leaveTimeoutMs",
+  [1, 0],
+  (scene) => {
+    const { stage, subject, members } = scene;
+    const member = nth(members, 0);
+    member.fallSilent();
+    stage.sim.leave(subject);
+    stage.pass(SOON_MS);
+    stage.check("the leaver waits for the member", subject.isRunning);
+    stage.until("the leave ends", () => !subject.isRunning, DEFAULT_TIMING.leaveTimeoutMs);
+    stage.equal("pings", member.pings, 0);
+  },
+);
 
 scriptedScenario(
-  "a peer never reports the failure of one legacy peer to another",
+  "a peer does not report the failure of one legacy peer to another legacy peer",
   [0, 2],
   (scene) => {
     const { stage, subject, others } = scene;
@@ -468,7 +487,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer does not ping a reported address that has refused the connection",
+  "a legacy-protocol peer does not ping a reported address that has just refused the connection for an exchange",
   [0, 1],
   (scene) => {
     const { stage, subject } = scene;
@@ -482,7 +501,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer saves a dead member with its remaining retention, and lists it again when it answers a ping",
+  "a legacy-protocol peer saves a dead member with the remaining retention time of its tombstone, and lists the member again when it answers a ping",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -499,7 +518,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer counts an implausible version as either version-out-of-range or version-jump",
+  "a legacy-protocol peer counts a record with an implausible version under the rejection reason version-out-of-range or version-jump",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -512,7 +531,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "`addSeed` fails with SEED_UNREACHABLE if the seed's answer has no record",
+  "with the legacy protocol, `addSeed` fails with SEED_UNREACHABLE if the seed's answer contains no member record",
   [0, 1],
   async (scene) => {
     const { stage, subject, others } = scene;
@@ -525,7 +544,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a leaving peer notifies each member once, and dials no newly reported address",
+  "a leaving legacy-protocol peer notifies a member of its leave only once, and dials no newly reported address",
   [1, 1],
   (scene) => {
     const { stage, subject, members, others } = scene;
@@ -542,7 +561,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer emits member-updated for a changed name, but not if only the version changed",
+  "a legacy-protocol peer emits member-updated for a member's changed name, but not if only the record's version changed",
   [1, 0],
   async (scene) => {
     const { stage, subject, members } = scene;
@@ -555,7 +574,7 @@ scriptedScenario(
 );
 
 scenario(
-  "peers that start together begin their exchanges at different times",
+  "legacy-protocol peers that start together begin their anti-entropy exchanges at different times",
   { peers: 12, options: { failureDetection: "immediate" } },
   (stage) => {
     stage.pass(DEFAULT_TIMING.pingPeriodMs / 2);
@@ -567,7 +586,7 @@ scenario(
 const logger = new RecordingLogger();
 
 scenario(
-  "a peer logs at most ten rejections per second, but counts all of them",
+  "a legacy-protocol peer logs at most ten rejected records per second, but counts all of them in its statistics",
   { peers: 1, options: { failureDetection: "immediate", logger } },
   (stage) => {
     const subject = stage.sim.peer(0);
@@ -583,7 +602,7 @@ scenario(
 );
 
 scenario(
-  "a peer resolves a seed's name again at each attempt, and `addSeed` fails with STOPPED if the peer stops during the lookup",
+  "a legacy-protocol peer resolves a seed's DNS name again at each attempt, and `addSeed` fails with STOPPED if the peer stops during the lookup",
   { peers: 3, start: "seeded", seedsOf: () => [], options: { failureDetection: "immediate" } },
   async (stage) => {
     const { peer } = stage.sim.peer(0);
@@ -599,7 +618,7 @@ scenario(
 );
 
 scenario(
-  "a peer whose clock is three years behind still starts with a version above the range of legacy peers",
+  "a peer whose clock is three years behind still starts with a record version of at least 2^24, above the versions that legacy peers use",
   { peers: 1, isChecked: false },
   (stage) => {
     const peer = stage.sim.peer(0);
@@ -613,7 +632,7 @@ scenario(
 );
 
 scenario(
-  "a legacy exchange from a non-member that reports a native member causes no dial",
+  "a peer does not dial a native-protocol member because of a record about it that a non-member sent over the legacy protocol",
   { peers: 3, isChecked: false },
   (stage) => {
     const { sim } = stage;
@@ -626,7 +645,7 @@ scenario(
 );
 
 scenario(
-  "when a native member crashes, all legacy peers are notified within 300 ms of its removal",
+  "when a native-protocol member crashes, all legacy peers are notified within 300 ms of its removal",
   { peers: 12, start: "seeded", seedsOf: (index) => (index < 6 ? [0] : []), isChecked: false },
   (stage) => {
     const { sim } = stage;

@@ -19,14 +19,17 @@ import { expectUnharmedBy, PEERS } from "./support/honest-cluster.js";
 import { isListedByAll, isListedByNone, ListWatch } from "./support/removals.js";
 import { scenario } from "./support/stage.js";
 
-/** The epoch of generations and expiry times. */
+/** The time from which generations and tombstone expiry times are counted: the start of 2024. */
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);
-/** A cluster too large for a full mesh, so that updates are relayed. */
+/** The size of a cluster that is too large for a full mesh, so that updates are relayed through other members. */
 const RELAYING_PEERS = 16;
 const REPORT_EVERY_MS = 200;
 const SAMPLE_INTERVAL_MS = 100;
 const WATCHED_MS = 10_000;
-/** Long enough for a false reporter to lose the peers' trust. */
+/**
+ * How long a liar sends false failure reports before a test starts measuring. Long enough for the peers to stop
+ * trusting the liar.
+ */
 const WARM_UP_MS = 10_000;
 const LIES_EVERY_MS = 200;
 
@@ -72,18 +75,19 @@ function nameOf(at: SimPeer, of: SimPeer): string | undefined {
 describe.each(["failed", "left", "forgotten"] as const)(
   "a member that falsely reports live members as %s",
   (status) => {
-    test("gets a victim removed only until the victim refutes the report, and soon loses that ability", () => {
+    test("a member that repeatedly and falsely reports a live member as dead gets it removed only a bounded number of times, and for less than 1% of the time", () => {
       const it = scene();
       const { sim, liar, victim, honest } = it;
       const watch = new ListWatch(sim);
       liar.every(REPORT_EVERY_MS, () => reportFailure(it, victim, status));
       sim.runFor(WARM_UP_MS);
       expect(absence(it, WATCHED_MS)).toBeLessThan(0.01);
-      // Each peer believes a limited number of false reports from each reporter.
+      // Each peer accepts at most `maxRefutedReports` false reports from each member that sends or forwards them.
       const reporters = 2 * FULL_MESH_MEMBERS;
       const most = honest.length * reporters * DEFAULT_LIMITS.maxRefutedReports;
       expect(watch.removals.length).toBeLessThanOrEqual(most);
-      // By now the peers distrust most reporters, so few further removals may happen.
+      // By this time the peers distrust most members that send or forward the false reports, so only a few more
+      // removals are allowed.
       const struck = watch.removals.length;
       expect(absence(it, WATCHED_MS)).toBeLessThan(0.01);
       const rest = honest.length * DEFAULT_LIMITS.maxRefutedReports;
@@ -94,7 +98,7 @@ describe.each(["failed", "left", "forgotten"] as const)(
       expect(relisted).toEqual(watch.removals.map(({ of }) => of));
     });
 
-    test("keeps members unlisted less than 0.1% of the time, even by reporting all of them at once", () => {
+    test("a member that falsely reports all other members as dead every second keeps them unlisted less than 0.1% of the time", () => {
       const it = scene();
       const { sim, liar, honest } = it;
       liar.every(1_000, () => {
@@ -103,8 +107,8 @@ describe.each(["failed", "left", "forgotten"] as const)(
       sim.runFor(WARM_UP_MS);
       const watch = new ListWatch(sim);
       expect(absence(it, WATCHED_MS, honest)).toBeLessThan(0.001);
-      // The bound counts several reporters for each peer, because honest members forward the false reports that they
-      // believe.
+      // The bound allows for false reports from several senders at each peer, because honest members forward the false
+      // reports that they accept.
       const most = honest.length * FULL_MESH_MEMBERS * DEFAULT_LIMITS.maxRefutedReports;
       expect(watch.removals.length).toBeLessThanOrEqual(most);
       for (const peer of honest) expect(isListedByAll(honest, peer)).toBe(true);
@@ -112,7 +116,7 @@ describe.each(["failed", "left", "forgotten"] as const)(
   },
 );
 
-test("repeated false reports do not keep a member unlisted, even if that member has really failed before", () => {
+test("repeated false failure reports keep a member unlisted less than 1% of the time, even if that member has really failed before", () => {
   const it = scene();
   const { sim, liar, victim, honest } = it;
   sim.pause(victim);
@@ -144,40 +148,43 @@ describe("a forged record of another member", () => {
     ["version", { version: 1 }],
     ["incarnation", { incarnation: 1, version: 1 }],
     ["generation", { generation: 60_000, version: 1 }],
-  ] as const)("with a higher %s is corrected as soon as that member receives it", (_, more) => {
-    const { sim, liar, victim, honest } = scene();
-    const say = (): void => {
-      const record = liar.record(victim);
-      liar.tells({
-        ...record,
-        generation: record.generation + ("generation" in more ? more.generation : 0),
-        incarnation: record.incarnation + ("incarnation" in more ? more.incarnation : 0),
-        version: record.version + more.version,
-        name: "forged",
-      });
-    };
-    say();
-    expect(
-      sim.runUntil(() => honest.some((peer) => nameOf(peer, victim) === "forged"), {
-        withinMs: 2_000,
-      }),
-    ).toBeDefined();
-    expect(
-      sim.runUntil(() => honest.every((peer) => nameOf(peer, victim) === victim.name), {
-        withinMs: 2_000,
-      }),
-    ).toBeDefined();
-    // Repeating the lie has the same result.
-    for (let count = 0; count < 50; count += 1) {
+  ] as const)(
+    "a member corrects a forged record of itself that has a higher %s, and all honest peers list its true name again",
+    (_, more) => {
+      const { sim, liar, victim, honest } = scene();
+      const say = (): void => {
+        const record = liar.record(victim);
+        liar.tells({
+          ...record,
+          generation: record.generation + ("generation" in more ? more.generation : 0),
+          incarnation: record.incarnation + ("incarnation" in more ? more.incarnation : 0),
+          version: record.version + more.version,
+          name: "forged",
+        });
+      };
       say();
-      sim.runFor(100);
-    }
-    sim.runFor(1_000);
-    expect(honest.map((peer) => nameOf(peer, victim))).toEqual(honest.map(() => victim.name));
-    sim.expectAgreement({ withinMs: 10_000 });
-  });
+      expect(
+        sim.runUntil(() => honest.some((peer) => nameOf(peer, victim) === "forged"), {
+          withinMs: 2_000,
+        }),
+      ).toBeDefined();
+      expect(
+        sim.runUntil(() => honest.every((peer) => nameOf(peer, victim) === victim.name), {
+          withinMs: 2_000,
+        }),
+      ).toBeDefined();
+      // Send the forged record repeatedly. The victim must still end up listed under its true name.
+      for (let count = 0; count < 50; count += 1) {
+        say();
+        sim.runFor(100);
+      }
+      sim.runFor(1_000);
+      expect(honest.map((peer) => nameOf(peer, victim))).toEqual(honest.map(() => victim.name));
+      sim.expectAgreement({ withinMs: 10_000 });
+    },
+  );
 
-  test("with the highest generation that any peer accepts does not make that member adopt a generation that others reject", () => {
+  test("a member does not adopt a forged generation (start time) that is so far ahead that only one peer with a fast clock accepts it, and stays listed", () => {
     const { sim, liar, victim } = scene();
     const fast = sim.peer(7);
     const AHEAD_MS = 3_600_000;
@@ -187,14 +194,15 @@ describe("a forged record of another member", () => {
     const generation = EPOCH_MS - YEAR_2024_MS + sim.nowMs + DAY_MS + AHEAD_MS - 60_000;
     liar.says(rumor({ ...liar.record(victim), generation, name: "forged" }));
     sim.runFor(5_000);
-    // Only the peer whose clock is ahead accepts that record.
+    // Only the peer whose clock is ahead accepts the forged record, so all other honest peers must still list the
+    // victim's true name.
     const others = sim.peers.filter((peer) => peer !== fast && peer !== liar.peer);
     expect(others.map((peer) => nameOf(peer, victim))).toEqual(others.map(() => victim.name));
     expect(victim.native?.own.generation).toBeLessThan(generation);
     expect(isListedByAll(sim.peers, victim)).toBe(true);
   });
 
-  test("with a future generation does not push that member's time further ahead with each restart from its data directory", () => {
+  test("forged records with a future generation (start time) do not push the victim's clock estimate further ahead with each restart from its data directory", () => {
     const options = { dataDir: "disk" };
     const sim = new Simulator({ seed: 1, peers: RELAYING_PEERS, start: "converged", options });
     const liar = new HostileMember(sim, sim.peer(2));
@@ -221,7 +229,7 @@ describe("a forged record of another member", () => {
 
 describe("a watcher that lies about indirect probes", () => {
   test.each(["reachable", "silent", "refused"] as const)(
-    "by always answering %s can neither keep a dead member listed nor get a live member removed",
+    'a member that answers every indirect-probe request with "%s" can neither keep a dead member listed nor get a live member removed',
     (result) => {
       const { sim, liar, victim, honest } = scene();
       liar.rewrite = (frame) =>
@@ -229,7 +237,8 @@ describe("a watcher that lies about indirect probes", () => {
           ? { ...frame, result, late: result === "reachable" ? 0 : 10 }
           : frame;
       const watch = new ListWatch(sim);
-      // One peer cannot reach this member, but the other watchers that it asks to probe can.
+      // Cut the path from peer 11 to this member. Peer 11 then requests indirect probes, and the honest watchers can
+      // still reach the member.
       const deaf = sim.peer(9);
       sim.cut([sim.peer(11)], [deaf]);
       sim.runFor(20_000);
@@ -247,14 +256,14 @@ describe("a watcher that lies about indirect probes", () => {
 });
 
 test.each(DECEIT_NAMES)(
-  "a member that lies with the strategy %s does almost no harm to honest members",
+  "a member that sends false membership information with the strategy %s does almost no harm to the honest members' lists",
   (deceit) => {
     expectUnharmedBy((liar) => deceive(liar, [deceit], LIES_EVERY_MS, seededRandom(1)));
   },
 );
 
 describe("a member that reports a victim as failed to everyone except the victim", () => {
-  /** Few enough for a full mesh. */
+  /** A cluster size that is small enough for a full mesh, in which every member has a link to every other. */
   const FEW_PEERS = 8;
   const victim = Simulator.addressOf(FEW_PEERS - 1);
 
@@ -269,7 +278,7 @@ describe("a member that reports a victim as failed to everyone except the victim
     return held;
   }
 
-  test("cannot keep the victim from receiving the report and refuting it", () => {
+  test("a member that reports a victim as failed to everyone except the victim cannot keep the victim from receiving the report and refuting it", () => {
     expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         liar.says(rumor(failed(heldOf(liar))), (address) => address !== victim);
@@ -277,7 +286,7 @@ describe("a member that reports a victim as failed to everyone except the victim
     }, FEW_PEERS);
   });
 
-  test("cannot keep the victim unlisted by also sending the victim a forged later generation of its own record", () => {
+  test("a member that falsely reports a victim as failed cannot keep the victim unlisted by also sending the victim a forged record of itself with a later generation", () => {
     expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         const held = heldOf(liar);
@@ -292,14 +301,14 @@ describe("a member that reports a victim as failed to everyone except the victim
 describe("a member that reports members that do not exist", () => {
   const AT_ONCE = 50;
   /**
-   * The most invented members that a peer may list: four for each honest member, plus the minimum allowance of one
-   * reporter.
+   * The most invented members that a peer may list: four for each honest member, plus the `FEW_NEWCOMERS` unverified
+   * members that a peer always accepts from one sender.
    */
   const MOST_LISTED = 4 * PEERS + FEW_NEWCOMERS;
   const GIVEN_UP_MS = 60_000;
   let invented = 0;
 
-  /** Returns records with addresses that have never been used. */
+  /** Returns records of invented members, at addresses that no earlier call has used. */
   function fresh({ own }: HostileMember): MemberRecord[] {
     return Array.from({ length: AT_ONCE }, () => {
       invented += 1;
@@ -314,7 +323,7 @@ describe("a member that reports members that do not exist", () => {
     return [...peer.members().keys()].filter((address) => /^10\.2\d\d\./.test(address)).length;
   }
 
-  test("gets few of them listed, even by reporting them as failed and then as live", () => {
+  test("a member that invents members gets only a bounded number of them listed, even by reporting them first as failed and then as live", () => {
     const { honest } = expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         const records = fresh(liar);
@@ -325,7 +334,7 @@ describe("a member that reports members that do not exist", () => {
     for (const peer of honest) expect(falseMembersOf(peer)).toBeLessThanOrEqual(MOST_LISTED);
   });
 
-  test("gets none of them listed for long, even by opening links in each one's name", () => {
+  test("a member that invents members and opens links in their names gets only a bounded number listed, and they are removed within 60 s after it stops", () => {
     let isLying = true;
     const { sim, honest } = expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {

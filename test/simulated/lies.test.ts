@@ -73,7 +73,7 @@ test(
 );
 
 test(
-  "a member whose hello claims the dialling peer's own address does not make that peer give up its address",
+  "a peer does not conclude that another process has taken its address when a member that it dials claims that address in its handshake",
   TIMEOUT,
   () => {
     const it = scene(8);
@@ -91,7 +91,7 @@ test(
 );
 
 test(
-  "a flood of tombstones does not stop the halves of a split cluster from merging",
+  "a flood of forged tombstones does not stop the halves of a split cluster from merging after the network heals",
   TIMEOUT,
   () => {
     const { sim, liar } = scene(8);
@@ -114,7 +114,7 @@ test(
 );
 
 test.each([true, false])(
-  "a peer forwards a failure report about a member that it does not list without changing the unconfirmed flag (unconfirmed: %s)",
+  "a peer that forwards a failure report about a member that it does not list preserves the report's `unconfirmed` flag (unconfirmed: %s)",
   (unconfirmed) => {
     const { sim, liar, victim, honest } = scene(24);
     sim.crash(victim);

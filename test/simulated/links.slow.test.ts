@@ -12,12 +12,12 @@ function linksOpened({ native }: SimPeer): number {
 }
 
 scenario(
-  "when two members need a link, the member with the larger address waits before it dials",
+  "when two members need a link, the member whose address sorts later waits before it dials, so that the other member can dial first",
   {
     peers: 2,
     start: "seeded",
     seedsOf: () => [],
-    // A very long ping period, because an exchange would also open the link.
+    // A very long ping period, because a periodic anti-entropy exchange would also open the link under test.
     options: { pingPeriodMs: 3_600_000 },
     isChecked: false,
   },
@@ -34,18 +34,21 @@ scenario(
   },
 );
 
-alone("a watcher backs off its dials to a failed member", ({ stage, subject, forger }) => {
-  const links = forger.members(subject, 60);
-  stage.pass(SECOND_MS);
-  nth(links, 0).tells([forged(unusedAddressOf(99), { status: "failed" })]);
-  const before = linksOpened(subject);
-  for (let round = 0; round < 10; round += 1) {
-    stage.pass(30 * SECOND_MS);
-    // Keep the links active, because a link that stays silent for long would be closed.
-    for (const link of links) link.tells([]);
-  }
-  stage.atMost("dials after the failure", linksOpened(subject) - before, 60);
-});
+alone(
+  "a peer backs off from redialling a failed member, with at most 60 dials in five minutes",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 60);
+    stage.pass(SECOND_MS);
+    nth(links, 0).tells([forged(unusedAddressOf(99), { status: "failed" })]);
+    const before = linksOpened(subject);
+    for (let round = 0; round < 10; round += 1) {
+      stage.pass(30 * SECOND_MS);
+      // Send an empty frame on each link, because the peer would close a link that stays silent for long.
+      for (const link of links) link.tells([]);
+    }
+    stage.atMost("dials after the failure", linksOpened(subject) - before, 60);
+  },
+);
 
 function dials({ host }: SimPeer): number {
   return host.counters.dials;
@@ -84,7 +87,7 @@ function missingLinkCount({ peer }: SimPeer): number {
 }
 
 scenario(
-  "an idle cluster has bounded links and dials, and evenly spread probes",
+  "in an idle cluster of 32, peers average at most 8 links, rarely dial, and spread their probes over the ping period",
   { peers: 32 },
   (stage) => {
     const { sim } = stage;
@@ -133,7 +136,7 @@ scenario(
 );
 
 scenario(
-  "a new member has the full list within 300 ms, and all its links within 2 s",
+  "a new member lists all members within 300 ms, and has links to all its neighbours within 2 s",
   { peers: 13, start: "stopped" },
   (stage) => {
     const { sim } = stage;
@@ -149,7 +152,7 @@ scenario(
 );
 
 scenario(
-  "every peer gets all its links even if each pair can connect in only one direction",
+  "every peer gets links to all its neighbours even if a firewall lets each pair connect in only one direction",
   { peers: 12, start: "stopped" },
   (stage) => {
     const { sim } = stage;
@@ -161,7 +164,7 @@ scenario(
 );
 
 scenario(
-  "the survivors rebuild their links after half of the cluster vanishes",
+  "the surviving peers open links to all their new neighbours after half of the cluster's hosts vanish",
   { peers: 24 },
   (stage) => {
     const { sim } = stage;

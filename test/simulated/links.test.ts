@@ -1,4 +1,4 @@
-// Links that are duplicated, broken or stale, and what a peer reports about its links.
+// Tests links that are duplicated, broken or stale, and what a peer reports about its links.
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
@@ -12,7 +12,7 @@ const linksOf = (sim: Simulator): number =>
 
 describe("links dialled by both sides at the same moment", () => {
   test.each([2, 5, 9])(
-    "are deduplicated, so that %i peers end up with one link per pair",
+    "when %i peers all dial each other at the same moment, the duplicate links are closed, leaving one link per pair",
     (peers) => {
       const sim = new Simulator({
         seed: 1,
@@ -38,45 +38,53 @@ describe("links dialled by both sides at the same moment", () => {
 });
 
 describe("resetting every link of a live peer at once", () => {
-  test.each([2, 5, 20, 100])("removes no member in a cluster of %i", (peers) => {
-    const sim = new Simulator({ seed: 1, peers, start: "converged" });
-    sim.runFor(5_000);
-    const lists = new ListWatch(sim);
-    const dials = sim.peers.reduce((sum, { counters }) => sum + counters.dials, 0);
-    for (let time = 0; time < 3; time += 1) {
-      sim.resetConnections(sim.peer(1));
-      sim.runFor(2_000);
-    }
-    sim.runFor(10_000);
-    // Check that the links were really reopened.
-    expect(sim.peers.reduce((sum, { counters }) => sum + counters.dials, 0)).toBeGreaterThan(dials);
-    expect(lists.removed).toEqual([]);
-    expect(sim.agrees).toBe(true);
-  });
+  test.each([2, 5, 20, 100])(
+    "resetting all connections of a live peer at once causes no member to be removed in a cluster of %i",
+    (peers) => {
+      const sim = new Simulator({ seed: 1, peers, start: "converged" });
+      sim.runFor(5_000);
+      const lists = new ListWatch(sim);
+      const dials = sim.peers.reduce((sum, { counters }) => sum + counters.dials, 0);
+      for (let time = 0; time < 3; time += 1) {
+        sim.resetConnections(sim.peer(1));
+        sim.runFor(2_000);
+      }
+      sim.runFor(10_000);
+      // Check that the peers dialled again, which proves that the resets really broke links.
+      expect(sim.peers.reduce((sum, { counters }) => sum + counters.dials, 0)).toBeGreaterThan(
+        dials,
+      );
+      expect(lists.removed).toEqual([]);
+      expect(sim.agrees).toBe(true);
+    },
+  );
 });
 
 describe("a middlebox that silently drops every existing link of a live peer", () => {
-  test.each([2, 5, 20, 100])("causes no removal in a cluster of %i", (peers) => {
-    for (let seed = 1; seed <= 5; seed += 1) {
-      const sim = new Simulator({ seed, peers, start: "converged" });
-      sim.runFor(5_000);
-      const lists = new ListWatch(sim);
-      sim.forgetConnections(sim.peer(1));
-      sim.runFor(30_000);
-      expect(lists.removed, `seed ${seed}`).toEqual([]);
-      expect(sim.agrees).toBe(true);
-    }
-  });
+  test.each([2, 5, 20, 100])(
+    "a middlebox that silently drops all existing connections of a live peer causes no member to be removed in a cluster of %i",
+    (peers) => {
+      for (let seed = 1; seed <= 5; seed += 1) {
+        const sim = new Simulator({ seed, peers, start: "converged" });
+        sim.runFor(5_000);
+        const lists = new ListWatch(sim);
+        sim.forgetConnections(sim.peer(1));
+        sim.runFor(30_000);
+        expect(lists.removed, `seed ${seed}`).toEqual([]);
+        expect(sim.agrees).toBe(true);
+      }
+    },
+  );
 });
 
 test.each([1, 2, 3, 4])(
-  "a member's crash is suspected within 500 ms even if its host was replaced earlier (seed %i)",
+  "a member's crash is suspected within 500 ms even if its host had earlier vanished and restarted at the same address (seed %i)",
   (seed) => {
     const sim = new Simulator({ seed, peers: 3, start: "converged" });
     const [watcher, replaced] = [sim.peer(0), sim.peer(1)];
     sim.runFor(3_000);
     sim.killHost(replaced);
-    // Restart before any peer has timed out its links to the old host.
+    // Restart the member before any peer has timed out its links to the vanished host.
     sim.runFor(200);
     sim.restart(replaced);
     sim.runFor(20_000);
@@ -131,9 +139,10 @@ function strangerOf(sim: Simulator): SimPeer {
 
 function ask(sim: Simulator, subject: SimPeer, withinMs = 1_000) {
   const asked = sim.peer(0).peer.askLinks(subject.address, { timeoutMs: withinMs });
-  // Avoids an unhandled rejection: the caller awaits the result after time has passed.
+  // Attach a no-op handler to avoid an unhandled rejection, because the caller awaits the promise only after the
+  // simulation has run.
   asked.catch(() => {});
-  // Timers round up to a whole millisecond.
+  // Run one extra millisecond, because timers round up to a whole millisecond.
   sim.runFor(withinMs + 1);
   return asked;
 }
@@ -150,11 +159,11 @@ test("`askLinks` returns another member's links and the round-trip times that th
   // Not every link has a round-trip time, because a probe that had to wait for its link to open measures none.
   const measured = links.filter(({ roundTripMs = 0 }) => roundTripMs > 0);
   expect(measured.length).toBeGreaterThan(2);
-  // The link that `askLinks` opened has been closed again.
+  // `askLinks` had to open a link to the member. Check that this link has been closed again.
   expect(sim.peer(0).connectionCount).toBe(connections);
 });
 
-test("a link that works in only one direction shows as late probes at the member that gets no answers", async () => {
+test("`askLinks` shows late probes at a member that receives no answers because a link works in only one direction", async () => {
   const sim = newCluster(12);
   const subject = strangerOf(newCluster(12));
   const peer = sim.peers.find(({ address }) => address === subject.address) ?? sim.peer(1);
@@ -171,7 +180,7 @@ test("a link that works in only one direction shows as late probes at the member
   expect(toOther.map(({ isLatestProbeTimely }) => isLatestProbeTimely)).toContain(false);
 });
 
-test("`askLinks` fails with different errors for dead, unknown and silent members", async () => {
+test("`askLinks` fails with different error codes for dead, unknown and unresponsive members", async () => {
   const sim = newCluster(12);
   const [first, dead, silent] = [sim.peer(0), sim.peer(5), sim.peer(7)];
   expect(await errorCodeOf(first.peer.askLinks("10.99.99.99:1"))).toBe("UNKNOWN_MEMBER");
@@ -190,7 +199,7 @@ test("`askLinks` fails with different errors for dead, unknown and silent member
   expect(await errorCodeOf(first.peer.askLinks(silent.address))).toBe("STOPPED");
 });
 
-test("health warns about two members that cannot reach each other, until the path recovers", () => {
+test("`health()` warns about two members that cannot reach each other, until the network path recovers", () => {
   const sim = cluster(1, 4);
   const [one, other] = [sim.peer(0), sim.peer(1)];
   sim.partition([one], [other]);
@@ -204,7 +213,7 @@ test("health warns about two members that cannot reach each other, until the pat
   expect(sim.runUntil(isClear, { withinMs: 15_000 })).toBeDefined();
 });
 
-test("health warns about packet size when links stall repeatedly, but not after a single stall", () => {
+test("`health()` warns about a possible packet size problem when a peer's links repeatedly stop delivering data, but not after a single occurrence", () => {
   const sim = cluster(1, 4);
   const warnings = () => sim.peers.flatMap(({ peer }) => peer.health().warnings ?? []).join();
   sim.forgetConnections(sim.peer(3));
@@ -217,7 +226,7 @@ test("health warns about packet size when links stall repeatedly, but not after 
   expect(warnings()).toContain("packet size");
 });
 
-test("health warns about packet size when a path drops large packets, and the member lists recover after the path heals", () => {
+test("`health()` warns about packet size when a network path drops large packets, and the member lists recover after the path is repaired", () => {
   const sim = cluster(1, 4);
   const [others, victim] = [sim.peers.slice(0, 3), sim.peer(3)];
   sim.dropLargePackets(others, [victim], 1_400);
@@ -226,7 +235,7 @@ test("health warns about packet size when a path drops large packets, and the me
   const random = forkRandom(1, "payload");
   const payload = Uint8Array.from({ length: 3_000 }, () => 256 * random());
   sim.peer(0).peer.topic("news").publish(payload);
-  // Either end of a stalled link may notice it.
+  // Either end of the blocked link may detect the lost packets, so check the warnings of all peers.
   const isWarned = () =>
     sim.peers.some(({ peer }) => /packet size/.test(`${peer.health().warnings}`));
   expect(sim.runUntil(isWarned, { withinMs: 45_000 })).toBeDefined();

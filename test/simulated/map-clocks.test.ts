@@ -17,11 +17,11 @@ function cluster(peers) {
 }
 
 test.each([
-  ["one clock of three", 3, 1, 24 * HOUR_MS],
-  ["one clock of three, back", 3, 1, -HOUR_MS],
-  ["all clocks", 3, 3, HOUR_MS],
-  ["the clock of a lone peer", 1, 1, HOUR_MS],
-])("map keys expire on time after a clock jump (%s)", (_, peers, jumping, byMs) => {
+  ["one of three clocks jumps a day ahead", 3, 1, 24 * HOUR_MS],
+  ["one of three clocks jumps an hour back", 3, 1, -HOUR_MS],
+  ["all clocks jump an hour ahead", 3, 3, HOUR_MS],
+  ["the clock of the only peer jumps an hour ahead", 1, 1, HOUR_MS],
+])("the keys of a map with expireAfterMs expire on time after %s", (_, peers, jumping, byMs) => {
   const sim = cluster(peers);
   for (const process of sim.peers.slice(0, jumping)) sim.jumpClock(process, byMs);
   sim.runFor(20_000);
@@ -33,7 +33,7 @@ test.each([
   expect(keysIn(sim)).toEqual(Array(peers).fill("new"));
 });
 
-test("an isolated member that mistook a clock jump for a sleep and expired its keys gets them back after the split heals", () => {
+test("an isolated member that mistook a clock jump for a machine sleep, and expired its map keys, gets the keys back after the split heals", () => {
   const sim = cluster(3);
   sim.partition([sim.peer(0)], sim.peers.slice(1));
   sim.jumpClock(sim.peer(0), HOUR_MS);
@@ -45,10 +45,10 @@ test("an isolated member that mistook a clock jump for a sleep and expired its k
 });
 
 test.each([
-  ["goes on", 0],
-  ["stands still too", -400_000],
+  ["kept running during the sleep", 0],
+  ["also stopped during the sleep", -400_000],
 ])(
-  "a machine that slept revives no expired key and loses no new write, if its wall clock %s",
+  "a member whose machine slept revives no expired map key and loses no new write, if its wall clock %s",
   (_, byMs) => {
     const sim = cluster(3);
     sim.sleep(sim.peer(0));
@@ -61,7 +61,7 @@ test.each([
   },
 );
 
-test("a write that reaches a paused member late still expires there at the original time", () => {
+test("a map write that reaches a paused member late still expires there at the original time", () => {
   const sim = cluster(2);
   sim.pause(sim.peer(1));
   set(sim.peer(0), "new");
@@ -71,7 +71,7 @@ test("a write that reaches a paused member late still expires there at the origi
   expect(keysIn(sim)).toEqual(["", ""]);
 });
 
-test("a new write replaces a future-dated entry that has expired at its writer but not yet at another member", () => {
+test("a new map write replaces an entry with a future timestamp that has expired at its writer but not yet at another member", () => {
   const sim = cluster(2);
   sim.jumpClock(sim.peer(0), HOUR_MS);
   set(sim.peer(0), "k");
@@ -83,7 +83,7 @@ test("a new write replaces a future-dated entry that has expired at its writer b
   expect(sessions(sim.peer(1)).get("k")).toEqual(Uint8Array.of(2));
 });
 
-test("a joining member receives the unexpired keys of a lone peer whose clock has just jumped ahead", () => {
+test("a joining member receives the unexpired map keys of a lone peer whose clock has just jumped ahead", () => {
   const sim = new Simulator({ seed: 1, peers: 2, start: "converged" });
   sim.crash(sim.peer(1));
   sim.runFor(1_000);

@@ -7,8 +7,8 @@ const HOUR_MS = 3_600_000;
 const EXPIRING = { expireAfterMs: HOUR_MS };
 
 /**
- * Starts peers that each have the key "folded" in their map file and the key "journaled" in their journal. Returns
- * helpers for the first peer.
+ * Starts peers whose map has two saved keys: "folded" is in the map's snapshot file (maps.bin), and "journaled" is only
+ * in the journal. Returns helpers for the first peer.
  */
 async function saved(peers = 1, mapOptions = {}) {
   const sim = new Simulator({ seed: 1, peers, options: { dataDir: "disk" } });
@@ -48,7 +48,7 @@ test("saved map keys survive repeated power cuts", async () => {
   }
 });
 
-test("`stop` waits for a slow disk, and leaves all keys in the map file and no journal", async () => {
+test("`stop` waits for a slow disk, and leaves all map keys in maps.bin with no journal file", async () => {
   const { sim, peer, set, stop, restart } = await saved();
   sim.slowDisk(peer, 1_000);
   await set("under way");
@@ -58,7 +58,7 @@ test("`stop` waits for a slow disk, and leaves all keys in the map file and no j
   expect(await restart()).toHaveLength(4);
 });
 
-test("a full disk is counted as a fault, and pending map changes are saved when space is freed", async () => {
+test("a failure to save a map on a full disk is counted in mapFileFaults, and the pending changes are saved when space is freed", async () => {
   const { sim, peer, set, restart, faults } = await saved();
   sim.fillDisk(peer);
   await set("late");
@@ -79,7 +79,7 @@ test.each(["maps.bin", "maps.journal"])(
   },
 );
 
-test("an old journal that is copied over a running peer's journal is moved aside, and no key is lost", async () => {
+test("an old map journal that is copied over a running peer's journal is renamed and kept, and no key is lost", async () => {
   const { set, restart, read, write, asides } = await saved();
   const backup = read("maps.journal");
   await set("later");
@@ -89,7 +89,7 @@ test("an old journal that is copied over a running peer's journal is moved aside
   expect(asides()).toEqual([backup]);
 });
 
-test("a journal whose map file is missing is loaded and counted as a fault, and another member supplies the remaining keys even after a second restart", async () => {
+test("if maps.bin is missing, a peer still loads its map journal and counts a file fault, and another member supplies the remaining keys even after a second restart", async () => {
   const { sim, peer, map, restart, stop, faults } = await saved(2);
   for (const each of sim.peers) sim.crash(each);
   peer.files.files.delete("maps.bin");
@@ -100,7 +100,7 @@ test("a journal whose map file is missing is loaded and counted as a fault, and 
   expect(map().keys()).toEqual(["folded", "journaled"]);
 });
 
-test("a leftover journal that was already folded into the map file does not count as a fault", async () => {
+test("a leftover map journal whose changes are already in maps.bin is not counted in mapFileFaults", async () => {
   const { stop, restart, read, write, faults } = await saved();
   const journal = read("maps.journal");
   await stop();
@@ -108,7 +108,7 @@ test("a leftover journal that was already folded into the map file does not coun
   expect([await restart(), faults()]).toEqual([["folded", "journaled"], 0]);
 });
 
-test("a journal with a corrupt length field is moved aside, even on a full disk", async () => {
+test("a map journal with a corrupt length field is renamed and kept for inspection, even on a full disk", async () => {
   const { sim, peer, set, restart, read, write, asides } = await saved();
   const journal = read("maps.journal");
   journal[journal.indexOf("GOSSIPMAPS") - 1] = 1;
@@ -120,7 +120,7 @@ test("a journal with a corrupt length field is moved aside, even on a full disk"
   expect([await restart(), asides()]).toEqual([["folded", "late"], [journal]]);
 });
 
-test("moving a corrupt file aside does not overwrite an earlier one, even if both starts have the same wall-clock time", async () => {
+test("renaming a corrupt maps.bin for inspection does not overwrite an earlier renamed file, even if both starts have the same wall-clock time", async () => {
   const { sim, peer, stop, restart, write, asides } = await saved();
   for (const text of ["first", "second"]) {
     await stop();
@@ -132,7 +132,7 @@ test("moving a corrupt file aside does not overwrite an earlier one, even if bot
 });
 
 test.each([500, 150_000])(
-  "a member whose clock is two hours ahead for the first %i ms after a cluster restart gets its keys back and saves them",
+  "a member whose clock is two hours ahead for the first %i ms after a cluster restart gets its prematurely expired map keys back, and saves them",
   async (wrongMs) => {
     const { sim, peer, map, set, restart } = await saved(2, EXPIRING);
     sim.fillDisk(peer);
@@ -150,7 +150,7 @@ test.each([500, 150_000])(
   },
 );
 
-test("a lone peer that starts with its clock ahead gets its keys back and saves them when the clock is corrected", async () => {
+test("a lone peer that starts with its clock ahead restores and saves its prematurely expired map keys when the clock is corrected", async () => {
   const { sim, peer, stop, restart } = await saved(1, EXPIRING);
   sim.jumpClock(peer, 2 * HOUR_MS);
   await restart();
@@ -160,7 +160,7 @@ test("a lone peer that starts with its clock ahead gets its keys back and saves 
   expect(await restart()).toEqual(["folded", "journaled"]);
 });
 
-test("a member that starts with its clock behind revives no expired key", async () => {
+test("a member that starts with its clock behind does not revive expired map keys from its files", async () => {
   const { sim, peer, map, restart } = await saved(2, { expireAfterMs: 60_000 });
   sim.crash(peer);
   await sim.runForAsync(500_000);

@@ -1,4 +1,4 @@
-// Measures the cost of idling, mass changes and overload, in virtual time.
+// Tests the network cost of an idle cluster, of many simultaneous changes and of CPU overload, in virtual time.
 
 import { expect, test } from "vitest";
 import { findingsOf } from "../../src/agent/admin/doctor/findings.js";
@@ -15,7 +15,7 @@ function settled(peers: number, options = {}): Simulator {
 }
 
 test.each(["its opener", "the other end"])(
-  "an idle link stays open as long as %s wants to keep it",
+  "an idle link between two members that are not neighbours stays open as long as %s has marked the link as needed",
   (who) => {
     const sim = settled(16);
     const [opener, ...others] = sim.peers;
@@ -35,8 +35,8 @@ test.each(["its opener", "the other end"])(
 );
 
 /**
- * Makes the first `count` members each write a registry entry and wait for its confirmation. Returns the frames sent
- * and the time taken.
+ * Makes the first `count` members each write a registry entry, and wait until all members have acknowledged it. Returns
+ * the number of frames sent and the time taken.
  */
 function confirmAt(sim: Simulator, count: number): { frames: number; tookMs: number } {
   const before = sum(sim, "messagesSent");
@@ -52,8 +52,8 @@ function confirmAt(sim: Simulator, count: number): { frames: number; tookMs: num
   return { frames: sum(sim, "messagesSent") - before, tookMs };
 }
 
-test("concurrent registry confirmations of many members are batched into shared frames, and a single confirmation is not delayed", () => {
-  // In a smaller cluster, the owner of each entry would ask all members directly.
+test("when many members wait for acknowledgement of their registry writes at once, the acknowledgements share frames, and a single write is still acknowledged within 20 ms", () => {
+  // Use 34 members, because in a smaller cluster each writer would request acknowledgements from all members directly.
   const sim = settled(34);
   const [many, single] = [confirmAt(sim, 24), confirmAt(sim, 1)];
   expect(many.frames).toBeLessThan(8 * single.frames);
@@ -62,7 +62,7 @@ test("concurrent registry confirmations of many members are batched into shared 
 
 const seesCongestion = ({ peer }): boolean => /congestion/.test(`${peer.health().warnings}`);
 
-test("an overloaded cluster stops dialling within a minute of a stall, and health reports congestion only until then", () => {
+test("an overloaded cluster makes almost no dials a minute after one machine stalled, and its health warnings about congestion have cleared by then", () => {
   const sim = settled(60, { cpuOf: machineOf });
   const fullest = sim.peers.filter(({ index }) => machineOf(index) === 0);
   for (const peer of sim.peers) sim.slow(peer, 25);
@@ -89,7 +89,7 @@ test("a paused member causes fewer than 40 dials in 50 s in a cluster of 30", ()
   expect(sum(sim, "dials") - before).toBeLessThan(40);
 });
 
-test("members on a very slow machine rejoin within a minute of a pause, and stay listed", () => {
+test("members on a very slow machine rejoin within a minute after a 10 s pause, and then stay listed", () => {
   const sim = settled(30, { cpuOf: (index: number) => Math.min(index, 26) });
   const crowded = sim.peers.slice(26);
   for (const peer of crowded) sim.slow(peer, 200);
@@ -111,9 +111,9 @@ function congested(): Simulator {
   return sim;
 }
 
-test("the doctor reports a peer's congestion with a remedy", () => {
+test("`gossip doctor` reports a peer's congestion warning, and advises checking the CPU load", () => {
   const { peer, address } = congested().peers.find(seesCongestion);
-  // Build the report by hand, because a complete self-report needs real ports.
+  // Build the peer's diagnostic report by hand, because collecting a complete report needs real network ports.
   const { warnings } = peer.runtime.engine;
   const report = { warnings, askedAt: 0, answeredAt: 0, unreachable: [], queues: {} };
   const examined = new Map([[address, { type: "reported", report, sentAt: 0, receivedAt: 0 }]]);
@@ -132,7 +132,7 @@ test.each([
   ["crash", 1_000],
   ["killHost", 4_000],
 ])(
-  "congestion from an earlier pause does not delay the detection of a %s beyond %i ms",
+  "a congestion warning caused by earlier paused members does not delay the detection of a member's failure (%s) beyond %i ms",
   (fault, withinMs) => {
     const sim = congested();
     sim.expectAgreement({ withinMs: 2_000 });
@@ -142,7 +142,7 @@ test.each([
   },
 );
 
-test("members with high latency do not prolong the congestion after a pause, and a later split still heals", () => {
+test("members with high latency do not prolong the congestion warnings after a pause, and the cluster still merges after a later network split", () => {
   const zoneOf = (index: number): string => (index % 4 < 2 ? "near" : "far");
   const network = { zoneLatency: { "far near": { oneWayMs: 280, jitterMs: 1 } } };
   const sim = settled(8, { zoneOf, network });
@@ -158,7 +158,7 @@ test("members with high latency do not prolong the congestion after a pause, and
   sim.expectAgreement({ withinMs: 60_000 });
 });
 
-test("seven of 21 hosts that vanish together are removed within 5.5 s", () => {
+test("when 7 of 21 hosts vanish together, the survivors remove them within 5.5 s", () => {
   const sim = settled(21);
   for (const peer of sim.peers.slice(-7)) sim.killHost(peer);
   sim.expectAgreement({ withinMs: 5_500 });
@@ -175,7 +175,7 @@ function removedBy(sim: Simulator, observers): Set<string> {
   return removed;
 }
 
-test("a minority that receives no packets from the majority gets no majority member removed from the majority's lists", () => {
+test("a minority of members that receives no packets from the majority cannot make majority members remove each other", () => {
   const sim = settled(24);
   const deaf = sim.peers.slice(5, 13);
   const healthy = sim.peers.filter((peer) => !deaf.includes(peer));
@@ -185,7 +185,7 @@ test("a minority that receives no packets from the majority gets no majority mem
   expect(removed).toEqual(new Set(deaf.map(({ address }) => address)));
 });
 
-test("a minority that intermittently receives no packets from the majority gets no majority member removed from the majority's lists", () => {
+test("a minority of members that intermittently receives no packets from the majority cannot make majority members remove each other", () => {
   const sim = new Simulator({ seed: 3, peers: 24, start: "converged" });
   sim.runFor(5_411);
   const deaf = sim.peers.slice(1, 9);
@@ -202,12 +202,12 @@ test("a minority that intermittently receives no packets from the majority gets 
 
 const withDelay = (oneWayMs: number) => ({ latency: { oneWayMs, jitterMs: oneWayMs / 5 } });
 
-test("slow members do not delay the removal of another, vanished host", () => {
+test("members that answer probes too late do not delay the removal of another member whose host has vanished", () => {
   const sim = settled(16, { network: withDelay(30) });
   const [slow, healthy, lost] = [sim.peers.slice(1, 4), sim.peers.slice(4, 15), sim.peer(15)];
   for (const peer of slow) sim.pause(peer);
   sim.runFor(5_000);
-  // Resume them only briefly, so that they send late answers but never a timely one.
+  // Resume the slow members only briefly, so that they send late probe answers but never a timely one.
   for (const peer of slow) sim.resume(peer);
   sim.runFor(40);
   for (const peer of slow) sim.pause(peer);
@@ -217,7 +217,7 @@ test("slow members do not delay the removal of another, vanished host", () => {
   expect(sim.runUntil(isRemoved, { withinMs: 5_000 })).toBeDefined();
 });
 
-test("after a split heals, members with high latency have time to refute the other side's failure reports, even during another member's crash", () => {
+test("after a split heals, members with high latency refute the other side's failure reports before anyone removes them, even while another member crashes", () => {
   const sim = settled(34, { network: withDelay(150) });
   const healthy = sim.peers.slice(4);
   sim.partition(sim.peers.slice(0, 3), sim.peers.slice(3));

@@ -26,8 +26,8 @@ const FAULTS = {
 };
 
 /**
- * Sends a request and a topic message every 100 ms, and calls `atStep` before each pair. Asserts that all arrive once
- * and in order, and returns the longest delay.
+ * Sends a request and a topic message from `one` to `other` every 100 ms, and calls `atStep` before each send. Asserts
+ * that all arrive exactly once and in order, and returns the longest delay.
  */
 async function talk({ sim, one, other }, steps, atStep) {
   const [heard, ran, answers, delaysMs] = [[], [], [], []];
@@ -65,7 +65,7 @@ describe.each(Object.keys(FAULTS))("between two members, after %s", (fault) => {
     [2, 16],
     [3, 40],
   ])(
-    "requests and topic messages arrive within 5 s, exactly once and in order (seed %i, %i peers)",
+    "after the direct connection between two members breaks, their requests and topic messages arrive within 5 s, exactly once and in order (seed %i, %i peers)",
     async (seed, peers) => {
       const scene = await pair(seed, peers);
       const longestMs = await talk(scene, 100, (step) => step === 20 && FAULTS[fault](scene));
@@ -73,7 +73,7 @@ describe.each(Object.keys(FAULTS))("between two members, after %s", (fault) => {
     },
   );
 
-  test("the answer to a request that was in flight arrives within 5 s", async () => {
+  test("after the direct connection between two members breaks, the answer to a request that was in flight arrives within 5 s", async () => {
     const scene = await pair(1, 16);
     const { sim, one, other } = scene;
     let runs = 0;
@@ -91,7 +91,7 @@ describe.each(Object.keys(FAULTS))("between two members, after %s", (fault) => {
     expect([await answer, runs]).toEqual([1, 1]);
   });
 
-  test("a subscription's `ready` and a `flush` resolve within 5 s", async () => {
+  test("after the direct connection between two members breaks, a subscription's `ready` and a publisher's `flush` resolve within 5 s", async () => {
     const scene = await pair(1, 16);
     const { sim, one, other } = scene;
     const room = ({ peer }) => peer.topic("room", { retain: false });
@@ -111,7 +111,7 @@ describe.each(Object.keys(FAULTS))("between two members, after %s", (fault) => {
     expect(await confirmed).toHaveLength(3);
   });
 
-  test("shards still move with their state", async () => {
+  test("after the direct connection between two members breaks, shards still move between them with their state", async () => {
     const scene = await pair(1, 16);
     const { sim, one, other } = scene;
     const states = new Map();
@@ -134,7 +134,7 @@ describe.each(Object.keys(FAULTS))("between two members, after %s", (fault) => {
   });
 });
 
-test("no request or message between two partitioned members is lost when their relay crashes or the partition heals", async () => {
+test("no request or topic message between two members that cannot reach each other is lost when the member that relays them crashes or the partition heals", async () => {
   const scene = await pair(1, 4);
   const { sim, one, other } = scene;
   const longestMs = await talk(scene, 250, (step) => {
@@ -147,7 +147,7 @@ test("no request or message between two partitioned members is lost when their r
   expect(one.peer.links().map(({ address }) => address)).toContain(other.address);
 });
 
-test("a slow request handler causes neither a new link nor a suspicion", async () => {
+test("a request whose handler takes 20 s does not make the caller open a new link or suspect the target", async () => {
   const { sim, one, other } = await pair(1, 16);
   other.peer.handle(
     "slow",
@@ -163,7 +163,7 @@ test("a slow request handler causes neither a new link nor a suspicion", async (
   expect(before).toEqual([expect.any(Number), 0]);
 });
 
-test("a low-bandwidth link is not replaced while its messages keep arriving", async () => {
+test("a peer does not replace a low-bandwidth link as stuck while its messages keep arriving", async () => {
   const { sim, one, other } = await pair(1, 16);
   other.peer.handle("last", {}, () => 1);
   const heard = other.peer.topic("room", { retain: false }).subscribe();
@@ -182,7 +182,7 @@ test("a low-bandwidth link is not replaced while its messages keep arriving", as
   ]);
 });
 
-test("an idle tunnel through a relay sends no message frames", async () => {
+test("after a request was relayed between two members that cannot reach each other, the idle relayed connection sends no message frames", async () => {
   const { sim, one, other } = await pair(1, 4);
   other.peer.handle("ping", {}, () => 1);
   sim.partition([one], [other]);

@@ -21,7 +21,7 @@ async function cluster(options = {}) {
   return { sim, a, b, c, got, after };
 }
 
-test("a 32 MiB message stays in order with messages on other channels, and a larger message is rejected", async () => {
+test("the pub/sub client delivers a 32 MiB message in order with messages on other channels, and rejects a larger message", async () => {
   const { sim, a, b, got, after } = await cluster();
   const long = "c".repeat(300_000);
   expect(await after(50, b.subscribe(long, ""))).toBe(2);
@@ -35,7 +35,7 @@ test("a 32 MiB message stays in order with messages on other channels, and a lar
   expect(sim.peer(2).peer.topicStats(), "what reached a member without a subscriber").toEqual([]);
 });
 
-test("a paused member delays `subscribe` by at most 300 ms, and does not delay a reply on the new channel", async () => {
+test("a paused member delays the pub/sub client's `psubscribe` by at most 300 ms, and does not delay a reply on the newly subscribed channel", async () => {
   const { sim, a, b, got, after } = await cluster();
   a.on("message", (_, replyTo) => a.publish(replyTo, "answer"));
   await after(50, a.subscribe("questions"));
@@ -46,7 +46,7 @@ test("a paused member delays `subscribe` by at most 300 ms, and does not delay a
   expect(await after(280, subscribed)).toBe(1);
 });
 
-test("a message published before the peer has joined reaches the subscribers", async () => {
+test("a pub/sub message that is published before the publisher's peer has joined the cluster reaches the subscribers", async () => {
   const { sim, b, got, after } = await cluster();
   await after(50, b.subscribe("news"));
   sim.restart(sim.peer(2));
@@ -54,7 +54,7 @@ test("a message published before the peer has joined reaches the subscribers", a
   expect([await after(6_000, published), got]).toEqual([1, ["early"]]);
 });
 
-test("a subscriber that was declared failed while paused gets gap events for the messages that it missed", async () => {
+test("a pub/sub subscriber that was declared failed while paused gets gap events for the messages that it missed", async () => {
   const { sim, a, b, got, after } = await cluster();
   const gaps = {};
   b.on("gap", ({ reason, isCertain }) => Object.assign(gaps, { [reason]: isCertain }));
@@ -68,7 +68,7 @@ test("a subscriber that was declared failed while paused gets gap events for the
   expect([gaps, got]).toEqual([{ "declared-failed": false, "not-retained": true }, ["later"]]);
 });
 
-test("`quit` delivers the messages in flight even if a listener throws, and `disconnect` drops them", async () => {
+test("the pub/sub client's `quit` delivers the messages in flight even if a listener throws, and `disconnect` drops them", async () => {
   const { a, b, c, got, after } = await cluster();
   const onMessage = vi.fn();
   b.on("message", async () => JSON.parse("{"));
@@ -85,7 +85,7 @@ test("`quit` delivers the messages in flight even if a listener throws, and `dis
   await expect(b.publish("news", "4")).rejects.toHaveProperty("code", "STOPPED");
 });
 
-test("a pattern with many stars matches without backtracking, and a pattern of more than 4,096 characters is rejected", async () => {
+test("`psubscribe` handles a pattern with 2,000 wildcards without hanging, and rejects a pattern of more than 4,096 characters", async () => {
   const { a, after } = await cluster();
   await after(
     50,
@@ -95,7 +95,7 @@ test("a pattern with many stars matches without backtracking, and a pattern of m
   await expect(a.psubscribe("?".repeat(4_097))).rejects.toHaveProperty("code", "INVALID_VALUE");
 });
 
-test("an unsupported Redis command fails with an error that names the gossip equivalent, and a client ends when its peer stops", async () => {
+test("the pub/sub client rejects an unsupported Redis command with an error that names the gossip equivalent, and the client ends when its peer stops", async () => {
   const { sim, a, after } = await cluster();
   await expect(a.get("key")).rejects.toThrow("peer.store(name).get");
   await after(50, sim.peer(0).peer.stop());
@@ -104,7 +104,7 @@ test("an unsupported Redis command fails with an error that names the gossip equ
   expect(error.code).toBe("STOPPED");
 });
 
-test("`leave` delivers messages that were published in the same tick", async () => {
+test("`peer.leave()` delivers the pub/sub messages that were published just before it was called", async () => {
   const { sim, a, b, got, after } = await cluster();
   await after(50, b.subscribe("news"));
   await after(50, a.publish("news", "first"));
@@ -113,7 +113,7 @@ test("`leave` delivers messages that were published in the same tick", async () 
   expect(got).toEqual(["first", "last"]);
 });
 
-test("`publish` applies backpressure for a lagging member only on channels that the member subscribes to", async () => {
+test("the pub/sub client's `publish` applies backpressure for a lagging member only on channels that the member subscribes to", async () => {
   const { sim, a, b, c, got, after } = await cluster();
   await after(50, Promise.all([b.subscribe("quiet"), c.subscribe("busy")]));
   await after(50, a.publish("quiet", "1"));
@@ -123,7 +123,7 @@ test("`publish` applies backpressure for a lagging member only on channels that 
   expect([await after(200, a.publish("quiet", "2")), got]).toEqual([1, ["1", "2"]]);
 });
 
-test("a peer that leaves right after joining still delivers the messages that were waiting for its subscribers", async () => {
+test("a peer that leaves right after joining still delivers the pub/sub message that it has just published", async () => {
   const { sim, b, got, after } = await cluster();
   await after(50, b.subscribe("news"));
   sim.restart(sim.peer(2));
@@ -134,15 +134,15 @@ test("a peer that leaves right after joining still delivers the messages that we
   expect(got).toEqual(["last"]);
 });
 
-test("`subscribe` waits for members with high latency, and resolves after an earlier `unsubscribe`", async () => {
+test("a pub/sub `subscribe` that is waiting for members with high latency does not resolve before an `unsubscribe` that was called earlier", async () => {
   const { b, after } = await cluster({ network: { latency: { oneWayMs: 150, jitterMs: 0 } } });
   const first = Promise.race([b.unsubscribe("news"), b.subscribe("news")]);
   expect([await after(290, first), await after(500, first)]).toEqual(["pending", 0]);
 });
 
 /**
- * Subscribes `b` while the member of `a` is paused, so that the subscribe completes without that member's confirmation.
- * Before that, `a` publishes a message that `b` is not entitled to.
+ * Subscribes client `b` while the peer of client `a` is paused, so that the subscribe completes without that peer's
+ * acknowledgement. Before the subscribe, `a` publishes a message, which `b` must neither receive nor report as a gap.
  */
 async function subscribePastPausedMember({
   peers = 3,
@@ -171,7 +171,7 @@ test.each([
   [{ pausedMs: 20_000 }, "job:1", 1],
   [{ pausedMs: 20_000 }, "other", 0],
 ])(
-  "when `subscribe` did not wait for a paused member (%j), that member's publish on %s causes %i gap events",
+  "if a pub/sub subscribe completed without a paused member's acknowledgement (%j), that member's next publish on the channel %s causes %i gap events at the subscriber",
   async (options, channel, count) => {
     const { sim, a, gaps, got, publisher } = await subscribePastPausedMember(options);
     void a.publish(channel, "lost");
@@ -181,13 +181,13 @@ test.each([
   },
 );
 
-test("a subscriber gets a gap event if a member that `subscribe` did not wait for never answers", async () => {
+test("a pub/sub subscriber gets a gap event if a paused member never acknowledges the subscription", async () => {
   const { sim, gaps, publisher } = await subscribePastPausedMember({});
   await sim.runForAsync(30_000);
   expect(gaps).toEqual([publisher.address]);
 });
 
-test("a subscriber sends no request to a newly started member to ask what it has published", async () => {
+test("a pub/sub subscriber does not send a newly started member a request to check for missed messages", async () => {
   const { sim, b, after } = await cluster();
   await after(1_000, [b.subscribe("news"), sim.peer(2).peer.leave()]);
   const before = sim.peer(1).peer.stats().requestsSent;
@@ -196,14 +196,14 @@ test("a subscriber sends no request to a newly started member to ask what it has
   expect(sim.peer(1).peer.stats().requestsSent).toEqual(before);
 });
 
-test("`leave` cancels a pending request to a member that `subscribe` did not wait for", async () => {
+test("`peer.leave()` cancels a pub/sub subscriber's pending request that asks a paused member about missed messages", async () => {
   const { sim, after, gaps } = await subscribePastPausedMember({});
   const { peer } = sim.peer(1);
   await after(10, peer.leave());
   expect([peer.stats().requestsSent.cancelled, gaps]).toEqual([1, []]);
 });
 
-test("concurrent subscribes at 12 members each complete within 10 ms", async () => {
+test("concurrent pub/sub subscribes at 12 members each complete within 10 ms", async () => {
   const { sim, after } = await cluster({ peers: 12 });
   const clients = sim.peers.map(({ peer }) => pubSubClient(peer));
   for (const channel of "abc") {
@@ -212,7 +212,7 @@ test("concurrent subscribes at 12 members each complete within 10 ms", async () 
   }
 });
 
-test("a channel's messages reach only the subscribing members, and are counted under the topic gossip/pubsub/all", async () => {
+test("a pub/sub channel's messages reach only the subscribing members, and are counted under the topic gossip/pubsub/all", async () => {
   const { sim, a, b, c, after } = await cluster({ peers: 12 });
   const bystander = pubSubClient(sim.peer(3).peer);
   await after(50, [b.subscribe("news"), c.psubscribe("n*"), bystander.subscribe("other")]);
@@ -226,7 +226,7 @@ test("a channel's messages reach only the subscribing members, and are counted u
   expect(stats.slice(3).flat()).toEqual([]);
 });
 
-test("a paused member that cannot be asked for its publishes, as in release 0.5.0, causes a gap event only if it has a pub/sub client", async () => {
+test("if paused members cannot be asked what they have published, as with release 0.5.0, a new subscriber gets a gap event only for those that have a pub/sub client", async () => {
   const sim = new Simulator({ seed: 1, peers: 3, start: "converged" });
   const client = pubSubClient(sim.peer(0).peer);
   const [old, plain] = [sim.peer(1), sim.peer(2)];

@@ -23,7 +23,8 @@ test("a registry change in a cluster of 20 takes one frame per member, and promp
   expect(await write("direct")).toEqual({ readers: 20, frames: 19 });
   const before = framesOf(sim);
   await sim.runForAsync(5_000);
-  // Announcements, which repair lost changes, go only to neighbours and two followers.
+  // Each member announces the change so that a member that missed it can fetch it. These announcements must go only to
+  // the member's neighbours and to the next two members in address order.
   expect(framesOf(sim) - before).toBeLessThanOrEqual(20 * 10);
 
   sim.partition([sim.peer(0)], [sim.peer(7)]);
@@ -32,7 +33,7 @@ test("a registry change in a cluster of 20 takes one frame per member, and promp
   expect(await write("relayed")).toMatchObject({ readers: 20 });
 });
 
-test("frequent registry changes are announced to only a few members, but still reach members that are cut off from the writer within 250 ms", async () => {
+test("during frequent registry changes, each member announces a change to only two others, but the change still reaches members that are cut off from the writer within 250 ms", async () => {
   const sim = new Simulator({ seed: 1, peers: 16, start: "converged" });
   const registries = sim.peers.map(({ peer }) => peer.runtime.features.registry);
   const write = (key) => {
@@ -50,7 +51,7 @@ test("frequent registry changes are announced to only a few members, but still r
   expect(registries.filter(({ core }) => core.ownersOf("t", "lost").size === 0)).toEqual([]);
 });
 
-test("a registry confirmation that was lost with its link is retried over the next link within 400 ms", async () => {
+test("a request to acknowledge a registry write that was lost in a connection reset is retried, and the write is confirmed within 400 ms", async () => {
   const sim = new Simulator({ seed: 1, peers: 12 });
   const { registry } = sim.peer(0).peer.runtime.features;
   registry.set("t", "key", Uint8Array.of(1));
@@ -69,7 +70,7 @@ test.each([
   [12, false],
   [64, true],
 ])(
-  "with maxInboundConnections %i, members advertise and keep direct registry links: %s",
+  "with maxInboundConnections %i in a cluster of 20, whether a registry writer advertises and keeps a direct link to each member is %s",
   async (limit, isDirect) => {
     const options = { limits: { maxInboundConnections: limit } };
     const sim = new Simulator({ seed: 1, peers: 20, start: "converged", options });

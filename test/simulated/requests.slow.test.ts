@@ -26,7 +26,10 @@ function serve(
   return ran;
 }
 
-/** Asks the question `times` times. Returns an object that counts the replies by outcome as they arrive. */
+/**
+ * Sends a request to many members with `peer.ask`, `times` times. Returns an object that counts the replies by outcome
+ * as they arrive.
+ */
 function ask({ peer }: SimPeer, options: AskOptions, times = 1): Record<string, number> {
   const counts: Record<string, number> = {};
   const count = (what: string): void => {
@@ -41,7 +44,7 @@ function ask({ peer }: SimPeer, options: AskOptions, times = 1): Record<string, 
   return counts;
 }
 
-/** Declares a test with three linked peers, of which the first asks and the second serves. */
+/** Declares a test with three linked peers. The first peer sends the requests, and the second handles them. */
 function trio(
   name: string,
   play: (stage: Stage, asker: SimPeer, server: SimPeer) => Promise<void>,
@@ -53,7 +56,7 @@ function trio(
 }
 
 trio(
-  "a request fails with member-failed when its target restarts, and does not run again",
+  "a request fails with member-failed when its target member restarts, and does not run again in the new process",
   async (stage, asker, server) => {
     serve(stage, server, 5_000);
     const replies = ask(asker, TO_SERVER);
@@ -70,7 +73,7 @@ trio(
 );
 
 trio(
-  "a handler refuses requests beyond its concurrency and queue limits, and answers the accepted ones before its member leaves",
+  "a request handler refuses requests beyond its concurrency and queue limits, and answers the accepted requests before its member leaves",
   async (stage, asker, server) => {
     const ran = serve(stage, server, 100, { concurrency: 2, maxWaiting: 3 });
     const replies = ask(asker, {}, 6);
@@ -87,7 +90,7 @@ trio(
 );
 
 scenario(
-  "a question to 30 members takes about two frames per member",
+  "`peer.ask` to 30 members takes about two frames per member",
   { peers: 30, isChecked: false },
   async (stage) => {
     const { sim } = stage;
@@ -95,7 +98,7 @@ scenario(
     for (const peer of sim.peers) serve(stage, peer, 2);
     const frames = () =>
       sim.peers.reduce((sum, { peer }) => sum + peer.stats().framesOut.messages, 0);
-    // Wait until the registry has replicated the handlers' names.
+    // Wait until all members know, through the registry, which members have a handler for this request.
     await sim.runForAsync(1_000);
     const before = frames();
     const replies = ask(sim.peer(0), {});

@@ -1,4 +1,4 @@
-// Requests and questions that travel through other members.
+// Tests requests to one member and to all members (`ask`) that are relayed through other members.
 
 import type { QuestionReply } from "gossip";
 import { describe, expect, test } from "vitest";
@@ -43,7 +43,10 @@ async function answering(seed: number, takesMs: number) {
   return { sim, runs };
 }
 
-/** Asks all members, and calls `meanwhile` once the question is in flight. */
+/**
+ * Sends a request to all members with `peer.ask`, and calls `meanwhile` while the request is in flight. Returns the
+ * replies by address.
+ */
 async function askAll(sim: Simulator, meanwhile: () => void): Promise<Map<string, QuestionReply>> {
   const replies = new Map<string, QuestionReply>();
   let isOver = false;
@@ -65,7 +68,7 @@ async function askAll(sim: Simulator, meanwhile: () => void): Promise<Map<string
 
 describe("a question to all members", () => {
   test.each([1, 2, 3])(
-    "is answered exactly once by each member, even if connections are reset (seed %i)",
+    "`peer.ask` to all members is answered exactly once by each member, even if connections are reset (seed %i)",
     async (seed) => {
       const { sim, runs } = await answering(seed, 50);
       const replies = await askAll(sim, () => {
@@ -80,7 +83,7 @@ describe("a question to all members", () => {
   );
 
   test.each([1, 2, 3])(
-    "completes with a member-failed reply for each member that crashes (seed %i)",
+    "`peer.ask` to all members completes with a member-failed reply for each member that crashes before answering (seed %i)",
     async (seed) => {
       const { sim, runs } = await answering(seed, 50);
       const victims = sim.peers.slice(10, 15);

@@ -5,13 +5,14 @@ import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { ListWatch, namesListedBy } from "./support/removals.js";
 
-// These limits scale the problem down: dialling unverified members discovers as small a share of 40 members as the
-// default limits would of 10,000.
+// The test's low limits reproduce a large cluster's problem with 40 members. By dialling unverified members one by one,
+// a peer would discover as small a fraction of the 40 as it would of 10,000 members with the default limits.
 test.each([1, 2, 3])(
-  "restarted peers get the full member list within 10 s, even if other members reach them before their seed does (seed %i)",
+  "restarted peers get the full member list within 10 s, even if other members reach them before their seed peer does (random seed %i)",
   (seed) => {
     const limits = { maxMembers: 40, maxCandidates: 8, maxDialsPerSecond: 1 };
-    // The cluster has a name, so a restarted peer accepts the members that are still dialling its previous instance.
+    // Give the cluster a name. A restarted peer then accepts links from the members that are still dialling its
+    // previous process instance, even before it has reached its seed.
     const options = { cluster: "shop", limits };
     const sim = new Simulator({ seed, peers: 40, start: "converged", options });
     sim.runFor(5_000);
@@ -40,7 +41,7 @@ function namesOf(sim: Simulator, { address }: SimPeer): Set<string | undefined> 
 
 describe("a cluster whose peers all crash and restart", () => {
   test.each(["at the same moment", "after a pause"])(
-    "%s forms again without removing a member",
+    "a cluster whose peers all crash, and all restart %s, forms again without removing a member",
     (how) => {
       const sim = cluster(20);
       const generations = sim.peers.map((peer) => peer.native?.own.generation);
@@ -61,26 +62,29 @@ describe("a cluster whose peers all crash and restart", () => {
 
 describe("a restart at the same address with another name", () => {
   test.each([
-    ["before anyone noticed", 0],
-    ["after all noticed", 10_000],
-  ])("%s: all peers list the new name instead of the old one", (_, downMs) => {
-    const sim = cluster(12);
-    const peer = sim.peer(3);
-    sim.crash(peer);
-    sim.runFor(downMs);
-    sim.restart(peer, "another");
-    sim.runFor(1_000);
-    expect([...namesOf(sim, peer)]).toEqual(["another"]);
-    expect(sim.running.every(({ listSize }) => listSize === 12)).toBe(true);
-    sim.runFor(30_000);
-    expect([...namesOf(sim, peer)]).toEqual(["another"]);
-    expect(sim.agrees).toBe(true);
-  });
+    ["before any peer has detected its crash", 0],
+    ["after all peers have detected its crash", 10_000],
+  ])(
+    "when a member restarts at the same address with another name %s, all peers list the new name",
+    (_, downMs) => {
+      const sim = cluster(12);
+      const peer = sim.peer(3);
+      sim.crash(peer);
+      sim.runFor(downMs);
+      sim.restart(peer, "another");
+      sim.runFor(1_000);
+      expect([...namesOf(sim, peer)]).toEqual(["another"]);
+      expect(sim.running.every(({ listSize }) => listSize === 12)).toBe(true);
+      sim.runFor(30_000);
+      expect([...namesOf(sim, peer)]).toEqual(["another"]);
+      expect(sim.agrees).toBe(true);
+    },
+  );
 });
 
-describe("a peer that leaves and restarts is listed again", () => {
+describe("a peer that leaves and restarts", () => {
   test.each(["before any member was notified", "once all members were notified"])(
-    "if it restarts %s",
+    "a peer that leaves is listed again if it restarts %s",
     (when) => {
       const sim = cluster(12);
       const peer = sim.peer(3);
@@ -102,7 +106,7 @@ describe("a peer that leaves and restarts is listed again", () => {
   );
 });
 
-test("two peers with one name are two members, and fail independently", () => {
+test("two peers with the same name are listed as two members, and the crash of one does not remove the other", () => {
   const sim = new Simulator({ seed: 1, peers: 12, start: "converged" });
   const [left, right] = [sim.peer(3), sim.peer(4)];
   sim.restart(left, "twin");
@@ -122,7 +126,7 @@ test("two peers with one name are two members, and fail independently", () => {
   expect(lists.removals.length).toBe(11);
 });
 
-test("two peers that claim the same address do not keep raising their versions against each other through a legacy peer", () => {
+test("two peers that advertise the same address do not keep raising their record versions against each other through a legacy peer", () => {
   const [owner, claimant] = [2, 3];
   const sim = new Simulator({
     seed: 1,
@@ -150,7 +154,7 @@ test("two peers that claim the same address do not keep raising their versions a
   expect(sim.peer(claimant).listSize).toBe(1);
 });
 
-test("when two peers claim the same address, the peer that is reachable there keeps it and the other yields", async () => {
+test("when two peers advertise the same address, the peer that is reachable there stays in the cluster, and the other peer withdraws", async () => {
   const [owner, claimant] = [3, 4];
   const sim = new Simulator({
     seed: 1,
@@ -179,7 +183,7 @@ test("when two peers claim the same address, the peer that is reachable there ke
   expect(watcher.listSize).toBe(7);
   expect(watcher.peer.members().get(address)?.info.name).toBe("peer-3");
 
-  // Both peers warn about the conflict, and the peer that yielded lists no other member.
+  // Both peers warn about the address conflict, and the peer that withdrew from the cluster lists no other member.
   for (const index of [owner, claimant]) {
     const { warnings = [] } = sim.peer(index).peer.health();
     expect(warnings.join()).toContain(`another process also uses the address ${address}`);
@@ -190,7 +194,7 @@ test("when two peers claim the same address, the peer that is reachable there ke
     reason: expect.stringContaining("another process"),
   });
 
-  // The peer that yielded does not dial a newly added seed while the conflict lasts.
+  // While the address conflict lasts, the peer that withdrew from the cluster does not dial a newly added seed.
   const failures: string[] = [];
   void sim
     .peer(claimant)
@@ -201,13 +205,14 @@ test("when two peers claim the same address, the peer that is reachable there ke
   expect(changes).toBe(0);
   expect(sim.peer(claimant).listSize).toBe(1);
 
-  // After the owner crashes, its address is removed from the list.
+  // After the peer that really has the address crashes, the address is removed from the member list. The other peer
+  // must not keep it alive.
   sim.crash(sim.peer(owner));
   sim.runFor(5_000);
   expect(watcher.listSize).toBe(6);
 });
 
-test("a peer stops warning about an address conflict after the other process has stopped", () => {
+test("a peer stops warning that another process advertises its address after that process has stopped", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 5,
@@ -219,7 +224,7 @@ test("a peer stops warning about an address conflict after the other process has
     sim.runFor(500);
   }
   const warningsOf = (index: number) => sim.peer(index).peer.health().warnings?.length ?? 0;
-  // Run for longer than a warning lasts unless it is renewed.
+  // Run for longer than a health warning lasts unless it is raised again, to check that the conflict warning persists.
   sim.runFor(1_800_000);
   expect([warningsOf(3), warningsOf(4)]).toEqual([1, 1]);
   sim.crash(sim.peer(4));

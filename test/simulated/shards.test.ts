@@ -56,7 +56,7 @@ async function split({ sim, add }) {
 }
 
 describe("after a split", () => {
-  test("the larger side's shard copies win, and the other copies are reported as STATE_LOST", async () => {
+  test("after a split heals, the larger side's copy of each shard wins, and the losing copies are reported as STATE_LOST", async () => {
     const cluster = await counters(3);
     await cluster.add(0, 10);
     await split(cluster);
@@ -64,7 +64,7 @@ describe("after a split", () => {
     expect(cluster.errors.map(({ code }) => code)).toContain("STATE_LOST");
   });
 
-  test("`merge` receives the losing copy exactly once", async () => {
+  test("after a split heals, a shard's `merge` function receives the losing copy's state exactly once", async () => {
     const cluster = await counters(3, (sim) => ({
       async merge(counts, lost) {
         await sleep(sim, 200);
@@ -81,12 +81,15 @@ describe("after a split", () => {
   test.each([
     ["throws", () => Promise.reject(new Error("no"))],
     ["hangs", never],
-  ])("a `merge` that %s is reported, and the winning copy keeps its state", async (_, merge) => {
-    const cluster = await counters(3, () => ({ merge, timeoutMs: 2_000 }));
-    await split(cluster);
-    expect(await cluster.add(0, 0)).toEqual([100]);
-    expect(cluster.errors[0].message).toContain("merge failed");
-  });
+  ])(
+    "after a split heals, a shard's `merge` function that %s is reported through onError, and the winning copy keeps its state",
+    async (_, merge) => {
+      const cluster = await counters(3, () => ({ merge, timeoutMs: 2_000 }));
+      await split(cluster);
+      expect(await cluster.add(0, 0)).toEqual([100]);
+      expect(cluster.errors[0].message).toContain("merge failed");
+    },
+  );
 });
 
 describe("a paused holder", () => {
@@ -98,14 +101,17 @@ describe("a paused holder", () => {
     return { sim, add, resume: () => sim.resume(sim.peer(2)) };
   }
 
-  test.each([2_000, 5_000])("loses no shard state in a pause of %i ms", async (pauseMs) => {
-    const { sim, add, resume } = await pauseFor(pauseMs);
-    resume();
-    await sim.runForAsync(10_000);
-    expect(await add(0, 1)).toEqual([11]);
-  });
+  test.each([2_000, 5_000])(
+    "no shard state is lost when a holder pauses for %i ms",
+    async (pauseMs) => {
+      const { sim, add, resume } = await pauseFor(pauseMs);
+      resume();
+      await sim.runForAsync(10_000);
+      expect(await add(0, 1)).toEqual([11]);
+    },
+  );
 
-  test("yields its shards to the members that took them over", async () => {
+  test("a holder that resumes after a 12 s pause gives up its shards to the members that took them over", async () => {
     const { sim, add, resume } = await pauseFor(12_000);
     await add(0, 100);
     resume();
@@ -123,7 +129,7 @@ test("requests to a crashed holder's shards are answered elsewhere within 500 ms
   expect(sim.nowMs - crashedAtMs).toBeLessThan(500);
 });
 
-test("a leaving member hands over its share of 1,024 slow shards within 8 s, without losing state", async () => {
+test("a leaving member hands over its half of 1,024 shards within 8 s without losing state, although each `open` and `close` takes 500 ms", async () => {
   const { sim, add, errors } = await counters(2, (sim) => ({
     count: 1_024,
     open: (_shard, bytes) => sleep(sim, 500).then(() => decode(bytes)),
@@ -138,7 +144,7 @@ test("a leaving member hands over its share of 1,024 slow shards within 8 s, wit
   expect(errors).toEqual([]);
 });
 
-test("an `open` that finishes after its timeout is closed with the reason conflict, and each open's signal aborts when its shard closes", async () => {
+test("if a shard's `open` finishes after its timeout, `close` is called with the reason \"conflict\", and each open's abort signal fires when its shard closes", async () => {
   const [reasons, signals] = [[], []];
   const { sim } = await counters(1, (sim) => ({
     count: 1,
@@ -166,7 +172,7 @@ test("a member whose shard count differs from the other members' has a health wa
   expect(sim.peer(1).peer.health().warnings.join()).toContain("count is 9 here and 8");
 });
 
-describe("a singleton moves away from a member", () => {
+describe("a singleton at a faulty member", () => {
   /**
    * Starts the singleton at the first peer, which is the faulty one, and asserts that the second peer runs it after
    * `withinMs`.
@@ -183,18 +189,18 @@ describe("a singleton moves away from a member", () => {
     expect(sound.isRunning).toBe(true);
   }
 
-  test("at which its function keeps throwing", async () => {
+  test("a singleton moves away from a member at which its function keeps throwing", async () => {
     await runsElsewhereWithin(15_000, () => Promise.reject(new Error("no")));
   });
 
-  test("that is the only one unable to reach the lease store", async () => {
+  test("a singleton moves away from the only member that cannot reach the lease store", async () => {
     const records = new Map();
     const leases = [memoryLease(records, never), memoryLease(records)];
     await runsElsewhereWithin(3_000, never, (index) => ({ lease: leases[index] }));
   });
 });
 
-test("`stop` releases a lease even if the write that acquired it never got an answer", async () => {
+test("stopping a singleton releases its lease even if the write that acquired the lease never got an answer", async () => {
   const sim = new Simulator({ seed: 1, peers: 1 });
   const records = new Map();
   const sound = memoryLease(records);
@@ -219,7 +225,7 @@ test("a singleton's fencing tokens keep increasing even if its lease record is d
 });
 
 describe("the order of shard requests", () => {
-  test("one caller's requests to a key run in order during a move", async () => {
+  test("one caller's shard requests for a key run in order while the shard moves to another member", async () => {
     const { sim, sets } = await counters(3);
     const answers = [];
     for (let index = 0; index < 200; index += 1) {
@@ -232,7 +238,7 @@ describe("the order of shard requests", () => {
   });
 
   test.each(["key", "shard"])(
-    "oneAtATime: %s prevents lost updates in an async handler",
+    'the shard option oneAtATime: "%s" prevents lost updates in an async handler',
     async (oneAtATime) => {
       const { sim, sets } = await counters(1, () => ({ oneAtATime }));
       sets[0].handle("slow", {}, async (counts, _task, { key }) => {
@@ -246,7 +252,7 @@ describe("the order of shard requests", () => {
     },
   );
 
-  test("with oneAtATime, a handler that awaits a request to its own key times out, and the key is usable afterwards", async () => {
+  test("with oneAtATime, a shard handler that awaits a request to its own key fails instead of deadlocking, and the key is usable afterwards", async () => {
     const { sim, sets, add } = await counters(1, () => ({ oneAtATime: "key" }));
     sets[0].handle("loop", {}, (_counts, _task, { key }) =>
       sets[0].request(key, "add", encode(1), { timeoutMs: 500 }),

@@ -1,4 +1,4 @@
-// Long or large splits: each side continues alone, and the sides merge without intervention.
+// Tests long or large network splits. Each side must continue alone, and the sides must merge without intervention.
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
@@ -20,7 +20,7 @@ describe.each([
   ["with seeds", [0]],
   ["without any seed", []],
 ])("a cluster split for an hour, %s", (_, seeds: readonly number[]) => {
-  test("forms two clusters, and merges within 10 s of healing", () => {
+  test("a cluster that is split for an hour forms two clusters, and merges within 10 s after the network heals", () => {
     const seedsOf = (index: number) => seeds.filter((seed) => seed !== index);
     const sim = new Simulator({ seed: 1, peers: PEERS, start: "converged", seedsOf });
     sim.runFor(5_000);
@@ -33,7 +33,7 @@ describe.each([
     sim.heal();
     sim.expectAgreement({ withinMs: 10_000 });
     expect(sim.peer(0).listSize).toBe(PEERS);
-    // The cluster stays merged.
+    // Check that the merged cluster removes no member in the next 30 s.
     const wholeAtMs = sim.nowMs;
     sim.runFor(30_000);
     expect(sim.agrees).toBe(true);
@@ -41,7 +41,7 @@ describe.each([
   });
 });
 
-test("a peer that was cut off from 39 others for three minutes lists them all again within 5 s of the heal", () => {
+test("a peer that was cut off from 39 others for three minutes lists them all again within 5 s after the network heals", () => {
   const sim = new Simulator({ seed: 1, peers: 40, start: "converged" });
   sim.runFor(5_000);
   const [lone, ...others] = sim.peers;
@@ -55,7 +55,7 @@ test("a peer that was cut off from 39 others for three minutes lists them all ag
 });
 
 test.each([1, 2, 4])(
-  "a cluster that splits while its members are starting merges within 10 s of the heal (seed %d)",
+  "a cluster that splits while its members are starting merges within 10 s after the network heals (seed %d)",
   (seed) => {
     const [peers, pauseMs] = [30, 800];
     const seedsOf = (index: number) => (index === 0 ? [] : [0]);
@@ -111,7 +111,7 @@ scenario(
 );
 
 scenario(
-  "an isolated member waits several seconds before it removes the others, and rejoins after the heal",
+  "an isolated member waits at least 4 s before it removes the other members, and rejoins after the network heals",
   { peers: 6, options: FAST },
   (stage) => {
     const { sim } = stage;

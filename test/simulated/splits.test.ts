@@ -1,4 +1,4 @@
-// How a cluster recovers from a split, and what a peer reports while it is cut off.
+// Tests how a cluster recovers from a network split, and what a peer reports while it is cut off.
 
 import { expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
@@ -10,7 +10,7 @@ const SEEDS = [1, 2, 3, 4, 5];
 const KEYS = Array.from({ length: 50 }, (_, index) => `key ${index}`);
 
 test.each(SEEDS)(
-  "repeated 4 s splits heal within 3 s each, and neither side removes its own members (seed %i)",
+  "after each of three 4 s network splits, the member lists are complete within 3 s, and neither side removes its own members (seed %i)",
   (seed) => {
     const sim = cluster(seed, 6);
     const lists = new ListWatch(sim);
@@ -18,7 +18,7 @@ test.each(SEEDS)(
       sim.partition(sim.peers.slice(0, 2), sim.peers.slice(2));
       sim.runFor(4_000);
       sim.heal();
-      // Let the failure declarations that were in flight at the heal take effect first.
+      // First let the failure declarations take effect that were still in flight when the network healed.
       sim.runFor(1_500);
       expectFullMemberLists(sim, 1_500);
       sim.runFor(6_000);
@@ -28,7 +28,7 @@ test.each(SEEDS)(
   },
 );
 
-test("a peer that was cut off repeatedly reports that it has not joined, and owns no key, until the others list it again", () => {
+test("a peer that was cut off repeatedly reports isJoined: false, and owns no key, until the other members list it again", () => {
   const sim = new Simulator({ seed: 1, peers: 6, start: "converged", seedsOf: () => [] });
   sim.runFor(10_000);
   const [other, troubled] = [sim.peer(0), sim.peer(3)];
@@ -50,7 +50,7 @@ test("a peer that was cut off repeatedly reports that it has not joined, and own
   expect(troubled.peer.epoch).toBe(other.peer.epoch);
 });
 
-test("`ready()` stays pending while a peer is cut off, even if it resolved before", async () => {
+test("`peer.ready()` stays pending while the peer is cut off from its cluster, even if an earlier call resolved", async () => {
   const sim = new Simulator({ seed: 1, peers: 4, seedsOf: (index) => [index === 0 ? 1 : 0] });
   await sim.runForAsync(10_000);
   const apart = sim.peer(2);
@@ -79,7 +79,7 @@ test("`ready()` stays pending while a peer is cut off, even if it resolved befor
 });
 
 test.each(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as const)))(
-  "a cluster of 6 that repeatedly has %i peers split off heals within 3 s, and neither side removes its own members (seed %i)",
+  "when %i of 6 peers are repeatedly split off, the member lists are complete within 3 s of each repair, and neither side removes its own members (seed %i)",
   (side, seed) => {
     const sim = cluster(seed, 6);
     const lists = new ListWatch(sim);
@@ -131,8 +131,8 @@ function stallRandomly(sim: Simulator, turnMs: number): void {
 }
 
 /**
- * Heals the split one host at a time. Asserts that all lists are complete within `withinMs`, and that neither half has
- * removed one of its own members.
+ * Heals the split one host at a time. Asserts that all member lists are complete within `withinMs`, and that neither
+ * half has removed one of its own members.
  */
 function expectCleanHeal(sim: Simulator, lists: ListWatch, withinMs: number): void {
   for (const { index } of sim.peers) {
@@ -160,7 +160,7 @@ test.each([2, 3, 7, 12, 14, 15])(
 );
 
 test.each([5, 22, 23, 24, 25])(
-  "a split that heals right after the halves declare each other failed is not mistaken for a lossy network (seed %i)",
+  "when a split heals right after the halves have declared each other failed, all members are listed again within 3 s, with no rejoin backoff (seed %i)",
   (seed) => {
     const network = { latency: { oneWayMs: 40, jitterMs: 30 } };
     const sim = new Simulator({ seed, peers: 6, network, seedsOf: () => [0, 1] });
@@ -178,7 +178,7 @@ test.each([
   [6, 2, 4_000],
   [16, 7, 3_200],
 ])(
-  "repeated short splits in a cluster of %i do not make peers distrust honest failure reports",
+  "repeated short network splits in a cluster of %i do not make peers reject later failure reports as coming from unreliable members",
   (peers, side, splitMs) => {
     const sim = new Simulator({ seed: 1, peers, start: "converged" });
     for (let split = 0; split < 5; split += 1) {
@@ -196,7 +196,7 @@ test.each([
 );
 
 test.each([9, 24, 40])(
-  "a member that is cut off from a cluster of %i keeps its list for a minute, and then reports isCutOff",
+  "a member that is cut off from a cluster of %i keeps its member list for 55 s, and reports isCutOff after 70 s",
   (peers) => {
     const sim = new Simulator({ seed: peers, peers, start: "converged" });
     sim.runFor(10_000);

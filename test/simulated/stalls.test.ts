@@ -5,13 +5,15 @@ import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { cluster, expectFullMemberLists } from "./support/cluster.js";
 import { isListedByNone, type ListChange, ListWatch } from "./support/removals.js";
 
-/** Eight ping periods; see nativeTiming. */
+/**
+ * The longest time that a member stays suspected before it is declared failed: eight ping periods. See `nativeTiming`.
+ */
 const LONGEST_SUSPICION_MS = 8_000;
 const SHORT = { pingPeriodMs: 200, probeTimeoutMs: 50 };
 const SEEDS = [1, 2, 3, 4, 5];
 
 test.each([1, 2, 3])(
-  "a process paused for ten suspicion timeouts is removed once and rejoins (seed %i)",
+  "a process that is paused for 80 s is removed by each peer exactly once, and rejoins when it resumes (seed %i)",
   (seed) => {
     const sim = new Simulator({ seed, peers: 20, start: "converged" });
     sim.runFor(5_000);
@@ -54,7 +56,7 @@ function namesOf(peers: readonly SimPeer[]): string[] {
 }
 
 test.each([6, 7])(
-  "a peer that wakes from sleep does not remove a member for probes that were missed before the sleep (seed %i)",
+  "a peer whose machine wakes from sleep does not remove a member because of probes that went unanswered before the sleep (seed %i)",
   (seed) => {
     const sim = new Simulator({ seed, peers: 6, start: "converged" });
     sim.runFor(2_000);
@@ -109,11 +111,11 @@ function work(sim: Simulator) {
 describe("peers on an overloaded thread", () => {
   test.each([
     ["a slow CPU", {}, 800, 0],
-    ["long turns", {}, 50, 1_500],
+    ["the event loop is blocked for 1.5 s at a time", {}, 50, 1_500],
     ["a slow CPU and short timeouts", SHORT, 150, 0],
-    ["turns of 150 ms and short timeouts", SHORT, 10, 150],
+    ["the event loop is blocked for 150 ms at a time, with short timeouts", SHORT, 10, 150],
   ])(
-    "send fewer frames, remove no member, and return to normal traffic afterwards (overload: %s)",
+    "peers on an overloaded thread send fewer frames, remove no member, and return to normal traffic afterwards (overload: %s)",
     (_, options, factor, turnMs) => {
       const sim = sharedThread(options);
       const lists = new ListWatch(sim);
@@ -127,12 +129,12 @@ describe("peers on an overloaded thread", () => {
       expect(lists.removed).toEqual([]);
       expect(overloaded.frames).toBeLessThan(rest.frames);
       expect(calm.frames).toBeLessThan(1.5 * rest.frames);
-      // A few dials are expected, because a peer occasionally exchanges with a member that is not a neighbour.
+      // A few dials are expected, because a peer occasionally runs anti-entropy with a member that is not a neighbour.
       expect(overloaded.dials + calm.dials).toBeLessThan(sim.peers.length);
     },
   );
 
-  test("still remove a vanished host while the application uses half of the CPU time", () => {
+  test("peers still remove a member whose host vanished while their application uses half of the CPU time", () => {
     const sim = sharedThread({});
     const lists = new ListWatch(sim);
     const takeTurn = (): void => sim.peer(0).host.work(400, () => sim.after(400, takeTurn));
@@ -175,7 +177,7 @@ test.each(SEEDS)(
 );
 
 test.each(SEEDS)(
-  "a member that stalls shortly after a network outage rejoins without a backoff (seed %i)",
+  "a member that is removed for a stall shortly after a network outage rejoins within 2 s, with no rejoin backoff (seed %i)",
   (seed) => {
     const sim = new Simulator({ seed, peers: 5, start: "converged" });
     const member = sim.peer(4);

@@ -9,8 +9,8 @@ import { load } from "../build.js";
 const KEYS = Array.from({ length: 100 }, (_, index) => `key-${index}`);
 
 /**
- * Checks that the files of a member that left early are opened as possibly stale, and are superseded by those of the
- * member that stopped last.
+ * Checks how store files from two members are reconciled across builds. The files of the member that left first must be
+ * opened as possibly stale, and must be superseded by the files of the member that stopped last.
  */
 export async function openOldCopies(writer: BuiltRevision, reader: BuiltRevision) {
   const before = await worldOf(writer);
@@ -33,7 +33,10 @@ export async function openOldCopies(writer: BuiltRevision, reader: BuiltRevision
   await back.expect("new", /lost their latest writes/);
 }
 
-/** Checks that a journal whose disk filled up still restores the keys that were written before. */
+/**
+ * Checks that after a disk filled up, the other build still restores from the journal the keys that were written before
+ * the disk was full.
+ */
 export async function openFailedJournal(writer: BuiltRevision, reader: BuiltRevision) {
   const before = await worldOf(writer);
   await before.start(0);
@@ -49,8 +52,8 @@ export async function openFailedJournal(writer: BuiltRevision, reader: BuiltRevi
 }
 
 /**
- * Checks that a backup restored over newer files is recognized and used. Only the manifest distinguishes it from the
- * newer files.
+ * Checks that a file backup that is restored over a store's newer files is recognized and used. Only the store's
+ * manifest file (`snapshot.json.store-*`) distinguishes the backup from the newer files.
  */
 export async function restoreBackup(writer: BuiltRevision, reader: BuiltRevision) {
   const before = await worldOf(writer);
@@ -69,8 +72,8 @@ export async function restoreBackup(writer: BuiltRevision, reader: BuiltRevision
 }
 
 /**
- * Creates a simulation of two machines, whose clock continues from that of `earlier`. Store calls go through the last
- * running member.
+ * Creates a simulation of two machines that run `build`. Its clock continues from the simulation `earlier`, if given.
+ * Store calls go through the last running member.
  */
 async function worldOf(build: BuiltRevision, earlier?) {
   const { Simulator } = await load(build, "gossip/simulator");

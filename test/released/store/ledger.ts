@@ -5,8 +5,8 @@ import type { Child } from "../../support/child.js";
 
 const HOUR_MS = 3_600_000;
 /**
- * The allowed error of an expiry time, because each transfer of a key can shift its expiry by the duration of the
- * transfer.
+ * The allowed error of a key's expiry time. Each transfer of a key between members can shift its expiry by the duration
+ * of the transfer.
  */
 const EXPIRY_TOLERANCE_MS = 120_000;
 const ROUNDS_PER_CLEAR = 10;
@@ -23,8 +23,9 @@ export class StoreLedger {
   readonly #entries = new Map<string, Entry | undefined>();
 
   /**
-   * Makes one write of each kind. Rounds must not overlap. Each round also changes the keys of a much earlier round, so
-   * that one build deletes keys that the other build wrote and that old files still contain.
+   * Makes one batch ("round") of writes, with one write of each kind, and records them in the model. Calls must not
+   * overlap. Each batch also changes the keys of a much earlier batch, so that one build deletes keys that the other
+   * build wrote and that old files still contain.
    */
   async writeRound(member: Child): Promise<void> {
     const round = this.rounds;
@@ -49,7 +50,7 @@ export class StoreLedger {
   }
 
   /**
-   * Compares every value, every expiry and the list of keys with the model. Must not be called while a round is
+   * Compares the store's values, expiry times and list of keys with the model. Must not be called while `writeRound` is
    * running.
    */
   async check(member: Child): Promise<void> {

@@ -14,10 +14,13 @@ import { bundled, entriesOf, gossip, outputOf, settle } from "../build.js";
 import { StoreLedger } from "./ledger.js";
 
 const SIZE = 3;
-/** Enough rounds to reach nearly every shard. */
+/** The minimum number of write batches in each phase of a test: enough to write to nearly every shard. */
 const ROUNDS = 25;
 
-/** Upgrades the holders one at a time, in place and under writes, and then rolls them back in the same way. */
+/**
+ * Upgrades the store's holders one at a time while writes continue, each at its old address and data directory. Then
+ * rolls them back in the same way.
+ */
 export async function rollStore(release: BuiltRevision, build: BuiltRevision, ending: Ending) {
   await using holders = new Holders();
   const ledger = new StoreLedger();
@@ -43,7 +46,10 @@ export async function rollStore(release: BuiltRevision, build: BuiltRevision, en
   }
 }
 
-/** Alternates between the two builds, each time stopping all holders and starting the other build on their files. */
+/**
+ * Alternates between the two builds. Each time, it stops all holders of the store, starts the other build on their
+ * files, and checks the store's contents.
+ */
 export async function reopenStore(release: BuiltRevision, build: BuiltRevision, size: number) {
   await using holders = new Holders();
   const ledger = new StoreLedger();
@@ -64,8 +70,8 @@ export async function reopenStore(release: BuiltRevision, build: BuiltRevision, 
 }
 
 /**
- * Checks that the build recovers from the release's journals after a crash, and keeps appending to them. The final
- * rollback follows a graceful stop, which a rollback requires.
+ * Checks that the new build recovers a store from the release's journals after a crash, and keeps appending to them.
+ * Finally rolls back to the release, after a graceful stop, because a rollback is only supported after a graceful stop.
  */
 export async function recoverJournals(release: BuiltRevision, build: BuiltRevision) {
   await using holders = new Holders();
@@ -102,13 +108,16 @@ async function runStoreCommand(build: BuiltRevision, holder: Child, verb: string
   return await outputOf(command);
 }
 
-/** Writes through the members in round-robin order until `change` settles, and for at least `ROUNDS` rounds. */
+/**
+ * Writes through the members in round-robin order until the promise `change` settles, and for at least `ROUNDS` batches
+ * of writes.
+ */
 async function writeDuring(ledger: StoreLedger, members: Child[], change: Promise<void>) {
   let isChanging = true;
   const write = async (): Promise<void> => {
     for (let round = 0; isChanging || round < ROUNDS; round += 1) {
       await ledger.writeRound(members[round % members.length] as Child);
-      // Leaves CPU time to a process that is starting.
+      // Pause briefly, to leave CPU time to a holder process that is starting.
       await sleep(5);
     }
   };

@@ -1,4 +1,5 @@
-// Shards through crashes, pauses and splits, and the conflicts that follow.
+// Tests shards through crashes, pauses and network splits, and the conflicts that follow when two members held the same
+// shard.
 
 import { describe, expect, test } from "vitest";
 import { settle } from "../support/settle.js";
@@ -8,7 +9,7 @@ test.each([
   [undefined, "member-failed"],
   [true, "b"],
 ])(
-  "with idempotent: %s, a request whose holder crashes has the outcome %s",
+  'with idempotent: %s, a shard request that appends "b" has the outcome %s when the holder crashes while handling it',
   async (idempotent, outcome) => {
     const scene = await startScene(3);
     await scene.hold([0, 1]);
@@ -19,7 +20,7 @@ test.each([
 );
 
 describe("with minMembers", () => {
-  test("the minority side of a split keeps its running singleton, but takes over no shard", async () => {
+  test("with minMembers, the minority side of a split keeps running its singleton, but takes over no shard", async () => {
     const scene = await startScene(5, { minMembers: 3 });
     await scene.hold([0, 1]);
     const jobs = [await scene.runJob(1), await scene.runJob(0)];
@@ -29,7 +30,7 @@ describe("with minMembers", () => {
     expect(jobs.map(({ isRunning }) => isRunning)).toEqual([true, true]);
   });
 
-  test("a shard opens as soon as the cluster has minMembers members", async () => {
+  test("with minMembers, a shard stays closed in a cluster that is too small, and opens within a second of the missing member's start", async () => {
     const scene = await startScene(2, { minMembers: 2 });
     await settle(scene, scene.peer(1).peer.leave());
     await scene.hold([0]);
@@ -48,18 +49,18 @@ describe("a paused holder", () => {
     return scene;
   }
 
-  test("keeps its shard for a grace period of about 6.5 s after it is declared failed", async () => {
+  test("another member takes over a paused holder's shard only after a grace period of about 6.5 s from when the holder is declared failed", async () => {
     const scene = await pauseHolder();
     expect(await scene.timeUntil("1 opens")).toBeCloseTo(6_500, -3);
   });
 
-  test("loses its shard without a grace period if the shards have no `close` function", async () => {
+  test("another member takes over a paused holder's shard without a grace period if the shards have no `close` function", async () => {
     const scene = await pauseHolder({ close: undefined });
     await scene.runForAsync(500);
     expect(scene.happened).toContain("1 opens empty");
   });
 
-  test("loses its shard before the grace period ends if a pending request would otherwise time out", async () => {
+  test("another member takes over a paused holder's shard before the grace period ends if a pending request would otherwise time out", async () => {
     const scene = await pauseHolder();
     await scene.runForAsync(200);
     void scene.send(2, "a", { timeoutMs: 30_000 });
@@ -70,7 +71,7 @@ describe("a paused holder", () => {
     ["pause", "resume"],
     ["sleep", "wake"],
   ])(
-    "rechecks its claim after a %s before it runs a handler, and yields to the new holder",
+    "after a %s during which it was replaced, a shard's former holder closes its copy as a conflict, and its next request runs at the new holder",
     async (stop, go) => {
       const scene = await startScene(3);
       await scene.hold([0, 1]);
@@ -84,7 +85,7 @@ describe("a paused holder", () => {
     },
   );
 
-  test("yields to the new holder even if that holder took over without a majority", async () => {
+  test("a resumed holder gives up its shard to the member that took over during the pause, even if that member had no majority", async () => {
     const scene = await startScene(2);
     await scene.hold([0, 1]);
     scene.pause(scene.peer(0));
@@ -98,8 +99,8 @@ describe("a paused holder", () => {
 
 describe("when a shard was open on both sides of a split", () => {
   /**
-   * Splits the cluster so that peer 0 holds the older copy, with the text "old", and peer 1 holds the newer copy, with
-   * "new".
+   * Splits the cluster so that one shard is open on both sides. Peer 0 holds the copy that was opened first, with the
+   * text "old". Peer 1 holds the copy that was opened during the split, with "new".
    */
   async function twoCopies(peers: number, olderSide: number[], options = {}) {
     const scene = await startScene(peers);
@@ -116,21 +117,24 @@ describe("when a shard was open on both sides of a split", () => {
   }
 
   test.each([
-    ["the older copy wins from the larger side", 5, [0, 2, 3], "old"],
-    ["the older copy wins between equal sides", 4, [0, 2], "old"],
-    ["the newer copy wins from the larger side", 5, [0, 2], "new"],
-  ])("%s, and the other copy is reported as STATE_LOST", async (_, peers, olderSide, text) => {
-    const scene = await twoCopies(peers, olderSide);
-    expect([await textAfterHeal(scene), scene.codes]).toEqual([text, ["STATE_LOST"]]);
-    expect(scene.happened).toContain(`${text === "old" ? 1 : 0} closes: conflict`);
-  });
+    ["the copy opened first wins if it was on the larger side", 5, [0, 2, 3], "old"],
+    ["the copy opened first wins if the sides were equal", 4, [0, 2], "old"],
+    ["the copy opened later wins if it was on the larger side", 5, [0, 2], "new"],
+  ])(
+    "when a shard was open on both sides of a split, %s, and the losing copy is reported as STATE_LOST",
+    async (_, peers, olderSide, text) => {
+      const scene = await twoCopies(peers, olderSide);
+      expect([await textAfterHeal(scene), scene.codes]).toEqual([text, ["STATE_LOST"]]);
+      expect(scene.happened).toContain(`${text === "old" ? 1 : 0} closes: conflict`);
+    },
+  );
 
   test.each([
     ["older", 4, 0, 2, "old"],
     ["newer", 4, 1, 3, "old"],
     ["majority's", 5, 1, 3, "new"],
   ])(
-    "moving the %s copy to another member during the split does not change which copy wins",
+    "when a shard is open on both sides of a split, moving the %s copy to another member does not change which copy wins after the split heals",
     async (_, peers, from, to, text) => {
       const scene = await twoCopies(peers, [0, 2]);
       await scene.hold([to]);
@@ -139,7 +143,7 @@ describe("when a shard was open on both sides of a split", () => {
     },
   );
 
-  test("`merge` waits for running handlers, and new requests wait for `merge`", async () => {
+  test("when two copies of a shard are reconciled after a split, `merge` waits for running handlers, and new requests wait for `merge`", async () => {
     const scene = await twoCopies(4, [0, 2], {
       async merge(note, lost) {
         scene.happened.push("merge");
@@ -158,7 +162,7 @@ describe("when a shard was open on both sides of a split", () => {
   });
 
   test.each(["returns nothing", "crashes"])(
-    "`merge` runs without the lost state if the losing holder %s",
+    "when two copies of a shard are reconciled after a split, `merge` receives undefined as the losing state if the losing holder %s in `close`",
     async (how) => {
       const scene = await twoCopies(4, [0, 2], {
         close() {
@@ -171,7 +175,7 @@ describe("when a shard was open on both sides of a split", () => {
     },
   );
 
-  test("the losing holder reopens the shard with its own state if the winning holder crashes", async () => {
+  test("when two copies of a shard conflict after a split, the losing holder reopens the shard with its own state if the winning holder crashes", async () => {
     const scene = await twoCopies(4, [0, 2], { merge() {} });
     void scene.send(1, "er", { takesMs: 8_000, timeoutMs: 30_000 });
     scene.after(6_000, () => scene.crash(scene.peer(0)));

@@ -6,13 +6,13 @@ import { settle } from "../support/settle.js";
 import { fail, never, startScene, textOf } from "./scene.js";
 
 test.each([
-  ["a join", (scene) => scene.hold([0]), 0],
-  ["a cordon", (scene) => void scene.peer(1).peer.cordon(), 2],
-  ["a failed health check", (scene) => scene.peer(1).peer.setHealth("sick"), 2],
-  ["a leave", (scene) => void scene.peer(1).peer.leave(), 2],
-  ["a stop of the set", (scene) => void scene.sets[1].stop(), 2],
+  ["a preferred member joining", (scene) => scene.hold([0]), 0],
+  ["cordoning the holder", (scene) => void scene.peer(1).peer.cordon(), 2],
+  ["the holder failing its health check", (scene) => scene.peer(1).peer.setHealth("sick"), 2],
+  ["the holder leaving", (scene) => void scene.peer(1).peer.leave(), 2],
+  ["the holder calling `stop` on its shards", (scene) => void scene.sets[1].stop(), 2],
 ])(
-  "a move caused by %s lets running requests finish, and queues new requests for the next holder",
+  "a shard move caused by %s lets running requests finish, and queues new requests for the next holder",
   async (_, move, next) => {
     const scene = await startScene(3);
     await scene.hold([1, 2]);
@@ -42,7 +42,7 @@ test("a cordoned holder keeps a shard that no other member can take, until it le
   expect(await scene.append(1, "b")).toBe("NOT_OWNER");
 });
 
-test("the signal passed to `open` aborts only after `close` has finished", async () => {
+test("the abort signal passed to a shard's `open` aborts only after the shard's `close` has finished", async () => {
   const scene = await startScene(1);
   const seen = {};
   await scene.hold([0], {
@@ -56,7 +56,7 @@ test("the signal passed to `open` aborts only after `close` has finished", async
   expect([seen.wasAborted, seen.signal.aborted, scene.errors]).toEqual([false, true, []]);
 });
 
-test("up to 64 shards open concurrently, and a shard with a waiting request opens ahead of the queue", async () => {
+test("a member opens up to 64 shards concurrently, and opens a further shard at once if a request is waiting for it", async () => {
   const scene = await startScene(1);
   const opened = [];
   await scene.hold([0], { count: 200, open: (shard) => opened.push(shard) && never() });
@@ -67,7 +67,7 @@ test("up to 64 shards open concurrently, and a shard with a waiting request open
   expect(opened.slice(64)).toEqual([scene.sets[0].shardOf(key)]);
 });
 
-test("a set can have at most 65,536 shards, and a key at most 4,096 characters", async () => {
+test("`peer.shards` accepts at most 65,536 shards, and a shard request's key can have at most 4,096 characters", async () => {
   const scene = await startScene(1);
   const { peer } = scene.peer(0);
   expect(peer.shards("most", { count: 65_536 }).count).toBe(65_536);
@@ -83,7 +83,7 @@ describe("oneAtATime", () => {
     ["key", "cab"],
     ["shard", "abc"],
   ])(
-    "set to %s, makes three overlapping requests finish in the order %s",
+    "with oneAtATime set to %s, three overlapping shard requests (slow a and b on one key, fast c on another) finish in the order %s",
     async (oneAtATime, order) => {
       const scene = await startScene(1);
       await scene.hold([0], { oneAtATime });
@@ -95,7 +95,7 @@ describe("oneAtATime", () => {
     },
   );
 
-  test("does not run a queued request whose caller has timed out", async () => {
+  test("with oneAtATime, a shard does not run a queued request whose caller has timed out", async () => {
     const scene = await startScene(1);
     await scene.hold([0], { oneAtATime: "key" });
     void scene.send(0, "a", { takesMs: 1_000 });
@@ -103,7 +103,7 @@ describe("oneAtATime", () => {
     expect(await scene.append(0, "c")).toBe("ac");
   });
 
-  test("forwards queued requests to the next holder in order", async () => {
+  test("with oneAtATime, requests that are queued when a shard moves are forwarded to the next holder in order", async () => {
     const scene = await startScene(3);
     await scene.hold([1], { oneAtATime: "key" });
     void scene.send(2, "a", { takesMs: 1_000 });
@@ -115,7 +115,7 @@ describe("oneAtATime", () => {
 });
 
 describe("failures during a shard's move", () => {
-  test("a failed `open` is retried with the same bytes, with increasing backoff", async () => {
+  test("a shard's failed `open` is retried with the same handed-over state, with increasing backoff", async () => {
     const scene = await startScene(2);
     await scene.hold([1]);
     await scene.append(1, "a");
@@ -131,7 +131,7 @@ describe("failures during a shard's move", () => {
     expect(timesMs[3] - timesMs[2]).toBeGreaterThan(2 * (timesMs[1] - timesMs[0]));
   });
 
-  test("a hanging `close` is abandoned after 30 s, and the next holder opens the shard without state", async () => {
+  test("a shard's hanging `close` is abandoned after 30 s, and the next holder opens the shard without state", async () => {
     const scene = await startScene(2);
     await scene.hold([1], { close: never });
     await scene.hold([0]);
@@ -140,7 +140,7 @@ describe("failures during a shard's move", () => {
     expect(scene.codes).toEqual(["SHARD_FAILED"]);
   });
 
-  test("a handler that exceeds the timeout during a move fails its request, and the shard closes without waiting for it", async () => {
+  test("a handler that exceeds timeoutMs while its shard is moving fails its request, and the shard moves without that handler's change", async () => {
     const scene = await startScene(2);
     await scene.hold([1], { timeoutMs: 500 });
     await scene.append(1, "a");
@@ -150,7 +150,7 @@ describe("failures during a shard's move", () => {
     expect(await scene.append(1, "c")).toBe("ac");
   });
 
-  test("if the holder crashes during a move, the next holder opens the shard empty and counts a state loss", async () => {
+  test("if the holder crashes while a shard is moving, the next holder opens the shard without state and counts a state loss", async () => {
     const scene = await startScene(2);
     await scene.hold([1], { close: never });
     await scene.hold([0]);
@@ -160,7 +160,7 @@ describe("failures during a shard's move", () => {
     expect(scene.peer(0).peer.stats()).toMatchObject({ shardFaults: 1, stateLosses: 1 });
   });
 
-  test("a holder reopens the shard with its own bytes if the next holder crashes before receiving them", async () => {
+  test("a holder reopens a moving shard with its own state if the next holder crashes before receiving the state", async () => {
     const scene = await startScene(2);
     await scene.hold([1]);
     void scene.send(1, "a", { takesMs: 1_000 });
@@ -169,7 +169,7 @@ describe("failures during a shard's move", () => {
     expect([await scene.append(1, "b"), scene.errors]).toEqual(["ab", []]);
   });
 
-  test("a member that opens the set later with a lower shard count holds no shard and receives no state", async () => {
+  test("a member that calls `peer.shards` later with the same name but a lower count holds no shard and receives no state", async () => {
     const scene = await startScene(2);
     await scene.hold([1], { count: 2 });
     await scene.hold([0]);
@@ -181,7 +181,7 @@ describe("failures during a shard's move", () => {
 });
 
 describe("a member whose `open` keeps failing", () => {
-  test("passes the shard's bytes to another member after 3 s, and gets another attempt after 30 s", async () => {
+  test("a member whose shard `open` keeps failing passes the shard's state to another member after 3 s, and gets another attempt after 30 s", async () => {
     const scene = await startScene(2);
     await scene.hold([1]);
     await scene.append(1, "a");
@@ -192,7 +192,7 @@ describe("a member whose `open` keeps failing", () => {
     expect(await scene.timeUntil("1 closes")).toBeCloseTo(30_000, -3);
   });
 
-  test("keeps the shards that it opened successfully", async () => {
+  test("a member whose `open` keeps failing for one shard keeps the other shards that it opened successfully", async () => {
     const scene = await startScene(2);
     await scene.hold([0], { count: 4, open: (shard) => (shard === 0 ? fail() : { text: "" }) });
     await scene.hold([1], { count: 4 });
@@ -200,7 +200,7 @@ describe("a member whose `open` keeps failing", () => {
     expect(scene.openCounts).toEqual([3, 1]);
   });
 
-  test("keeps retrying if `open` fails at every candidate", async () => {
+  test("a shard whose `open` fails at every member is retried until it opens", async () => {
     const scene = await startScene(2);
     let isBroken = true;
     await scene.hold([0, 1], { open: () => (isBroken ? fail() : { text: "" }) });
@@ -213,7 +213,7 @@ describe("a member whose `open` keeps failing", () => {
   });
 });
 
-test("`shardStats` at a member without the set shows the holders and the latest 64 moves, and omits stores", async () => {
+test("at a member that never called `peer.shards`, `shardStats` shows the shards' holders and the latest 64 moves, and omits the shards of stores", async () => {
   const scene = await startScene(3);
   for (const index of [1, 0]) {
     scene.peer(index).peer.store("cache");

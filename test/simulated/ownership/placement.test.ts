@@ -6,7 +6,7 @@ import { Simulator } from "../../../src/simulator/index.js";
 import { settle } from "../support/settle.js";
 import { never, startScene } from "./scene.js";
 
-test("a member with ready: manual holds no key and no shard before setReady()", async () => {
+test('a member with `ready: "manual"` owns no key and holds no shard before setReady()', async () => {
   const scene = await startScene(2, { ready: "manual" });
   const { peer } = scene.peer(0);
   scene.peer(1).peer.setReady();
@@ -17,7 +17,7 @@ test("a member with ready: manual holds no key and no shard before setReady()", 
   expect([peer.isOwner("key"), scene.openCounts]).toEqual([true, [1, 0]]);
 });
 
-test("a member with the weight 0 holds no key and no shard", async () => {
+test("a member whose `weight` metadata is 0 owns no key and holds no shard", async () => {
   const scene = await startScene(2);
   const { peer } = scene.peer(0);
   await scene.hold([0, 1]);
@@ -47,7 +47,7 @@ test.each([
   [undefined, "member-failed"],
   [true, "again"],
 ])(
-  "with idempotent: %s, `requestOwner` has the outcome %s when the owner crashes",
+  'with idempotent: %s, `requestOwner` has the outcome %s when the key\'s owner crashes and the next owner would answer "again"',
   async (idempotent, outcome) => {
     const scene = await startScene(2);
     const { peer } = scene.peer(1);

@@ -21,8 +21,8 @@ interface Note {
 }
 
 /**
- * Starts a cluster whose members' weights fall steeply with their index, so that every shard is placed at the candidate
- * with the lowest index.
+ * Starts a cluster whose members' placement weights fall steeply with their index. Among the members that can hold a
+ * shard, the one with the lowest index therefore gets it.
  */
 export async function startScene(peers: number, options: Partial<PeerOptions> = {}) {
   const scene = new OwnershipScene({ seed: 1, peers, options });
@@ -38,7 +38,10 @@ class OwnershipScene extends Simulator {
   readonly errors: GossipError[] = [];
   readonly sets: Shards<Note>[] = [];
 
-  /** Makes these peers candidates for a set with one shard, whose state is a string. */
+  /**
+   * Makes these peers eligible to hold the shards named "notes". By default there is one shard, and its state is a
+   * string.
+   */
   async hold(indexes: number[], options: Partial<ShardsOptions<Note>> = {}): Promise<void> {
     for (const index of indexes) {
       const set = this.peer(index).peer.shards<Note>("notes", {
@@ -81,7 +84,9 @@ class OwnershipScene extends Simulator {
     return settle(this, this.send(index, letter, options));
   }
 
-  /** Makes a peer a candidate for a singleton. */
+  /**
+   * Makes the peer with this index eligible to run the singleton "job", and logs each start and abort of its function.
+   */
   async runJob(index: number, work: SingletonFunction = () => {}, options: SingletonOptions = {}) {
     const recorded: SingletonFunction = (context) => {
       this.happened.push(`${index} starts with token ${context.token}`);
@@ -94,7 +99,7 @@ class OwnershipScene extends Simulator {
     return job;
   }
 
-  /** Partitions these peers from the rest, and runs long enough for both sides to finish their takeovers. */
+  /** Partitions these peers from the rest, and runs long enough for each side to take over the other side's shards. */
   async splitOff(...indexes: number[]): Promise<void> {
     const side = indexes.map((index) => this.peer(index));
     this.partition(

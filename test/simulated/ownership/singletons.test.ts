@@ -1,11 +1,11 @@
-// Singletons, with and without a lease.
+// Tests singletons, with and without a lease.
 
 import { describe, expect, test } from "vitest";
 import { memoryLease } from "../../support/memory-lease.js";
 import { settle } from "../support/settle.js";
 import { fail, never, startScene } from "./scene.js";
 
-test("a singleton whose function has returned neither moves nor runs again when a preferred candidate joins", async () => {
+test("a singleton whose function has returned neither moves nor runs again when a member with a higher placement weight joins", async () => {
   const scene = await startScene(2);
   await scene.runJob(1);
   await scene.runJob(0);
@@ -15,9 +15,9 @@ test("a singleton whose function has returned neither moves nor runs again when 
 
 test.each([
   ["has returned", 2_000, 2_000],
-  ["has ignored its signal for timeoutMs", 60_000, 5_000],
+  ["has ignored its abort signal for timeoutMs", 60_000, 5_000],
 ])(
-  "after `stop`, the next candidate starts only when the old function %s",
+  "after `stop` on a singleton, the next member starts it only when the old member's function %s",
   async (_, runsMs, waitMs) => {
     const scene = await startScene(2);
     const job = await scene.runJob(0, () => scene.delay(runsMs), { timeoutMs: 5_000 });
@@ -29,7 +29,7 @@ test.each([
   },
 );
 
-test("a singleton function that throws is restarted with increasing backoff, and `shardStats` shows the cause until it has run for 5 s", async () => {
+test("a singleton function that throws is restarted with increasing backoff, and `shardStats` shows the error until the function has run for 5 s without throwing", async () => {
   const scene = await startScene(2);
   let runs = 0;
   await scene.runJob(0, () => ++runs < 5 && fail());
@@ -58,8 +58,8 @@ test("a singleton's paused holder is replaced without a grace period, and its fu
 
 describe("a singleton with a lease of the default 15 s", () => {
   /**
-   * Starts a singleton that peer 0 runs, with peer 1 on standby. Each peer calls its entry in `gates` before every
-   * access to the lease store, so that a test can delay or fail that access.
+   * Starts a singleton with a lease that peer 0 runs, with peer 1 on standby. Before every access to the lease store,
+   * each peer calls the function at its index in `gates`, so that a test can delay or fail that access.
    */
   async function leased(work = () => {}, options = {}) {
     const scene = await startScene(3);
@@ -71,14 +71,14 @@ describe("a singleton with a lease of the default 15 s", () => {
     return { scene, records, gates, jobs };
   }
 
-  test("runs on only one side of a split", async () => {
+  test("a singleton with a lease runs on only one side of a network split", async () => {
     const { scene } = await leased();
     await scene.splitOff(0);
     await scene.runForAsync(20_000);
     expect([scene.openCounts, scene.happened]).toEqual([[1, 1, 0], ["0 starts with token 1"]]);
   });
 
-  test("restarts elsewhere after a crash only when the lease has expired, and with a higher token", async () => {
+  test("after its holder crashes, a singleton with a 15 s lease restarts elsewhere only when the lease has expired, and with a higher fencing token", async () => {
     const { scene } = await leased();
     scene.crash(scene.peer(0));
     const waitedMs = await scene.timeUntil("1 starts with token 2");
@@ -86,20 +86,20 @@ describe("a singleton with a lease of the default 15 s", () => {
     expect(waitedMs).toBeLessThan(18_000);
   });
 
-  test("waits the full lease duration after a crash even if the successor's wall clock jumps ahead", async () => {
+  test("after a singleton's holder crashes, the successor waits the full lease duration even if its wall clock jumps ahead", async () => {
     const { scene } = await leased();
     scene.crash(scene.peer(0));
     scene.after(3_000, () => scene.jumpClock(scene.peer(1), 60_000));
     expect(await scene.timeUntil("1 starts")).toBeGreaterThanOrEqual(15_000);
   });
 
-  test("releases the lease immediately in a planned move", async () => {
+  test("a singleton releases its lease when it is stopped, so the next member starts within 500 ms", async () => {
     const { scene, jobs } = await leased();
     void jobs[0].stop();
     expect(await scene.timeUntil("1 starts with token 2")).toBeLessThan(500);
   });
 
-  test("renews the lease four times per duration while its function runs, even after `stop`", async () => {
+  test("a singleton renews its lease four times per lease duration while its function runs, even after `stop`", async () => {
     const { scene, records, jobs } = await leased(never);
     await scene.runForAsync(15_000);
     expect(records.get("job").revision).toBe("5");
@@ -108,13 +108,13 @@ describe("a singleton with a lease of the default 15 s", () => {
     expect(records.get("job").revision).toBe("9");
   });
 
-  test("aborts its function after 80% of the lease duration if a renewal hangs", async () => {
+  test("a singleton's function is aborted after 80% of the lease duration if a lease renewal hangs", async () => {
     const { scene, gates } = await leased();
     gates[0] = never;
     expect(await scene.timeUntil("0 is aborted")).toBeCloseTo(12_000, -3);
   });
 
-  test("measures the lease's validity from the start of a slow renewal, and not from its completion", async () => {
+  test("a singleton measures its lease's validity from the start of a slow renewal, and not from the renewal's completion", async () => {
     const { scene, gates } = await leased();
     gates[0] = () => {
       gates[0] = never;
@@ -123,14 +123,14 @@ describe("a singleton with a lease of the default 15 s", () => {
     expect(await scene.timeUntil("0 is aborted")).toBeCloseTo(3_750 + 12_000, -3);
   });
 
-  test("aborts its function at the next renewal if another holder has taken the lease, and does not overwrite that record", async () => {
+  test("a singleton aborts its function at the next renewal if another holder has taken the lease, and does not overwrite that holder's lease record", async () => {
     const { scene, records } = await leased();
     records.set("job", { holder: "other", token: 2, durationMs: 15_000, revision: "7" });
     expect(await scene.timeUntil("0 is aborted")).toBeLessThan(4_000);
     expect(records.get("job").revision).toBe("7");
   });
 
-  test("runs nowhere while the lease store is down, and reports the cause", async () => {
+  test("a singleton with a lease runs nowhere while the lease store is down, reports the cause, and runs again afterwards", async () => {
     const { scene, gates, jobs } = await leased();
     gates.push(fail, fail);
     await scene.runForAsync(25_000);
@@ -146,7 +146,7 @@ describe("a singleton with a lease of the default 15 s", () => {
     expect(jobs.filter(({ isRunning }) => isRunning)).toHaveLength(1);
   });
 
-  test("moves to another member when its holder has been unable to reach the lease store for a quarter of the duration", async () => {
+  test("a singleton moves to another member if its holder still cannot reach the lease store a quarter of the lease duration after aborting its function", async () => {
     const { scene, gates } = await leased();
     gates[0] = fail;
     await scene.timeUntil("0 is aborted");
@@ -156,13 +156,13 @@ describe("a singleton with a lease of the default 15 s", () => {
     expect(scene.openCounts).toEqual([0, 1, 0]);
   });
 
-  test("moves to another member even if its function ignores the loss of the lease", async () => {
+  test("a singleton with a lease moves to another member even if its function ignores the abort signal after the lease is lost", async () => {
     const { scene, gates } = await leased(never, { timeoutMs: 1_000 });
     gates[0] = fail;
     expect(await scene.timeUntil("1 starts with token 2")).toBeLessThan(32_000);
   });
 
-  test("moves to another member even if its function ignores the abort signal of a planned move", async () => {
+  test("a singleton with a lease moves to another member after `stop`, even if its function ignores the abort signal", async () => {
     const { scene, jobs } = await leased(never, { timeoutMs: 1_000 });
     await settle(scene, jobs[0].stop());
     expect(await scene.timeUntil("1 starts with token 2")).toBeLessThan(18_000);

@@ -1,4 +1,5 @@
-// Tests the health warnings, which the doctor shows, about shards and singletons that are open but make no progress.
+// Tests the health warnings about shards and singletons that are open but make no progress. `gossip doctor` shows these
+// warnings.
 
 import { expect, test } from "vitest";
 import { fail, startScene } from "./scene.js";
@@ -7,11 +8,11 @@ const warningsOf = (scene): string =>
   scene.peers.flatMap(({ peer }) => peer.health().warnings ?? []).join();
 
 test.each([
-  ["its caller has given up", [1_000], true],
-  ["a request waits behind it", [60_000, 60_000], true],
-  ["only its own caller waits", [60_000], false],
+  ["is reported as hung if its caller has timed out", [1_000], true],
+  ["is reported as hung if another request is queued behind it", [60_000, 60_000], true],
+  ["is not reported as hung if only its own caller is waiting", [60_000], false],
 ])(
-  "whether a slow oneAtATime handler is reported as hung when %s (timeouts %j): %s",
+  "a slow shard handler with oneAtATime %s (request timeouts %j, health warning: %s)",
   async (_, timeouts, isHung) => {
     const scene = await startScene(2);
     await scene.hold([0], { oneAtATime: "key" });
@@ -28,7 +29,7 @@ test.each([
 );
 
 test.each([2_000, 8_000, 40_000])(
-  "a singleton that throws after every %i ms of running causes a health warning wherever it moves, until it stops failing",
+  "a singleton whose function always throws after %i ms causes a health warning on whichever member runs it, until the function stops failing",
   async (runMs) => {
     const scene = await startScene(3);
     let isBroken = true;

@@ -43,7 +43,7 @@ export interface BareWorldOptions {
 export class BareWorld {
   readonly schedule = new Schedule();
   readonly network: Network;
-  /** The steps that the transports have reported. */
+  /** The simulation events that the transports have reported, each with its kind, host and virtual time. */
   readonly steps: { kind: StepKind; host: Host; atMs: number }[] = [];
   readonly world: SimWorld;
   readonly #hosts: Host[] = [];

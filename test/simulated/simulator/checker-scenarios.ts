@@ -1,4 +1,5 @@
-// Cluster scenarios that run under the invariant checkers. The unmodified core passes each of them.
+// Simulated cluster scenarios that run under the invariant checkers. The unmodified library passes each of them, and
+// checkers.slow.test.ts runs them against deliberately broken variants.
 
 import { CheckerSet } from "../../../src/simulator/checkers/checker-set.js";
 import { forkRandom } from "../../../src/simulator/world/random.js";
@@ -9,7 +10,7 @@ import { drawShape } from "../../../src/verification/run-shape.js";
 import { StoreApplications } from "../../../src/verification/workloads/store-applications.js";
 
 export const PING_PERIOD_MS = 200;
-/** The time after the start from which the checkers treat the cluster as settled. */
+/** How long after the start the checkers begin to treat the cluster as converged, and to enforce its time bounds. */
 const CALM_MS = 6_000;
 const HOUR_MS = 3_600_000;
 
@@ -27,7 +28,8 @@ function scenario(act, { clusterOf, startMs = CALM_MS, ...world } = {}) {
     sim.runFor(startMs);
     act(sim, checkers);
     sim.heal();
-    // Skip this check if there is a violation already, because broken peers would use up its whole timeout.
+    // Skip the agreement check if there is a violation already, because broken peers might never agree and would use up
+    // the check's whole timeout.
     if (checkers.violations.length === 0) checkers.checkAgreement(60_000);
     return checkers.violations;
   };
@@ -39,8 +41,8 @@ function legacy(native) {
 }
 
 /**
- * Defines a scenario of up to `runs` random runs with applications, by default without faults. It stops at the first
- * violation that `isSought` matches.
+ * Defines a scenario that makes up to `runs` randomized simulations with application workloads, by default without
+ * injected faults. It stops at the first violation that `isSought` matches.
  */
 function applications(mostPeers, runs, options) {
   return async (isSought) => {
@@ -70,7 +72,7 @@ async function storeHeals(isSought) {
     sim.partition(...sides);
     await sim.runForAsync(12_000);
     sim.heal();
-    // Each fault starts a burst of calls.
+    // Inject packet loss repeatedly, because the store workload issues a burst of calls at each injected fault.
     for (let burst = 0; burst < 20; burst += 1) {
       for (const side of sides) sim.lose(side, side, 0.5);
       await sim.runForAsync(100);
@@ -143,7 +145,10 @@ const NATIVE = {
       sim.runFor(1_000);
     }
   }),
-  /** Makes the core forget a live member, bypassing the check in `Peer`. */
+  /**
+   * Makes the membership state machine forget a live member. `Peer.forget` would reject that call, so the scenario
+   * bypasses it.
+   */
   forgetLive: scenario((sim) => {
     sim.peer(0).native.forget(sim.peer(1).address, sim.peer(0).host.monotonicMs());
     sim.runFor(3_000);
@@ -156,17 +161,18 @@ const NATIVE = {
         sim.runFor(5_000);
       }
     },
-    // Start before the cluster counts as settled. Otherwise the updates that exceed the metadata limit would be
-    // reported as late.
+    // Begin at time 0, before the checkers enforce their time bounds. Otherwise they would report as late the updates
+    // that peers reject for exceeding the metadata limit.
     { startMs: 0, options: { limits: { maxMetadataOfAllBytes: 20_000 } } },
   ),
   clockAhead: scenario((sim) => {
     sim.jumpClock(sim.peer(7), 14 * HOUR_MS);
-    // Reset the links, so that the new hellos send the wrong clock to all other peers before it is corrected.
+    // Reset the links, so that the handshakes of the new links report the wrong clock to all other peers before it is
+    // corrected.
     sim.resetConnections(sim.peer(7));
     sim.runFor(3_000);
   }),
-  /** The peer is suspected, but not declared failed. */
+  /** Stalls one peer for long enough to be suspected, but not long enough to be declared failed. */
   shortStall: scenario((sim) => {
     stall(sim, 1_000);
     sim.runFor(2_000);
@@ -181,7 +187,10 @@ const NATIVE = {
       checkers.checkRecovery();
     }
   }),
-  /** With this constant random value, the epilogue ends by pausing the first peer a second time. */
+  /**
+   * Runs the closing sequence of faults of a randomized simulation (`playEpilogue`). With the constant random value
+   * 0.1, that sequence ends by pausing the first peer a second time.
+   */
   secondPause: scenario((sim) => {
     playEpilogue({ sim, pingPeriodMs: PING_PERIOD_MS }, () => 0.1);
     sim.resume(sim.peer(0));
@@ -191,7 +200,7 @@ const NATIVE = {
     checkers.expectOverloadEnds();
     sim.runFor(61_000);
   }),
-  /** One peer can reach only one other peer. */
+  /** Partitions the first peer from all other peers except one. */
   islet: scenario(
     (sim) => {
       sim.partition([sim.peer(0)], sim.peers.slice(2));
@@ -252,7 +261,10 @@ const LEGACY = {
     write(sim);
   }),
   lateAnswers: scenario(write, { options: { exchangeTimeoutMs: 100 }, network: LATE_PACKETS }),
-  /** Several restarts within one second produce different names with the same version. */
+  /**
+   * Restarts one peer several times within one second, which produces member records with different names but the same
+   * version.
+   */
   quickRestarts: scenario((sim) => {
     for (const name of ["zebra", "ant", "yak", "bee"]) {
       sim.restart(sim.peer(3), name);

@@ -1,5 +1,5 @@
-// Tests that the checkers can fail. Each invariant must catch cores that are deliberately broken, and the unmodified
-// core must pass the same scenarios.
+// Tests that the simulator's invariant checkers can fail. Each checker must catch a deliberately broken variant of the
+// library, and the unmodified library must pass the same scenarios.
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import { RecordSum } from "../../../src/base/core/members/fingerprint.js";
@@ -53,10 +53,10 @@ import { TopicLog } from "../../../src/topics/core/state/topic-log.js";
 import { SubscriberQueue } from "../../../src/topics/core/subscribing/subscriber-queue.js";
 import { PING_PERIOD_MS, SCENARIOS } from "./checker-scenarios.js";
 
-// Disable assertions, which would stop a broken core before a checker could catch it.
+// Disable the library's internal assertions, which would stop a broken variant before a checker could catch it.
 vi.mock("../../../src/base/core/assert.js");
 
-/** Redefines a member of a class, or an export of a module, until the test ends. */
+/** Redefines a method or getter of a class, or an export of a module, until the test ends. */
 function redefine(owner, name, change) {
   const target = owner.prototype ?? owner;
   const sound = target[Symbol.toStringTag] ? { value: target[name] } : descriptorOf(target, name);
@@ -98,7 +98,7 @@ function construct(module, name, broken) {
 
 const stub = (owner, name, result?) => () => patch(owner, name, () => result);
 
-/** Returns a function that patches a class of the core, so that `change` is applied to each new instance. */
+/** Returns a function that patches the class `name` of `module`, so that `change` is applied to each new instance. */
 const alter = (module, name, change) => () =>
   construct(module, name, (make, args) => {
     const instance = make(...args);
@@ -106,7 +106,7 @@ const alter = (module, name, change) => () =>
     return instance;
   });
 
-/** Makes a module call `more` after its own handler for facts of `type`. */
+/** Patches a protocol module so that it calls `more` after its own handler for internal events (`facts`) of `type`. */
 function after({ facts }, type, more) {
   const handle = facts[type];
   facts[type] = (fact, now) => {
@@ -116,7 +116,8 @@ function after({ facts }, type, more) {
 }
 
 /**
- * Returns a function that patches the core to emit the events that `replace` returns in place of each event of `type`.
+ * Returns a function that patches the peers' event emitter. Each membership event of `type` is then replaced by the
+ * events that `replace` returns.
  */
 const emitting = (type, replace) => () =>
   construct(events, "MemberEvents", (make, [emit]) =>
@@ -140,7 +141,7 @@ function declareFailed({ table, history, wallClock, rumorSender }, address, now)
 
 function patchMerge(broken) {
   patch(merge, "mergeRecords", broken);
-  // Patch the checker too, because its `merge` field holds the function that it originally imported.
+  // Patch the checker too, because its `merge` field holds the unpatched `mergeRecords` that it originally imported.
   alter(rules, "NativeRules", (checker) => Object.assign(checker, { merge: merge.mergeRecords }))();
 }
 
@@ -157,12 +158,13 @@ function sendAllRecords() {
 const caught = new Set();
 
 /**
- * Declares a test that breaks the core with `breakCore`, and expects a violation of `invariant` in the scenario.
- * `saying` must occur in the violation's message, which distinguishes checks that share an invariant's name.
+ * Declares a test that injects a bug into the library with `breakCore`, runs the scenario, and expects a violation of
+ * `invariant`. The violation's message must contain `saying`, which distinguishes checks that share an invariant's
+ * name.
  */
 function catches(invariant, fault, scenario: keyof typeof SCENARIOS, breakCore, saying = "") {
   caught.add(invariant);
-  test(`the ${invariant} checker catches a core that ${fault} (scenario: ${scenario})`, async () => {
+  test(`the simulator's "${invariant}" checker reports a violation for a deliberately broken peer that ${fault} (scenario: ${scenario})`, async () => {
     breakCore();
     const isSought = (each) => each.invariant === invariant && each.message.includes(saying);
     expect(await SCENARIOS[scenario](isSought)).toContainEqual(expect.toSatisfy(isSought));
@@ -170,17 +172,17 @@ function catches(invariant, fault, scenario: keyof typeof SCENARIOS, breakCore, 
 }
 
 test.each(Object.entries(SCENARIOS))(
-  "the unmodified core passes the scenario %s",
+  "the simulator's invariant checkers report no violation for unmodified peers in the scenario %s",
   async (_, run) => {
     expect(await run(() => true)).toEqual([]);
   },
 );
 
-test("every invariant is tested against a broken core", () => {
+test("each of the simulator's invariant checkers is tested against at least one deliberately broken peer", () => {
   expect(caught).toEqual(new Set(INVARIANTS));
 });
 
-// Invariants on the state of native peers.
+// The next tests cover the invariants on the internal state of peers that use the native protocol.
 
 catches("owner-writes", "raises the versions of others", "writes", () =>
   patch(MembershipTable, "merge", (sound, [record], { own }) =>
@@ -248,7 +250,7 @@ catches("limits", "holds all metadata", "tooMuchMetadata", () =>
 );
 catches("original-unharmed", "echoes a legacy peer's record", "restartedOriginal", sendAllRecords);
 
-// Invariants on the state of peers that use the legacy protocol.
+// The next tests cover the invariants on the internal state of peers that use the legacy protocol.
 
 const { LegacyTable } = legacyTable;
 
@@ -300,7 +302,7 @@ catches("limits", "keeps all dead members", "legacy massCrash", () =>
 );
 catches("original-unharmed", "echoes a legacy peer", "legacy restartedOriginal", sendAllRecords);
 
-// Guarantees to applications and operators.
+// The next tests cover the membership guarantees that applications and operators can observe.
 
 catches("own-words", "keeps its old name", "writes", () =>
   patch(ownMember, "writeInfo", (sound, [own, info]) => sound(own, { ...info, name: own.name })),
@@ -427,7 +429,7 @@ catches("original-lists", "tells legacy peers of no death", "crashBesideOriginal
   patch(DeadCorrections, "of", () => []),
 );
 
-// Guarantees about messages, key owners and shared state.
+// The next tests cover the guarantees about messages, key owners and shared state.
 
 catches("messages", "loses a message without a gap", "applications", () =>
   patch(SubscriberQueue, "take", (sound) => {

@@ -1,5 +1,5 @@
-// Tests that a seed always produces the same run: twice in one process, in every version of Node, and on every machine.
-// Each hash below covers every event of a run, with its order and time.
+// Tests that a random seed always produces the same simulation: twice in one process, in every version of Node, and on
+// every machine. Each hash below covers every event of a simulation, with its order and time.
 
 import { describe, expect, test } from "vitest";
 import type { FailureDetection } from "../../../src/peer/options/options.js";
@@ -8,7 +8,10 @@ import { Simulator } from "../../../src/simulator/world/simulator.js";
 import type { SimulatorOptions } from "../../../src/simulator/world/simulator-options.js";
 import { runRandom } from "../../../src/verification/random-run.js";
 
-/** Fixed costs, so that re-measuring the real costs does not change the hashes. */
+/**
+ * Fixed CPU and byte costs for the simulated operations, so that re-measuring the simulator's default costs does not
+ * change the trace hashes.
+ */
 const COSTS: Costs = {
   dialMs: 1.2,
   acceptMs: 0.6,
@@ -93,7 +96,7 @@ describe("trace hashes", () => {
   // Check that the change was intended, and update them with `npx vitest run
   // test/simulated/simulator/determinism.slow.test.ts -u`. Different hashes on two machines or two versions of Node
   // with the same sources are a bug.
-  test("of the scripted scenarios match the recorded values", () => {
+  test("the simulator's trace hashes of the scripted scenarios match the recorded values", () => {
     const hashes = PROTOCOLS.flatMap((protocol) =>
       Object.entries(SCENARIOS).map(([name, run]) => {
         const { traceHash, steps } = run(protocol);
@@ -114,7 +117,7 @@ describe("trace hashes", () => {
     `);
   });
 
-  test("of random runs match the recorded values", async () => {
+  test("the simulator's trace hashes of randomized simulations match the recorded values", async () => {
     const hashes: string[] = [];
     for (const protocol of PROTOCOLS) {
       for (const seed of SEEDS) {
@@ -149,7 +152,7 @@ describe.each(PROTOCOLS)(
       expect(run(protocol).traceHash).toBe(run(protocol).traceHash);
     });
 
-    test("ends with the same lists, counters and clocks, even if another simulation runs in between", async () => {
+    test("a repeated simulation ends with the same member lists, counters and clocks, even if another simulation runs in between", async () => {
       const stateOf = (sim: Simulator): unknown =>
         sim.peers.map(({ peer, host, isRunning }) => [
           isRunning,
@@ -165,7 +168,7 @@ describe.each(PROTOCOLS)(
       expect(stateOf(run(protocol))).toEqual(first);
     });
 
-    test("has a different trace hash for each seed", async () => {
+    test("randomized simulations with different seeds have different trace hashes", async () => {
       const hashes = new Set<string>();
       for (const seed of SEEDS) {
         const { traceHash } = await runRandom({ seed, peers: 3, faults: [], ...protocol });
@@ -174,7 +177,7 @@ describe.each(PROTOCOLS)(
       expect(hashes.size).toBe(SEEDS.length);
     });
 
-    test("does not depend on real clocks, randomness or timers", async () => {
+    test("a simulation gives the same trace hash when Date.now, Math.random and real timers are made to throw", async () => {
       const forbidden = (): never => {
         throw new Error("the simulator used something of the real world");
       };

@@ -1,4 +1,4 @@
-// Clusters of many legacy peers and a few of ours, in virtual time.
+// Tests clusters of many legacy peers and a few of this library's peers, in virtual time.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../../src/simulator/world/simulator.js";
@@ -6,7 +6,7 @@ import { Simulator } from "../../../src/simulator/world/simulator.js";
 const PING_PERIOD_MS = 1_000;
 
 test.each(["crash", "killHost"] as const)(
-  "when one of our peers detects a legacy peer's %s, our other peers remove it within three ping periods",
+  "when one non-legacy peer detects a legacy peer's failure (%s), the other non-legacy peers remove it within three ping periods",
   (fault) => {
     const sim = new Simulator({
       seed: 7,
@@ -23,8 +23,8 @@ test.each(["crash", "killHost"] as const)(
     sim[fault](dead);
     const firstMs = sim.runUntil(() => listing() < sim.peers.length, { withinMs: 15_000 });
     expect(firstMs).toBeDefined();
-    // Round-robin exchanges alone would take up to twelve periods. Three are allowed, because a peer first waits for
-    // its pending exchange.
+    // With round-robin exchanges alone, each peer would need up to twelve ping periods to detect the failure. The limit
+    // is three periods, because a notified peer first waits for its pending exchange.
     expect(sim.runUntil(() => listing() === 0, { withinMs: 3 * PING_PERIOD_MS })).toBeDefined();
   },
 );

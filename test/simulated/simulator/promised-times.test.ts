@@ -1,10 +1,10 @@
-// Tests that the promised-times checker expects a member to be listed under its advertised address, and not under the
-// address that it listens on.
+// Tests the simulator's `promised-times` checker, which enforces the documented time bounds. It must expect a member to
+// be listed under its advertised address, and not under the address that it listens on.
 
 import { expect, test } from "vitest";
 import { CheckerSet, Simulator } from "../../../src/simulator/index.js";
 
-test("the promised-times checker accepts a join when another member is listed under a different advertised address", () => {
+test("the simulator's checker of time bounds reports no violation for a join when a member's advertised address differs from its listening address", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 4,

@@ -13,7 +13,7 @@ function record(index: number, version = 1_000): PeerRecord {
   return { address: `10.0.0.${index}:7946`, version, deleted: false, name: "me" };
 }
 
-/** Returns a codec whose cache has grown large enough to hold these messages. */
+/** Returns a codec whose cache of decoded records has grown large enough to hold these messages. */
 function grownCodec(messages: readonly Uint8Array[]): LegacyRecordCache {
   const codec = new LegacyRecordCache(DEFAULT_LIMITS);
   for (let count = 0; count < 3; count += 1) decode(codec, messages);
@@ -30,7 +30,8 @@ function hashedBytes(
   messages: readonly Uint8Array[],
 ): { readonly records: PeerRecord[]; readonly bytes: number } {
   const copies = messages.map((message) => Uint8Array.from(message));
-  // The hash calls `Math.imul` once per byte, and nothing else calls it.
+  // Count the hashed bytes by spying on `Math.imul`. The cache's hash function calls it once per byte, and nothing else
+  // in the decoder calls it.
   const multiply = vi.spyOn(Math, "imul");
   const records = decode(codec, copies);
   const bytes = multiply.mock.calls.length;
@@ -50,7 +51,7 @@ describe("decoding a list of legacy records again", () => {
   const list = Array.from({ length: 100 }, (_, index) => record(index));
   const messages = list.map(encodeRecord);
 
-  test("needs a cache lookup only for the first record", () => {
+  test("when the same list of legacy records is decoded again, only the first record needs a hash lookup in the cache", () => {
     const codec = grownCodec(messages);
     const first = decode(codec, messages);
     const again = hashedBytes(codec, messages);
@@ -59,7 +60,7 @@ describe("decoding a list of legacy records again", () => {
     expect(again.bytes).toBe(lengthOf(messages[0]));
   });
 
-  test("in a different order gives the right records, and that order is predicted the next time", () => {
+  test("the legacy record cache decodes a reordered list correctly, and needs only one hash lookup the next time it sees that order", () => {
     const codec = grownCodec(messages);
     decode(codec, messages);
     const backward = messages.toReversed();
@@ -69,7 +70,7 @@ describe("decoding a list of legacy records again", () => {
     expect(again.bytes).toBe(lengthOf(backward[0]));
   });
 
-  test("with one changed record returns the new record, and predicts it the next time", () => {
+  test("the legacy record cache returns the new record when one record in a list has changed, and needs only one hash lookup the next time", () => {
     const codec = grownCodec(messages);
     decode(codec, messages);
     const changed = list.with(50, record(50, 1_001));
@@ -80,7 +81,7 @@ describe("decoding a list of legacy records again", () => {
     expect(decode(codec, messages)).toEqual(list);
   });
 
-  test("with a malformed message in the middle still predicts the records after it", () => {
+  test("a malformed message in the middle of a list of legacy records does not cause hash lookups for the cached records after it", () => {
     const codec = grownCodec(messages);
     const bad = encodeRecord({ ...record(1), address: "no address" });
     const spoilt = messages.toSpliced(50, 0, bad);

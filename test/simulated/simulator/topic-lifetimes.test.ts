@@ -1,5 +1,5 @@
-// Tests the messages and gaps that subscribers receive when publishers leave, fail or discard their logs, in virtual
-// time.
+// Tests the messages and gaps that subscribers receive when publishers leave, fail or discard their logs of published
+// messages, in virtual time.
 
 import type { Subscription } from "gossip";
 import { Simulator } from "gossip/simulator";
@@ -32,7 +32,7 @@ function read(subscription: Subscription<Uint8Array>): unknown[] {
   return got;
 }
 
-test("an unretained message is not sent to a member that has no subscriber", async () => {
+test("a message on a topic with `retain: false` is not sent to a member that has no subscriber", async () => {
   const { sim, publisher, reader } = cluster();
   const got = read(reader.peer.topic("room").subscribe());
   await sim.runForAsync(1_000);
@@ -42,7 +42,7 @@ test("an unretained message is not sent to a member that has no subscriber", asy
   expect([got, sim.peer(2).peer.stats().bytesIn.messages]).toEqual([[1], before]);
 });
 
-test("a subscriber that was cut off gets gaps with the number of unretained messages that it missed", async () => {
+test("a subscriber that was cut off from the cluster gets gap events with the number of unretained topic messages that it missed", async () => {
   const { sim, publisher, reader } = cluster();
   const got = read(reader.peer.subscribe("room.*"));
   await sim.runForAsync(1_000);
@@ -62,7 +62,7 @@ test("a subscriber that was cut off gets gaps with the number of unretained mess
   expect(publisher.peer.stats().rejected.undelivered).toBe(3);
 });
 
-test("a subscriber that stalls long enough to be declared failed loses no unretained message", async () => {
+test("a subscriber that stalls for 9 s and is declared failed loses no unretained topic message", async () => {
   const { sim, publisher, reader } = cluster();
   const got = read(reader.peer.topic("room").subscribe());
   await sim.runForAsync(1_000);
@@ -77,7 +77,7 @@ test("a subscriber that stalls long enough to be declared failed loses no unreta
   expect(got).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8]);
 });
 
-test("the crash of a publisher of unretained messages causes a gap with an unknown count", async () => {
+test("when a publisher of unretained topic messages crashes, its subscribers get a gap event with an unknown count", async () => {
   const { sim, publisher, reader } = cluster();
   const got = read(reader.peer.topic("room").subscribe());
   await sim.runForAsync(1_000);
@@ -92,7 +92,7 @@ test.each([
   ["a data directory", { dataDir: "disk" }, MINUTE_MS],
   ["nothing", {}, 3_000],
 ])(
-  "a resumed cursor gets no gap and no duplicate if its peer restarts isolated, without seeds and with %s",
+  "a subscription that resumes from a cursor gets no gap and no duplicate if its peer restarts isolated, without seeds and with %s to restore members from",
   async (_, options, ms) => {
     const sim = new Simulator({ seed: 1, peers: 2, options: { ...options, cluster: "shop" } });
     await sim.runForAsync(3_000);
@@ -113,7 +113,7 @@ test.each([
   },
 );
 
-test("a restarted subscriber gets no gap for the time before its start", async () => {
+test("a restarted subscriber gets no gap event for an unretained message that was published before its restart", async () => {
   const { sim, publisher, reader } = cluster();
   const room = publisher.peer.topic("room", DIRECT);
   read(reader.peer.topic("room").subscribe());
@@ -131,7 +131,7 @@ test("a restarted subscriber gets no gap for the time before its start", async (
 });
 
 test.each([true, false])(
-  "a resumed cursor gets a gap with an exact count, or with an unknown count after the publisher's log is discarded (retain: %s)",
+  "a subscription that resumes from an old cursor gets a gap event with the exact count of missed messages, or with an unknown count once the publisher has discarded the topic's log (retain: %s)",
   async (isRetained) => {
     const { sim, publisher, reader } = cluster();
     const topic = publisher.peer.topic("orders", { retain: isRetained && { forMs: 1_000 } });
@@ -157,7 +157,7 @@ test.each([true, false])(
 );
 
 test.each([true, false])(
-  "messages published 14 minutes apart cause no gap and get distinct IDs, and idle logs are discarded (retain: %s)",
+  "topic messages published 14 minutes apart cause no gap and get distinct IDs, and the logs of idle topics are discarded (retain: %s)",
   async (retain) => {
     const { sim, publisher, reader } = cluster();
     const got = [

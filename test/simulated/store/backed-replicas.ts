@@ -1,4 +1,4 @@
-// Simulated replicas whose session adapters share a slow and unreliable database.
+// Simulated application replicas whose `sessionStore` adapters share a slow and unreliable backing database.
 
 import { onTestFinished, vi } from "vitest";
 import { sessionStore } from "../../../src/adapters/express-session.js";
@@ -14,15 +14,15 @@ export function sessionWith(data, ttlMs = HOUR_MS) {
 }
 
 /**
- * A fake database-backed store for express-session. Like connect-pg-simple, its `touch` extends a row without rewriting
- * the cookie.
+ * A fake database-backed store for express-session. Like connect-pg-simple, its `touch` extends a row's expiry without
+ * rewriting the cookie in the row.
  */
 class Database {
   readonly rows = new Map();
   readonly calls = [];
   /**
-   * Returns the plan for a call: its delays before and after it takes effect, and whether it fails before or after
-   * taking effect.
+   * Returns how a database call behaves: its delays before and after it takes effect, and whether it fails before or
+   * after taking effect. Tests replace this function to inject faults.
    */
   planOf = (_method, _id) => ({});
   readonly #sim;
@@ -67,7 +67,10 @@ class Database {
   }
 }
 
-/** Starts one replica for each element of `steps`, which is either a value of `readFrom` or "no backing". */
+/**
+ * Starts one replica for each element of `steps`. An element is the replica's `readFrom` option, or "no backing" for a
+ * replica that does not use the database.
+ */
 export async function backedReplicas(steps, { seed = 1, ...options } = {}) {
   const sim = new Simulator({ seed, peers: steps.length });
   const startMs = sim.peer(0).peer.environment.wallClockMs();

@@ -1,5 +1,5 @@
-// Sends random requests to a few sessions, with a slow and failing database, at replicas whose `readFrom` values are
-// adjacent migration steps. BACKED_SEEDS sets the number of seeds.
+// Sends random requests to a few sessions that are backed by a slow and failing database. The replicas' `readFrom`
+// options differ as they would during one step of a rolling migration. BACKED_SEEDS sets the number of random seeds.
 
 import { expect, test } from "vitest";
 import { forkRandom } from "../../../src/simulator/world/random.js";
@@ -80,7 +80,10 @@ async function play(seed) {
     return record(histories.get(id).saves, call, { stamp: lastStamp });
   }
 
-  /** Fastify extends a session by saving what it has read, which may overwrite a concurrent save. */
+  /**
+   * Extends a session's lifetime as Fastify does, by saving the data that it has read. That may overwrite a concurrent
+   * save.
+   */
   function extend(adapter, id, { stamp }) {
     const call = () => adapter.compareAndSet(id, id, sessionWith({ stamp }));
     return record(histories.get(id).saves, call, { stamp });
@@ -112,7 +115,8 @@ async function play(seed) {
   });
   const lossAt = steps.includes("cluster") ? -1 : Math.floor(random() * REQUESTS);
   for (const index of range(REQUESTS)) {
-    // Move on to other sessions over time, because each session is eventually logged out.
+    // Pick from a window of session IDs that advances with the request number, because each session is eventually
+    // logged out.
     const id = `${Math.floor((index / REQUESTS) * (SESSIONS - 1) + 2 * random())}`;
     if (histories.has(id)) request(pick(adapters), id).catch(() => {});
     await sim.runForAsync(pick([0, 2, 10, 80]));
@@ -121,8 +125,8 @@ async function play(seed) {
     await loseCluster();
   }
 
-  // Make each replica call the database, because a replica repairs the rows of its failed writes only after the
-  // database has answered it again.
+  // Restore the database and make each replica call it. A replica repairs the rows of its failed writes only after its
+  // next successful database call.
   database.planOf = () => ({});
   await sim.runForAsync(4 * TIMEOUT_MS);
   await run(
@@ -142,6 +146,6 @@ async function play(seed) {
 }
 
 test.each(range(SEEDS))(
-  "the cluster and the database converge on each session, and no logout is undone (seed %i)",
+  "with random requests and a failing backing database, the cluster and the database converge on each session, and reads are not stale (seed %i)",
   play,
 );

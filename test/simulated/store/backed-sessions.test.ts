@@ -1,4 +1,4 @@
-// The session adapter with a backing store.
+// Tests `sessionStore` with a backing store: a database that keeps a second copy of each session.
 
 import session from "express-session";
 import { expect, test } from "vitest";
@@ -25,13 +25,13 @@ async function visit({ sim, run }, adapter) {
   await sim.runForAsync(1_000);
 }
 
-test("a login makes one database write, and later reads are served by the cluster", async () => {
+test("with a backing database, `sessionStore` makes one database write for a login, and serves later reads from the cluster", async () => {
   const { database, userAt } = await withLogin();
   expect([await userAt(0), await userAt(1)]).toEqual(["ada", "ada"]);
   expect(database.calls).toEqual(["set"]);
 });
 
-test("after the cluster has lost its data, parallel reads load a session from the database only once", async () => {
+test("after the cluster has lost its data, parallel reads load a session from the backing database only once", async () => {
   const { database, adapters, run, loseCluster } = await withLogin();
   await loseCluster();
   const sessions = await run(Promise.all(range(20).map((index) => adapters[index % 2].get("id"))));
@@ -39,7 +39,7 @@ test("after the cluster has lost its data, parallel reads load a session from th
   expect(database.calls).toEqual(["set", "get"]);
 });
 
-test("parallel reads of a missing session share one database query, and store nothing in the cluster", async () => {
+test("parallel reads of a missing session share one query of the backing database, and store nothing in the cluster", async () => {
   const { database, here, run } = await withLogin();
   const sessions = await run(Promise.all(range(20).map(() => here.get("unknown"))));
   expect(new Set(sessions)).toEqual(new Set([null]));
@@ -52,7 +52,7 @@ test.each([
   ["both", { cluster: "ada", found: "eve" }],
   ["cluster", { cluster: "ada", found: undefined }],
 ])(
-  "readFrom: %s determines whether a session is saved to the cluster and whether it is read from the database",
+  'the `sessionStore` option readFrom: "%s" determines whether a session is saved to the cluster and whether it is read from the backing database',
   async (readFrom, expected) => {
     const { database, here, run } = await withLogin([readFrom]);
     await run(
@@ -66,7 +66,7 @@ test.each([
   },
 );
 
-test("touches keep a session alive beyond its first cookie's expiry, and touchAfterMs throttles the database touches", async () => {
+test("touching a session keeps it alive beyond its first cookie's expiry, and touchAfterMs throttles the touches that reach the backing database", async () => {
   const world = await withLogin(["both"], { touchAfterMs: 5_000 });
   const { sim, database, adapters, run, loseCluster, userAt } = world;
   await run(adapters[0].set("id", sessionWith({ user: "ada" }, 20_000)));
@@ -77,7 +77,7 @@ test("touches keep a session alive beyond its first cookie's expiry, and touchAf
   expect(await userAt(0)).toBe("ada");
 });
 
-test("a save with an old cookie does not shorten an expiry that touches have extended in the database", async () => {
+test("saving a session with an old cookie does not shorten an expiry that touches have extended in the backing database", async () => {
   const world = await withLogin();
   const { sim, database, here, there, run } = world;
   const socketSession = await run(there.get("id"));
@@ -87,7 +87,7 @@ test("a save with an old cookie does not shorten an expiry that touches have ext
   expect(database.rows.get("id").expiresAt).toBeGreaterThan(Date.now() + HOUR_MS - 2_000);
 });
 
-test("while the database is down, reading and extending a session succeed, but saving a change fails", async () => {
+test("while the backing database is down, reading and extending a session succeed, but saving a change fails", async () => {
   const world = await withLogin();
   const { database, here, errors, run, userAt } = world;
   database.planOf = DOWN;
@@ -101,7 +101,7 @@ test("while the database is down, reading and extending a session succeed, but s
   expect(errors[0].code).toBe("REQUEST_FAILED");
 });
 
-test("a Fastify request that only extends its session does not wait for the database, and creates no row", async () => {
+test("a Fastify request that only extends its session does not wait for the backing database, and creates no row there", async () => {
   const { sim, database, here, run } = await withLogin();
   database.rows.clear();
   database.planOf = () => ({ beforeMs: 1_000 });
@@ -114,7 +114,7 @@ test("a Fastify request that only extends its session does not wait for the data
 });
 
 test.each([0, 1])(
-  "a slow touch that rewrites the database row does not undo a logout at replica %i",
+  "a slow touch that rewrites a session's row in the backing database does not undo a logout made at replica %i",
   async (index) => {
     const { sim, database, adapters, here, run } = await withLogin();
     database.touch = (id, data, callback) => sim.after(500, () => database.set(id, data, callback));
@@ -125,7 +125,7 @@ test.each([0, 1])(
   },
 );
 
-test("a session loaded from the database with an expired cookie is saved with a full lifetime in both the cluster and the database", async () => {
+test("a session that is loaded from the backing database with an expired cookie is saved with a full lifetime in both the cluster and the database", async () => {
   const { sim, database, here, run } = await withLogin();
   const text = JSON.stringify(sessionWith({ user: "eve" }, -1_000));
   database.rows.set("old", { text, expiresAt: Date.now() + 5_000 });
@@ -136,13 +136,13 @@ test("a session loaded from the database with an expired cookie is saved with a 
     expect(expiresAt).toBeGreaterThan(Date.now() + HOUR_MS - 1_000);
 });
 
-test("the lastModified field that connect-mongo adds is removed from a loaded session", async () => {
+test("`sessionStore` removes the lastModified field that connect-mongo adds to a session loaded from the backing store", async () => {
   const { database, here, run } = await withLogin();
   database.get = (_id, callback) => callback(null, sessionWith({ lastModified: new Date() }));
   expect(await run(here.get("other"))).not.toHaveProperty("lastModified");
 });
 
-test("a logout during a database outage fails but removes the cluster's copy, and another replica deletes the row afterwards", async () => {
+test("a logout while the backing database is down fails but removes the cluster's copy of the session, and another replica deletes the row afterwards", async () => {
   const { sim, database, here, run, userAt } = await withLogin();
   database.planOf = DOWN;
   await expect(run(here.destroy("id"))).rejects.toThrow("the database is down");
@@ -153,7 +153,7 @@ test("a logout during a database outage fails but removes the cluster's copy, an
   expect(database.rows.size).toBe(0);
 });
 
-test("a session that is saved again after its logout exists in both the cluster and the database", async () => {
+test("a session that is saved again after its logout exists in both the cluster and the backing database", async () => {
   const { here, run, loseCluster, userAt } = await withLogin();
   await run(Promise.all([here.destroy("id"), here.set("id", sessionWith({ user: "bob" }))]));
   await run(here.store.delete("id"));
@@ -162,20 +162,20 @@ test("a session that is saved again after its logout exists in both the cluster 
   expect(await userAt()).toBe("bob");
 });
 
-test("a replica without a backing store does not list a logout marker as a session", async () => {
+test("a replica without a backing store does not list a logged-out session in `ids()`, although the cluster holds a marker of the logout", async () => {
   const { here, there, run } = await withLogin(["cluster", "no backing"]);
   await run(here.destroy("id"));
   expect(await run(there.ids())).toEqual([]);
 });
 
-test("parallel saves of a session in one process are coalesced into one database write, and the last save wins", async () => {
+test("parallel saves of a session in one process are coalesced into one write to the backing database, and the last save wins", async () => {
   const { database, here, run, userAt } = await withLogin();
   await run(Promise.all(range(50).map((user) => here.set("id", sessionWith({ user })))));
   expect([await userAt(), database.sessionOf("id").user]).toEqual([49, 49]);
   expect(database.calls).toEqual(["set", "set"]);
 });
 
-test("a slow Fastify save does not overwrite the database row of a session that was regenerated in the meantime", async () => {
+test("a slow Fastify save does not overwrite the backing database's row of a session that was regenerated during the save", async () => {
   const { sim, database, here, there, run } = await withLogin();
   const delaysMs = [500];
   database.planOf = () => ({ beforeMs: delaysMs.shift() });
@@ -196,7 +196,7 @@ test("a session that does not fit into the cluster's store is served from the ba
 });
 
 test.each(["get", "set", "destroy"])(
-  "%s fails after timeoutMs if the backing store never answers",
+  "the session store's `%s` fails after timeoutMs if the backing store never answers",
   async (method) => {
     const { sim, database, here, run } = await withLogin();
     database[method] = () => {};
@@ -210,7 +210,7 @@ test.each(["get", "set", "destroy"])(
   },
 );
 
-test("`all`, `ids`, `length` and `clear` use the backing store, and reject if it lacks the method", async () => {
+test("the session store's `all`, `ids`, `length` and `clear` delegate to the backing store, and reject if the backing store lacks the method", async () => {
   const { database, here, run, userAt } = await withLogin();
   for (const method of ["all", "ids", "length", "clear"])
     await expect(run(here[method]())).rejects.toThrow(`the backing store has no method ${method}`);

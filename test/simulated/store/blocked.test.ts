@@ -7,7 +7,7 @@ const heldShards = ({ running }) => running.map(({ peer }) => peer.storeStats()[
 const countAll = (store) => Promise.all(range(60).map((index) => store.increment(`k${index}`)));
 
 test.each([3, 12])(
-  "in a cluster of %i, a paused holder delays calls by less than 1.5 s, and gets its shards back later",
+  "in a cluster of %i, a paused store holder delays store calls by less than 1.5 s, and gets its shards back after it resumes",
   async (peers) => {
     const { sim, store, stores, run, errors } = await cluster(peers);
     await run(countAll(store));
@@ -28,9 +28,10 @@ test.each([3, 12])(
 );
 
 test.each(["leave", "crash"])(
-  "the shards of a blocked holder stay open when the members that took them over %s",
+  "a store's shards stay open when the members that took them over from a paused but still listed holder %s",
   async (ending) => {
-    // The long ping period keeps the blocked member listed, as a detector in a worker thread would.
+    // The long ping period keeps the paused member listed, as it would stay if its failure detector ran in a worker
+    // thread.
     const { sim, store, run } = await cluster(5, { peerOptions: { pingPeriodMs: 60_000 } });
     await run(countAll(store));
     await sim.runForAsync(3_000);
@@ -46,7 +47,7 @@ test.each(["leave", "crash"])(
   },
 );
 
-test("a holder that was replaced while still running serves no read from its stale copy", async () => {
+test("a store holder whose shards were taken over while its event loop was blocked serves no read from its stale copy", async () => {
   const { sim, store, stores, run } = await cluster(3);
   await run(countAll(store));
   sim.block(sim.peer(2));
@@ -57,7 +58,7 @@ test("a holder that was replaced while still running serves no read from its sta
   expect(await run(reads)).toEqual(range(60).fill(2));
 });
 
-test("a leaving holder keeps its copies while the only other backup is silent but not yet declared failed", async () => {
+test("a leaving store holder keeps its shard copies while the only other possible backup is unresponsive but not yet declared failed", async () => {
   const { sim, store, run } = await cluster(3);
   await sim.runForAsync(3_000);
   sim.pause(sim.peer(2));
@@ -77,16 +78,17 @@ test("a leaving holder keeps its copies while the only other backup is silent bu
 });
 
 test.each([
-  ["two of five stand still", 5, 2, {}],
-  ["one of two stands still", 2, 1, {}],
-  ["fewer than minMembers would be left", 3, 1, { minMembers: 3 }],
-  ["probes may take longer", 3, 1, { probeTimeoutMs: 2_000 }],
+  ["two of five members are paused", 5, 2, {}],
+  ["one of two members is paused", 2, 1, {}],
+  ["fewer than minMembers members would remain responsive", 3, 1, { minMembers: 3 }],
+  ["probeTimeoutMs is raised to 2 s", 3, 1, { probeTimeoutMs: 2_000 }],
 ])(
-  "no shard is taken over before its holder is declared failed if %s",
+  "a store does not take over a paused holder's shards within 1.4 s, before the holder is declared failed, if %s",
   async (_, peers, stillCount, peerOptions) => {
     const { sim, store } = await cluster(peers, { peerOptions });
     await sim.runForAsync(3_000);
-    // Compare only the total, because the running members may still move shards between each other.
+    // Compare only the total number of held shards, because the running members may still move shards between each
+    // other.
     const heldInAll = () => heldShards(sim).reduce((sum, count) => sum + count);
     const before = heldInAll();
     for (const peer of sim.peers.slice(-stillCount)) sim.pause(peer);

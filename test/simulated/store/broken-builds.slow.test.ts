@@ -1,6 +1,6 @@
-// Tests that the linearizability checker rejects a store with one safety mechanism disabled. Each test repeats the
-// incident that needs the mechanism with new seeds until the checker objects. The unmodified store must then pass the
-// same run.
+// Tests that the linearizability checker rejects a store with one safety mechanism disabled. Each test simulates a
+// fault that needs the mechanism, with new random seeds until the checker reports a violation. The unmodified store
+// must then pass the same simulation.
 
 import { afterEach, expect, test, vi } from "vitest";
 import { LocalCopies } from "../../../src/store/core/backup/local-copies.js";
@@ -45,7 +45,7 @@ async function expectRejection(incident: Incident): Promise<void> {
   expect.unreachable("the checker has accepted every run");
 }
 
-test("the checker rejects a store whose backups accept writes from a replaced holder", async () => {
+test("the linearizability checker rejects a broken store whose backups accept writes from a replaced holder", async () => {
   const { onWrites } = LocalCopies.prototype;
   vi.spyOn(LocalCopies.prototype, "onWrites").mockImplementation(function (
     this: LocalCopies,
@@ -64,7 +64,8 @@ test("the checker rejects a store whose backups accept writes from a replaced ho
     load.excuses = { idle: holder };
     load.contend([increment]);
     await cluster.run(DEAF_MS);
-    // By now the holder has been replaced, and it sends these writes to its former backup.
+    // By this time another member has taken over from the blocked holder. Issue more increments, which the old holder
+    // sends to its former backup when it is unblocked.
     load.excuses = {};
     load.contend([increment]);
     await cluster.run(30);
@@ -72,12 +73,12 @@ test("the checker rejects a store whose backups accept writes from a replaced ho
   });
 });
 
-test("the checker rejects a store that does not deduplicate retried calls with receipts", async () => {
+test("the linearizability checker rejects a broken store that does not deduplicate retried calls", async () => {
   vi.spyOn(Receipts.prototype, "find").mockReturnValue(undefined);
   await expectRejection(resetLinks);
 });
 
-test("the checker rejects a store whose read leases last one second too long", async () => {
+test("the linearizability checker rejects a broken store whose read leases last one second too long", async () => {
   const { onLease } = Leases.prototype;
   vi.spyOn(Leases.prototype, "onLease").mockImplementation(function (
     this: Leases,
@@ -91,7 +92,7 @@ test("the checker rejects a store whose read leases last one second too long", a
   await expectRejection(deafReader);
 });
 
-test("the checker rejects a store that acknowledges a write before the backup has it", async () => {
+test("the linearizability checker rejects a broken store that acknowledges a write before the backup has it", async () => {
   const { addWrite } = Channel.prototype;
   const { run } = ShardJobs.prototype;
   vi.spyOn(Channel.prototype, "addWrite").mockImplementation(function (this: Channel, ...write) {
@@ -113,19 +114,19 @@ test("the checker rejects a store that acknowledges a write before the backup ha
   });
 });
 
-test("the checker rejects a store whose journal drops its writes", async () => {
+test("the linearizability checker rejects a broken store whose journal drops its writes", async () => {
   vi.spyOn(JournalSegments.prototype, "append").mockImplementation(() => {});
   await expectRejection(async (cluster, load) => {
     if (cluster.shape.hasDisk) await crashSome(cluster, load);
   });
 });
 
-test("the checker rejects a store whose writes do not wait for near caches to be invalidated", async () => {
+test("the linearizability checker rejects a broken store whose writes do not wait for near caches to be invalidated", async () => {
   vi.spyOn(Readers.prototype, "isRevoking").mockReturnValue(false);
   await expectRejection(deafReader);
 });
 
-test("the checker rejects a store whose near cache stays valid after a shard moves", async () => {
+test("the linearizability checker rejects a broken store whose near cache stays valid after a shard moves", async () => {
   vi.spyOn(NearCache.prototype, "onClaimChanged").mockReturnValue();
   vi.spyOn(Readers.prototype, "revokeShard").mockReturnValue();
   await expectRejection(moveUnderReader);

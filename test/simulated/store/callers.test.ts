@@ -20,7 +20,7 @@ async function withCaller(options = {}) {
   return world;
 }
 
-test("a paused caller delays a failover by less than a second, and can become a holder afterwards", async () => {
+test("a paused member that uses a store without holding shards delays a failover by less than a second, and can become a holder afterwards", async () => {
   const { sim, store, run, open, errors } = await withCaller();
   const startMs = sim.nowMs;
   sim.pause(sim.peer(4));
@@ -35,31 +35,34 @@ test("a paused caller delays a failover by less than a second, and can become a 
 test.each([
   ["its near cache", {}],
   ["the replaced holder", { nearCacheBytes: 0 }],
-])("a caller that has missed a failover reads no stale value from %s", async (_, options) => {
-  // The long ping period keeps all members listed, so that the two sides do not become separate clusters.
-  const { sim, store, stores } = await withCaller({
-    ...options,
-    peerOptions: { pingPeriodMs: 60_000 },
-  });
-  const [written, stale] = [new Set(), new Set()];
-  const readAll = () => {
-    for (const key of KEYS) {
-      const isWritten = written.has(key);
-      stores[4].get(key).then(
-        (value) => isWritten && value === 1 && stale.add(key),
-        () => {},
-      );
-    }
-    return sim.runForAsync(50);
-  };
-  for (const _ of range(6)) await readAll();
-  sim.partition(sim.peers.slice(0, 3), sim.peers.slice(3));
-  for (const key of KEYS) store.increment(key).then(() => written.add(key));
-  for (const _ of range(50)) await readAll();
-  expect([written.size, [...stale]]).toEqual([KEYS.length, []]);
-});
+])(
+  "a member that uses a store without holding shards, and has missed a failover, reads no stale value from %s",
+  async (_, options) => {
+    // The long ping period keeps all members listed, so that the two sides do not become separate clusters.
+    const { sim, store, stores } = await withCaller({
+      ...options,
+      peerOptions: { pingPeriodMs: 60_000 },
+    });
+    const [written, stale] = [new Set(), new Set()];
+    const readAll = () => {
+      for (const key of KEYS) {
+        const isWritten = written.has(key);
+        stores[4].get(key).then(
+          (value) => isWritten && value === 1 && stale.add(key),
+          () => {},
+        );
+      }
+      return sim.runForAsync(50);
+    };
+    for (const _ of range(6)) await readAll();
+    sim.partition(sim.peers.slice(0, 3), sim.peers.slice(3));
+    for (const key of KEYS) store.increment(key).then(() => written.add(key));
+    for (const _ of range(50)) await readAll();
+    expect([written.size, [...stale]]).toEqual([KEYS.length, []]);
+  },
+);
 
-test("a caller that reads a key ten times per second is served from its near cache every time", async () => {
+test("a member that holds no shards and reads a store key ten times per second is served from its near cache on each of 20 reads", async () => {
   const { sim, stores } = await withCaller();
   const hitsAfter = async (reads) => {
     for (const _ of range(reads)) await Promise.all([stores[4].get("k0"), sim.runForAsync(100)]);
@@ -73,11 +76,11 @@ test("a caller that reads a key ten times per second is served from its near cac
 });
 
 test.each([
-  ["one of three holders", 3, 16],
-  ["one of two holders", 2, 16],
-  ["a holder without a shard", 2, 1],
+  ["one of a store's three holders", 3, 16],
+  ["one of a store's two holders", 2, 16],
+  ["a store holder that currently has no shard", 2, 1],
 ])(
-  "%s that was paused throughout a deploy reads no stale value",
+  "%s reads no stale value after it was paused throughout a deploy that replaced the other holders",
   async (_, holderCount, shards) => {
     const sim = new Simulator({ seed: 1, peers: 2 * holderCount, start: "stopped" });
     const [caller, ...holders] = sim.peers;
@@ -112,7 +115,7 @@ test.each([
   },
 );
 
-test("a holder that started alone and was paused after a second member joined serves no stale read", async () => {
+test("a store holder that started alone, and was paused after a second member joined, serves no stale read when it resumes", async () => {
   const sim = new Simulator({ seed: 1, peers: 2, start: "stopped" });
   const [first, second] = sim.peers;
   sim.restart(first, { seeds: [] });

@@ -17,7 +17,7 @@ async function keysOf(store, options?) {
 }
 
 describe.each([1, 3])("a store in a cluster of %i", (peers) => {
-  test("returns each value with its original type, and applies calls to one key in order", async () => {
+  test("a store returns each value with its original type, and applies calls to one key in order", async () => {
     const { store, stores, run } = await cluster(peers);
     const values = [{ a: "é😀" }, null, 0, "", Uint8Array.of(0, 255), new Uint8Array(1_048_576)];
     for (const value of values) {
@@ -34,7 +34,7 @@ describe.each([1, 3])("a store in a cluster of %i", (peers) => {
     ]);
   });
 
-  test("applies a write with ifVersion only if the key still has that version", async () => {
+  test("a store applies a write with ifVersion only if the key still has that version", async () => {
     const { store, run } = await cluster(peers);
     const create = () => store.set("k", 1, { ifVersion: 0 });
     expect(await run(Promise.all([create(), create()]))).toEqual([true, false]);
@@ -48,7 +48,7 @@ describe.each([1, 3])("a store in a cluster of %i", (peers) => {
     ]);
   });
 
-  test("starts a key's TTL when the key is created, and `touch` extends it but does not revive an expired key", async () => {
+  test("a store starts a counter's TTL when the key is created, and `touch` extends a TTL but does not revive an expired key", async () => {
     const { sim, store, run, sum } = await cluster(peers, { ttlMs: 1_000 });
     const first = await run(store.increment("n"));
     await run(
@@ -67,7 +67,7 @@ describe.each([1, 3])("a store in a cluster of %i", (peers) => {
     expect(sum("bytes")).toBe(0);
   });
 
-  test("does not let concurrent rate limit decrements take the count below zero", async () => {
+  test("concurrent decrements through `expressRateLimitStore` do not take the hit count below zero", async () => {
     const sim = new Simulator({ seed: 1, peers });
     const limiters = sim.peers.map(({ peer }) => expressRateLimitStore(peer));
     const [limiter] = limiters;
@@ -79,7 +79,7 @@ describe.each([1, 3])("a store in a cluster of %i", (peers) => {
     expect(await settle(sim, limiter.increment("ada"))).toMatchObject({ totalHits: 1 });
   });
 
-  test("lets a session's `compareAndSet` succeed despite concurrent saves, but not after a logout or a regeneration", async () => {
+  test("the session store's `compareAndSet` succeeds despite concurrent saves, but fails after a logout or a session regeneration", async () => {
     const sim = new Simulator({ seed: 1, peers });
     const replicas = sim.peers.map(({ peer }) => sessionStore(peer));
     await settle(sim, Promise.all(replicas.map((replica) => replica.ready())));
@@ -97,7 +97,7 @@ describe.each([1, 3])("a store in a cluster of %i", (peers) => {
     expect(await outcomes(save("id"), save("new"))).toEqual(["ENOENT", "saved"]);
   });
 
-  test("filters `keys` and `clear` by prefix, across many pages", async () => {
+  test("a store's `keys` and `clear` filter by prefix, even when 3,000 long keys match", async () => {
     const { store, run } = await cluster(peers);
     const long = range(1_500).map((index) => `a${"é".repeat(500)}${index}`.padEnd(520, "x"));
     await run(
@@ -108,7 +108,7 @@ describe.each([1, 3])("a store in a cluster of %i", (peers) => {
     expect(await run(keysOf(store))).toEqual(["b"]);
   });
 
-  test("rejects writes when it is full, and accepts them again after keys expire", async () => {
+  test("a store rejects writes when it is full, and accepts writes again after keys expire", async () => {
     const { sim, store, run } = await cluster(peers, { maxBytes: 20_000, ttlMs: 5_000 });
     const fill = (name) =>
       run(Promise.allSettled(range(300).map((index) => store.set(name + index, "x"))));
@@ -119,7 +119,7 @@ describe.each([1, 3])("a store in a cluster of %i", (peers) => {
     expect((await fill("b")).filter(({ value }) => value).length).toBeGreaterThan(150);
   });
 
-  test("with whenFull: evict drops the least recently used keys, at the backups too", async () => {
+  test('a full store with whenFull: "evict" drops the least recently used keys, at the backups too', async () => {
     const { store, run, sum } = await cluster(peers, { maxBytes: 20_000, whenFull: "evict" });
     await run(Promise.all([store.set("used", 1), store.set("unused", 1)]));
     for (const round of range(30)) {
@@ -157,7 +157,7 @@ test("a store call with invalid input fails with an error that names the problem
   await expect(run(unheld.get("k"))).rejects.toThrow(/no member holds it/);
 });
 
-test("only one concurrent `take` gets the value, and `deleteIf` deletes only the given version", async () => {
+test("only one of several concurrent `take` calls on a store key gets the value, and `deleteIf` deletes only the given version", async () => {
   const { store, stores, run } = await cluster(3);
   await run(Promise.all([store.set("token", "secret"), store.set("k", 1)]));
   const taken = await run(Promise.all(stores.map((each) => each.take("token"))));
@@ -168,7 +168,7 @@ test("only one concurrent `take` gets the value, and `deleteIf` deletes only the
   await expect(store.deleteIf("k")).rejects.toThrow(/the version is undefined/);
 });
 
-test("with minMembers 2, an isolated member acknowledges no write and takes over no shard", async () => {
+test("with minMembers 2, every store write at an isolated member fails", async () => {
   const sim = new Simulator({ seed: 1, peers: 3, options: { minMembers: 2 } });
   const [store] = sim.peers.map(({ peer }) =>
     peer.runtime.features.stores.open("s", { timeoutMs: 1_000 }, SHARDS),
@@ -182,7 +182,7 @@ test("with minMembers 2, an isolated member acknowledges no write and takes over
   );
 });
 
-test("a holder that resumes after a pause serves no read from its stale copy", async () => {
+test("a store holder that resumes after a pause serves no read from its stale copy", async () => {
   const { sim, stores, run } = await cluster(3);
   const keys = range(40).map(String);
   sim.pause(sim.peer(1));
@@ -195,7 +195,7 @@ test("a holder that resumes after a pause serves no read from its stale copy", a
   expect(new Set(await run(reads))).toEqual(new Set([1]));
 });
 
-test("a member with hold: false can write to a store, and keeps no copy", async () => {
+test("a member that opens a store with `hold: false` can write to it, and keeps no copy", async () => {
   const { sim, open, run } = await cluster(2);
   sim.restart(sim.peer(1));
   await run(open(sim.peer(1), { hold: false }).set("k", 1));
@@ -204,7 +204,7 @@ test("a member with hold: false can write to a store, and keeps no copy", async 
   ]);
 });
 
-test("reopening a store without hold: false warns once that the member becomes a holder", () => {
+test("opening a store again without `hold: false` logs one warning that the member becomes a holder", () => {
   const warnings = [];
   const logger = { ...SILENT_LOGGER, warn: (_, message) => warnings.push(message) };
   const { peer } = new Simulator({ seed: 1, peers: 1, options: { logger } }).peer(0);
@@ -218,7 +218,7 @@ test.each([
   [2, 1],
   [5, 1.4],
   [10, 2.8],
-])("%i holders together can store about %f times maxBytes", async (peers, times) => {
+])("%i holders of a store can together keep about %f times maxBytes", async (peers, times) => {
   const sim = new Simulator({ seed: 1, peers });
   const [store] = sim.peers.map(({ peer }) => peer.store("s", { maxBytes: 100_000 }));
   await settle(sim, store.ready());
@@ -227,7 +227,7 @@ test.each([
   expect((taken.length * 200) / 100_000).toBeCloseTo(times, 0.8);
 });
 
-test("holders with conflicting whenFull options report the conflict, and evict nothing", async () => {
+test("holders of a store with conflicting whenFull options report the conflict, and the holder that is set to evict evicts nothing", async () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
   const errors = [];
   const [store] = ["evict", "refuse"].map((whenFull, index) =>
@@ -241,7 +241,7 @@ test("holders with conflicting whenFull options report the conflict, and evict n
   expect(sim.peer(0).peer.storeStats()[0].own.evictions).toBe(0);
 });
 
-describe("under a load of writes, deletes and increments", () => {
+describe("a store under a load of writes, deletes and increments", () => {
   /**
    * Runs `incident` while a caller keeps writing, and then asserts that every acknowledged call took effect exactly
    * once.
@@ -276,32 +276,35 @@ describe("under a load of writes, deletes and increments", () => {
     return { ...world, slowestMs };
   }
 
-  test("a crash loses no write, and delays calls by less than 500 ms", async () => {
+  test("a store under load loses no acknowledged write when a member crashes, and delays calls by less than 500 ms", async () => {
     const { slowestMs, errors } = await expectNoLoss(3, ({ sim }) => sim.crash(sim.peer(1)));
     expect(slowestMs).toBeLessThan(500);
     expect(errors).toEqual([]);
   });
 
-  test.each([2, 3])("a vanished host in a cluster of %i loses no write", (peers) =>
-    expectNoLoss(peers, ({ sim }) => sim.killHost(sim.peer(1))),
+  test.each([2, 3])(
+    "a store under load loses no acknowledged write when a host vanishes in a cluster of %i",
+    (peers) => expectNoLoss(peers, ({ sim }) => sim.killHost(sim.peer(1))),
   );
 
-  test.each([2, 3])("a pause of 9 s in a cluster of %i loses no write", (peers) =>
-    expectNoLoss(peers, async ({ sim }) => {
-      sim.pause(sim.peer(1));
-      await sim.runForAsync(9_000);
-      sim.resume(sim.peer(1));
-    }),
+  test.each([2, 3])(
+    "a store under load loses no acknowledged write when a member pauses for 9 s in a cluster of %i",
+    (peers) =>
+      expectNoLoss(peers, async ({ sim }) => {
+        sim.pause(sim.peer(1));
+        await sim.runForAsync(9_000);
+        sim.resume(sim.peer(1));
+      }),
   );
 
-  test("isolating a member for 12 s loses no write", () =>
+  test("a store under load loses no acknowledged write when a member is isolated for 12 s", () =>
     expectNoLoss(3, async ({ sim }) => {
       sim.partition([sim.peer(1)], [sim.peer(0), sim.peer(2)]);
       await sim.runForAsync(12_000);
       sim.heal();
     }));
 
-  test("five crashes, 3 s apart, lose no write", () =>
+  test("a store under load loses no acknowledged write when five of six members crash, 3 s apart", () =>
     expectNoLoss(6, async ({ sim }) => {
       for (const peer of sim.peers.slice(1)) {
         sim.crash(peer);
@@ -309,7 +312,7 @@ describe("under a load of writes, deletes and increments", () => {
       }
     }));
 
-  test("scaling from 1 to 8 members, a rolling restart and scaling back lose no write", async () => {
+  test("a store under load loses no acknowledged write through scaling from 1 to 8 members, a rolling restart, and scaling back", async () => {
     const { errors } = await expectNoLoss(8, async ({ sim, open, run }) => {
       const others = sim.peers.slice(1);
       const leaveAll = () => run(Promise.all(others.map(({ peer }) => peer.leave())));
@@ -329,7 +332,7 @@ describe("under a load of writes, deletes and increments", () => {
     expect(errors).toEqual([]);
   });
 
-  test("a clock that is a day ahead for three seconds loses no write", () =>
+  test("a store under load loses no acknowledged write when a member's clock is a day ahead for three seconds", () =>
     expectNoLoss(3, async ({ sim }) => {
       sim.jumpClock(sim.peer(1), 86_400_000);
       await sim.runForAsync(3_000);
@@ -337,7 +340,7 @@ describe("under a load of writes, deletes and increments", () => {
     }));
 });
 
-describe("after a split of two members from three heals", () => {
+describe("a store after a split of two members from three heals", () => {
   const keys = range(40).map((index) => `k${index}`);
   const all = (call) => Promise.all(keys.map(call));
 
@@ -352,7 +355,7 @@ describe("after a split of two members from three heals", () => {
     return await run(all((key) => stores[1].get(key)));
   }
 
-  test("the later write to each key wins, and a touch undoes no delete", async () => {
+  test("after a split heals, the later write to each store key wins, and a `touch` on one side does not undo a delete on the other", async () => {
     const values = await split(async (small, large, run) => {
       const sides = (index) => (index % 2 === 0 ? [small, large] : [large, small]);
       await run(all((key, index) => sides(index)[0].set(key, "earlier")));
@@ -366,7 +369,7 @@ describe("after a split of two members from three heals", () => {
     expect(values).toEqual(keys.map((_, index) => (index < 20 ? "later" : undefined)));
   });
 
-  test("a key that one side deleted stays deleted, even if the split lasted over ten minutes longer", async () => {
+  test("a store key that one side of a split deleted stays deleted, even if the split heals more than ten minutes after the delete", async () => {
     const values = await split(async (_, large, run, sim) => {
       await run(all((key, index) => index < 20 && large.delete(key)));
       await sim.runForAsync(610_000);
@@ -375,7 +378,7 @@ describe("after a split of two members from three heals", () => {
   });
 });
 
-test("two simultaneous crashes cause a STATE_LOST error with the number of lost shards", async () => {
+test("when two of a store's three holders crash together, onError receives a STATE_LOST error with the number of lost shards", async () => {
   const { sim, store, errors, run, sum } = await cluster(3);
   await run(Promise.all(range(200).map((index) => store.set(`k${index}`, index))));
   for (const peer of sim.peers.slice(1)) sim.crash(peer);
@@ -385,7 +388,7 @@ test("two simultaneous crashes cause a STATE_LOST error with the number of lost 
   expect(errors[0].message).toContain(`${sum("lostShards")} of its ${SHARDS} shards`);
 });
 
-test("when a holder crashes after replacing its backup, the new backup takes over instead of the stale one", async () => {
+test("when a store holder crashes after replacing its backup, the new backup takes over, not the stale former backup", async () => {
   const { sim, stores, run } = await cluster(4);
   const keys = range(100).map(String);
   const [holder, replaced, successor] = sim.peers;
@@ -396,7 +399,7 @@ test("when a holder crashes after replacing its backup, the new backup takes ove
   expect(values).toEqual(keys.map(() => 1));
 });
 
-test("backups are placed in another zone, so losing one zone loses no key", async () => {
+test("a store places each backup in a different zone from the holder, so losing one zone loses no key", async () => {
   const { sim, store, run } = await cluster(4, {}, (index) => (index < 2 ? "a" : "b"));
   await run(Promise.all(range(100).map((index) => store.set(`k${index}`, index))));
   for (const peer of sim.peers.slice(2)) sim.crash(peer);
@@ -404,10 +407,11 @@ test("backups are placed in another zone, so losing one zone loses no key", asyn
 });
 
 test.each(["", "x".repeat(1_025), "é".repeat(513), "a\ud800"])(
-  "an invalid key reads as absent, and cannot be written (case %#)",
+  "an empty, oversized or malformed store key reads as absent, and cannot be written (case %#)",
   async (key) => {
     const { sim, store, run } = await cluster(2);
-    // Store the key that UTF-8 encoding would turn the lone surrogate into, to check that the two keys do not collide.
+    // UTF-8 encoding turns a lone surrogate into U+FFFD. Store that valid key, to check that the invalid key does not
+    // collide with it.
     await run(store.set("a\ufffd", 1));
     const reads = [store.get(key), store.entry(key), store.take(key)];
     expect(await run(Promise.all(reads))).toEqual([undefined, undefined, undefined]);

@@ -1,4 +1,5 @@
-// One test for each rule of the store's core that depends on the order of frames.
+// Tests the rules of the store's replication state machine that depend on the order in which frames are delivered, with
+// one test for each rule.
 
 import { describe, expect, test } from "vitest";
 import { DAY_MS } from "../../../src/store/core/cluster/missing-holders.js";
@@ -13,7 +14,9 @@ const without = (kind) => (frame) => frame.kind !== kind;
 const valueAt = (member, key) => member.copy?.records.get(key)?.value?.slice(1);
 const resultsOf = (calls) => calls.map(({ result }) => result.value?.slice(1) ?? result.outcome);
 
-/** A store in which the key `k` has the value 1. */
+/**
+ * Creates a simulated store with `holders` holders, in which the key `k` has the value 1. Returns its members by role.
+ */
 function store(holders, rules?) {
   const net = new StoreNet(holders, rules);
   net.caller.run("set", "k", { value: 1 });
@@ -22,7 +25,7 @@ function store(holders, rules?) {
 }
 
 describe("a write to a store", () => {
-  test("is neither answered nor read until the backup has it", () => {
+  test("a store write is neither acknowledged nor visible to reads until the backup has it", () => {
     const { net, caller, holder } = store(2);
     const write = caller.call("set", "k", { value: 2 });
     net.runFor(100, without("writes"));
@@ -38,7 +41,7 @@ describe("a write to a store", () => {
     expect(resultsOf([write, reads[0]])).toEqual(["done", "2"]);
   });
 
-  test("of a replaced holder is refused by its backup, and is never acknowledged", () => {
+  test("a store write at a holder that has been replaced is refused by the backup, and is not acknowledged", () => {
     const { net, holder, backup, spare } = store(3);
     net.moveTo(spare, holder);
     holder.core.holder.onCopiesChanged = () => {};
@@ -52,7 +55,7 @@ describe("a write to a store", () => {
     ]);
   });
 
-  test("waits while the holder is marked as paused, as does a read, and both complete afterwards", () => {
+  test("store reads and writes wait while the holder is marked as paused, and complete afterwards", () => {
     const { net, caller, holder } = store(2);
     holder.isPaused = true;
     const calls = [caller.call("get", "k"), caller.call("set", "k", { value: 2 })];
@@ -63,7 +66,7 @@ describe("a write to a store", () => {
     expect(resultsOf(calls)).toEqual(["1", "done"]);
   });
 
-  test("is replicated to a new backup after the first backup has been silent for 500 ms", () => {
+  test("a store write is replicated to a new backup after the first backup has been unresponsive for 500 ms", () => {
     const { net, caller, backup, spare } = store(3);
     backup.isStalled = true;
     const write = caller.call("set", "k", { value: 2 });
@@ -73,7 +76,7 @@ describe("a write to a store", () => {
     expect([write.result.outcome, valueAt(spare, "k")]).toEqual(["done", "2"]);
   });
 
-  test("that times out while its holder has no backup and may not write alone is never applied later", () => {
+  test("a store write that times out while its holder has no backup, and is not allowed to write without one, is not applied later", () => {
     const { net, caller, holder, backup } = store(2, { timeoutMs: 1_000 });
     holder.mayWriteAlone = false;
     net.crash(backup);
@@ -84,7 +87,7 @@ describe("a write to a store", () => {
     expect(caller.run("get", "k")).toBe("1");
   });
 
-  test("that arrives twice and is rolled back when the backup crashes is still visible to the read that follows it", () => {
+  test("a store write that reaches the holder twice, and is rolled back when the backup crashes, is still visible to the caller's next read", () => {
     const { net, caller, holder, backup } = store(2);
     backup.isStalled = true;
     const calls = [caller.call("set", "k", { value: 2 })];
@@ -99,7 +102,7 @@ describe("a write to a store", () => {
     expect(resultsOf(calls)).toEqual(["done", "2", "2", "absent"]);
   });
 
-  test("gets a higher version than the previous write even if the clock has not advanced", () => {
+  test("each write to a store key gets a higher version than the previous write, even if the clock has not advanced", () => {
     const { net, holder } = store(1);
     const calls = range(3).map(() => holder.call("increment", "k", { value: 1 }));
     net.settle();
@@ -107,10 +110,10 @@ describe("a write to a store", () => {
   });
 });
 
-describe("moving a shard", () => {
+describe("moving a store's shard", () => {
   /**
-   * Returns a store in the middle of a backup change: the new backup has received all of the resync except its last
-   * page.
+   * Returns a store that is in the middle of replacing a shard's backup. The new backup has received the whole copy of
+   * the shard except for the last frame.
    */
   function copying() {
     const world = store(3);
@@ -119,7 +122,7 @@ describe("moving a shard", () => {
     return world;
   }
 
-  test("acknowledges a write only after both the old and the new backup have it", () => {
+  test("while a store shard's backup is being replaced, a write is acknowledged only after both the old and the new backup have it", () => {
     const { net, holder, backup, spare } = copying();
     const write = holder.call("set", "k", { value: 2 });
     net.runFor(100, (_, { to }) => to !== spare);
@@ -132,7 +135,7 @@ describe("moving a shard", () => {
     ]);
   });
 
-  test("keeps the old backup as the most recent copy if the move to a new backup is abandoned", () => {
+  test("if the replacement of a store shard's backup is abandoned, the old backup's copy remains the current one", () => {
     const { net, holder, backup, spare } = copying();
     const { round } = spare.core.copies.all.get(0);
     const write = holder.call("set", "k", { value: 2 });
@@ -143,7 +146,7 @@ describe("moving a shard", () => {
     expect(dropped.isCurrent).toBe(false);
   });
 
-  test("releases the old copies only after the new backup has a complete copy", () => {
+  test("when a store shard moves, its old copies are released only after the new backup has a complete copy", () => {
     const { net, holder, backup, spare } = store(4);
     for (const member of [holder, backup]) member.setWeight(0);
     net.moveTo(spare);
@@ -158,7 +161,7 @@ describe("moving a shard", () => {
     ]);
   });
 
-  test("serves nothing until a copy has arrived at the new holder, even if the transfer stalls for seconds", () => {
+  test("a store shard's new holder answers no read until it has received a copy, even if the transfer stalls for 3 s", () => {
     const { net, caller, spare } = store(3);
     net.moveTo(spare);
     const read = caller.call("get", "k");
@@ -166,7 +169,7 @@ describe("moving a shard", () => {
     expect(read.result).toBeUndefined();
   });
 
-  test("does not wait for a silent backup, and a rolled-back write that only this backup has never becomes visible", () => {
+  test("a store shard's move does not wait for an unresponsive backup, and a rolled-back write that only this backup has never becomes visible", () => {
     const { net, caller, backup, spare } = store(3, { timeoutMs: 300 });
     caller.call("set", "k", { value: 2 });
     net.runFor(400, without("ack"));
@@ -181,12 +184,12 @@ describe("moving a shard", () => {
 });
 
 describe.each([
-  ["a new link", ({ net, caller }) => net.relink(caller)],
-  ["a crash of the holder", ({ net, holder }) => net.crash(holder)],
-  ["a move", ({ net, spare }) => net.moveTo(spare)],
-])("calls that are retried after %s", (_, incident) => {
+  ["the caller's link is replaced", ({ net, caller }) => net.relink(caller)],
+  ["the holder crashes", ({ net, holder }) => net.crash(holder)],
+  ["the shard moves", ({ net, spare }) => net.moveTo(spare)],
+])("store calls that are retried after %s", (_, incident) => {
   test.each(["answers", "ack"])(
-    "return the results of their first attempt if the %s frames were lost",
+    "retried store calls return the results of their first attempt if the `%s` frames of that attempt were lost",
     (lost) => {
       const world = store(3, { maxBytes: 300 });
       const { net, caller } = world;
@@ -206,7 +209,7 @@ describe.each([
     },
   );
 
-  test("count once, however many they are (18,000 increments)", () => {
+  test("each of 18,000 retried store increments is counted exactly once", () => {
     const world = store(3);
     for (const _ of range(18_000)) world.caller.call("increment", "k", { value: 1 });
     world.net.runFor(1_000, without("answers"));
@@ -216,7 +219,7 @@ describe.each([
 });
 
 describe("receipts (stored results that deduplicate retries)", () => {
-  test("preserve the result of a read that precedes a write, when the holder rolls both back and then merges the write from its backup", () => {
+  test("a store read between two writes keeps its result when the holder rolls the calls back and then recovers the writes from its backup", () => {
     const { net, holder, backup } = store(2);
     const calls = [
       holder.call("set", "k", { value: 2 }),
@@ -231,7 +234,7 @@ describe("receipts (stored results that deduplicate retries)", () => {
     expect(resultsOf(calls)).toEqual(["done", "2", "done"]);
   });
 
-  test("deduplicate a call that arrives over a hung link two minutes after its retry", () => {
+  test("a store deduplicates an increment that arrives over a hung link two minutes after its retry", () => {
     const { net, caller } = store(2);
     caller.call("increment", "k", { value: 1 });
     const hung = [...net.ways];
@@ -242,7 +245,7 @@ describe("receipts (stored results that deduplicate retries)", () => {
     expect(caller.run("get", "k")).toBe("2");
   });
 
-  test("apply backpressure to callers when they exceed their memory limit, until the receipts are released", () => {
+  test("a store applies backpressure to callers when the results that it keeps for deduplicating retries exceed their memory limit, until those results are freed", () => {
     const { net, caller, holder } = store(1);
     const value = "x".repeat(1_000_000);
     for (const key of range(80)) caller.run("set", `${key}`, { value });
@@ -271,7 +274,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     return { ...world, healed };
   }
 
-  test("frees expired keys and their receipts within seconds, at the backup too", () => {
+  test("a store frees expired keys, and the results kept for deduplicating their writes, within seconds, at the backup too", () => {
     const { net, caller, holder, backup } = store(2);
     for (const key of range(1_000)) caller.call("increment", `${key}`, { value: 1, ttlMs: 500 });
     net.runFor(3_000);
@@ -279,7 +282,7 @@ describe("garbage collection of tombstones and expired keys", () => {
       expect(core.usage).toMatchObject({ recordBytes: 103, receiptBytes: 0 });
   });
 
-  test("keeps the tombstone of a deleted key for ten minutes", () => {
+  test("a store keeps the tombstone of a deleted key for ten minutes", () => {
     const { net, caller, holder } = store(2);
     caller.run("delete", "k");
     net.skip(9 * MINUTE_MS);
@@ -288,7 +291,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(holder.copy.records.size).toBe(0);
   });
 
-  test("keeps the latest tombstones for weeks while a holder is missing, even if the store is full", () => {
+  test("a store keeps its latest tombstones for 29 days while one holder is unreachable, even if the store is full", () => {
     const { net, caller, backup, healed } = split({ maxBytes: 350 });
     for (const key of ["deleted", "kept"]) backup.run("set", key, { value: 1 });
     caller.run("delete", "deleted");
@@ -297,7 +300,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(healed("deleted", "kept", "b")).toEqual([undefined, "1", "1"]);
   });
 
-  test("keeps all tombstones for a day while a holder is missing, and then drops some if there are thousands", () => {
+  test("while one holder is unreachable, a store keeps all tombstones for a day, and then drops some if there are thousands", () => {
     const { net, holder } = split();
     for (const key of range(5_000)) holder.call("delete", `${key}`.padEnd(1_000));
     net.runFor(3_000);
@@ -307,7 +310,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(holder.copy.records.size).toBeLessThan(4_000);
   });
 
-  test("also retains tombstones at a holder that started during the split", () => {
+  test("a store holder that started during a split also keeps tombstones until the split heals, so a deleted key does not return", () => {
     const { net, caller, backup, healed } = split();
     backup.run("set", "kept", { value: 1 });
     net.moveTo(net.start());
@@ -316,7 +319,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(healed("k", "kept")).toEqual([undefined, "1"]);
   });
 
-  test("drops a key and reports the loss, rather than resurrect it, if its tombstone was collected during a long split", () => {
+  test("if a key's tombstone was garbage-collected during a 31-day split, the store drops the other side's copy of the key and reports STATE_LOST, rather than resurrect it", () => {
     const { net, caller, holder, backup, healed } = split();
     caller.run("delete", "k");
     backup.run("touch", "k");
@@ -326,7 +329,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(holder.reports).toEqual([expect.stringMatching(/^STATE_LOST: 1 keys/)]);
   });
 
-  test("does not lose keys of the other side of a split because an expired key was collected", () => {
+  test("garbage-collecting an expired key on one side of a split does not make the store lose keys that the other side wrote", () => {
     const { net, caller, backup, healed } = split();
     backup.run("set", "kept", { value: 1 });
     caller.run("set", "k", { value: 2, ttlMs: 100 });
@@ -334,7 +337,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(healed("k", "kept")).toEqual([undefined, "1"]);
   });
 
-  test("does not let a process that ran as a separate cluster, and collected tombstones there, erase the keys of the cluster that it joins", () => {
+  test("a store holder that ran as a separate cluster, and garbage-collected tombstones there, does not erase the keys of the cluster that it joins", () => {
     const { net, caller } = store(2);
     const stranger = net.start({ side: 1 });
     net.moveTo(stranger);
@@ -344,7 +347,7 @@ describe("garbage collection of tombstones and expired keys", () => {
     expect(caller.run("get", "k")).toBe("1");
   });
 
-  test("limits the number of terms in the version vector, and still distinguishes deleted from live keys in an old file", () => {
+  test("a shard's version vector stays bounded after many changes of holder, and the store still tells deleted keys from live keys in an old saved file", () => {
     const { net, caller, holder } = store(1);
     caller.run("set", "kept", { value: 1 });
     const file = holder.save();
@@ -361,7 +364,7 @@ describe("garbage collection of tombstones and expired keys", () => {
   });
 });
 
-test("take and deleteIf are not sent while a holder runs release 0.3.0", () => {
+test("a store's `take` and `deleteIf` fail as unsupported while one of its holders runs release 0.3.0", () => {
   const { net, caller } = store(1);
   net.start({ capabilities: 1 });
   const calls = [caller.call("take", "k"), caller.call("deleteIf", "k", { ifVersion: 1 })];
@@ -369,7 +372,7 @@ test("take and deleteIf are not sent while a holder runs release 0.3.0", () => {
   expect(calls.map(({ result }) => result.outcome)).toEqual(["unsupported", "unsupported"]);
 });
 
-test("a holder that has handed its last copy to an heir does not fetch the copy back", () => {
+test("a store's last holder hands its copy to a member that is not a holder, and does not fetch the copy back", () => {
   const { net, caller, holder } = store(1);
   holder.directory.copiesOf = () => new Map([[caller.address, { holderEpoch: 1 }]]);
   holder.core.handOffLastCopies([caller.address], () => {});
@@ -377,7 +380,7 @@ test("a holder that has handed its last copy to an heir does not fetch the copy 
   expect([holder.core.handoff.heirCount, valueAt(caller, "k")]).toEqual([1, "1"]);
 });
 
-test("an heir that has refused a page of a hand-off does not treat its copy as complete", () => {
+test("a member that takes over the copy of a store's last holder does not treat the copy as complete if it refused part of the transfer", () => {
   const { net, caller: heir, holder } = store(1);
   for (const key of range(3)) holder.run("set", `${key}`, { value: "x".repeat(FRAME_BYTES) });
   holder.core.handOffLastCopies([heir.address], () => {});
@@ -391,7 +394,7 @@ test("an heir that has refused a page of a hand-off does not treat its copy as c
   expect([holder.core.handoff.heirCount, heir.copy.versions.isComplete]).toEqual([0, false]);
 });
 
-test("an heir frees expired keys, and keeps the keys that have not expired", () => {
+test("a member that keeps the copy of a store's departed last holder frees expired keys, and keeps the keys that have not expired", () => {
   const { net, caller: heir, holder } = store(1);
   heir.run("set", "brief", { value: "x".repeat(1_000), ttlMs: MINUTE_MS });
   holder.core.handOffLastCopies([heir.address], () => {});
@@ -403,7 +406,7 @@ test("an heir frees expired keys, and keeps the keys that have not expired", () 
   expect(heir.core.usage.receiptBytes).toBe(0);
 });
 
-test("when the heap is nearly full, writes are queued while the backup is slow, and resume as soon as it acknowledges", () => {
+test("when a store holder's heap is nearly full, writes are queued while the backup is slow, and resume as soon as the backup acknowledges", () => {
   const { net, caller, holder } = store(2);
   const { guard } = holder.core.usage;
   Object.assign(guard, { isHeapShort: true, onGrown: () => {} });
@@ -413,7 +416,8 @@ test("when the heap is nearly full, writes are queued while the backup is slow, 
   );
   net.runFor(400, without("ack"));
   expect(holder.core.holder.budget.pendingBytes).toBeLessThan(2_300_000);
-  // Advance by less than the holder's tick interval, so that only the acknowledgements can resume the writes.
+  // Advance time by less than the holder's timer interval, so that only the backup's acknowledgements, and not a timer,
+  // can resume the writes.
   for (const _ of range(20)) {
     while (net.deliver());
     net.skip(1);
@@ -421,7 +425,7 @@ test("when the heap is nearly full, writes are queued while the backup is slow, 
   expect(calls.filter(({ result }) => result?.outcome === "done")).toHaveLength(40);
 });
 
-test("a stale copy that returns from a split with a higher epoch is not served while the members with newer copies are silent", () => {
+test("a store does not serve a stale shard copy that returns from a split with a higher holder epoch while the members with newer copies are unresponsive", () => {
   const leads = range(6).map((seed) => {
     const net = new StoreNet(4, {}, seed);
     const { caller, holder, backup: stale } = net;

@@ -9,7 +9,7 @@ const coreOf = ({ peer }, name = "s") => peer.runtime.features.stores.members.ge
 
 afterEach(() => vi.restoreAllMocks());
 
-/** One holder with three large shards. */
+/** Starts a single holder with a store of 16,000 keys in three shards. */
 async function largeStore(options = {}) {
   const { sim, run } = await cluster(1);
   const store = sim.peer(0).peer.runtime.features.stores.open("large", options, 3);
@@ -19,7 +19,10 @@ async function largeStore(options = {}) {
   return { sim, run, store, core, tables };
 }
 
-/** Returns a set that records how many shards are empty after each step of the mesh core. */
+/**
+ * Returns a set that collects, after each event that the peer's state machine processes, how many of the shards' tables
+ * are empty.
+ */
 function watchEmptied(tables) {
   const counts = new Set([0]);
   const { nextTimeoutMs } = MeshCore.prototype;
@@ -31,7 +34,7 @@ function watchEmptied(tables) {
 }
 
 test.each([{}, { dataDir: "disk" }])(
-  "receipts expire after a minute, however often their shards move, with the peer options %o",
+  "the results that a store keeps for deduplicating retries expire after about a minute, however often their shards move, with the peer options %o",
   async (peerOptions) => {
     const { sim, store, run, open } = await cluster(3, { peerOptions });
     await run(Promise.all(range(50).map((key) => store.set(`${key}`, 1))));
@@ -53,7 +56,7 @@ test.each([
   [1, 1],
   [3, 4],
 ])(
-  "in a cluster of size %i, all idle stores of a member share its timer wake-ups: %i per second",
+  "in a cluster of size %i, three idle stores share their member's timer, which fires %i times per second",
   async (members, wakeUps) => {
     const { sim } = await cluster(members);
     for (const name of ["second", "third"]) {
@@ -67,7 +70,7 @@ test.each([
   },
 );
 
-test("clear() empties one large shard per step, and writes issued after it are not erased", async () => {
+test("a store's clear() empties its large shards one at a time, so that it does not block for long, and does not erase writes issued after it", async () => {
   const { run, store, core, tables } = await largeStore();
   const emptied = watchEmptied(tables);
   await run(store.clear());
@@ -76,14 +79,14 @@ test("clear() empties one large shard per step, and writes issued after it are n
   expect(core.holder.keyCount).toBe(20);
 });
 
-test("expiry empties one large shard per step", async () => {
+test("when all keys of a large store expire together, the store empties its shards one at a time", async () => {
   const { sim, tables } = await largeStore({ ttlMs: 5_000 });
   const emptied = watchEmptied(tables);
   await sim.runForAsync(8_000);
   expect([...emptied]).toEqual([0, 1, 2, 3]);
 });
 
-test("a write to a store that is full of tombstones drops the tombstones of only one shard", async () => {
+test("a write to a store that is full of tombstones frees space by dropping the tombstones of only one shard", async () => {
   const { run, store, tables } = await largeStore({ maxBytes: 5_000_000 });
   await run(store.clear());
   const sizes = tables.map(({ size }) => size);
