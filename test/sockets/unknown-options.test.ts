@@ -1,4 +1,4 @@
-// Checks that every call warns about an option that it ignores, even if another call accepts that option.
+// Checks that every API method warns about an option that it ignores, even if another method accepts that option.
 
 import { createServer } from "node:http";
 import { defineRequest, type Peer } from "gossip";
@@ -74,16 +74,19 @@ async function loggingPeer() {
   return { peer, warnings };
 }
 
-test.each(Object.entries(CALLS))("%s warns of an option that it ignores", async (name, call) => {
-  const { peer, warnings } = await loggingPeer();
-  await call(peer, { port80: 1 });
-  const named = { isOwner: "owner", "map.set": "map" }[name] ?? name.split(".").at(-1);
-  expect(warnings.filter((each) => each.includes("port80"))).toEqual([
-    expect.stringContaining(`${named} ignores the option port80`),
-  ]);
-});
+test.each(Object.entries(CALLS))(
+  "%s logs a warning about an unknown option that it ignores",
+  async (name, call) => {
+    const { peer, warnings } = await loggingPeer();
+    await call(peer, { port80: 1 });
+    const named = { isOwner: "owner", "map.set": "map" }[name] ?? name.split(".").at(-1);
+    expect(warnings.filter((each) => each.includes("port80"))).toEqual([
+      expect.stringContaining(`${named} ignores the option port80`),
+    ]);
+  },
+);
 
-test("an option that has no effect without another option causes one warning", async () => {
+test("an option that has no effect without another option, such as maxWaiting without concurrency, causes one warning", async () => {
   const { peer, warnings } = await loggingPeer();
   peer.handle("job", { maxWaiting: 1 }, nothing);
   for (const where of ["a=b", "c=d"]) await peer.request(peer.address, "job", 1, { where });
@@ -101,7 +104,7 @@ test("without a logger, a misspelt option causes one process warning that sugges
   expect(emit.mock.calls).toEqual([[message, "GossipWarning"]]);
 });
 
-test("passing a server in place of the shutdown options causes one warning", async () => {
+test("shutDownOnSignal() and shutDown() each warn once if an HTTP server is passed in place of their options", async () => {
   const { peer, warnings } = await loggingPeer();
   shutDownOnSignal(peer, createServer())();
   await shutDown(peer, createServer());

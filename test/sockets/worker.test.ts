@@ -27,8 +27,8 @@ function nap(): void {
 }
 
 /**
- * Blocks this thread until the worker reports it as not serving. The loop is bounded, because the test's timeout cannot
- * fire while the thread is blocked.
+ * Blocks this thread until the peer's worker thread reports the peer as not serving. The loop is bounded, because the
+ * test's timeout cannot fire while the thread is blocked.
  */
 function blockUntilNoticed(peer: Peer): void {
   const health = () => peer.detail(peer.address)?.health;
@@ -36,7 +36,7 @@ function blockUntilNoticed(peer: Peer): void {
   expect(health()).toBe("not-serving");
 }
 
-test("a peer whose application thread is blocked stays listed as not serving, and misses no message", async () => {
+test('with detector: "worker", a peer whose application thread is blocked stays listed as not serving, and later receives a message published during the block', async () => {
   const watcher = await startPeer();
   await using child = startNode([BLOCKED_PEER, watcher.address]);
   const other = () => [...watcher.members().values()][1];
@@ -53,7 +53,7 @@ test("a peer whose application thread is blocked stays listed as not serving, an
   expect(watcher.stats().failuresDeclared).toBe(0);
 });
 
-test("leave() hands over the maps if the worker joined while the application was busy", async () => {
+test('with detector: "worker", leave() hands over the maps even if the peer joined while its application thread was blocked', async () => {
   const stayer = await startPeer({ detector });
   const leaver = await startPeer({ detector, seeds: [stayer.address], leaveTimeoutMs: 30_000 });
   leaver.map("flags").set("key", Uint8Array.of(1));
@@ -62,7 +62,7 @@ test("leave() hands over the maps if the worker joined while the application was
   expect(stayer.map("flags").keys()).toEqual(["key"]);
 });
 
-test("a blocked application later receives the message of a member that left during the block", async () => {
+test('with detector: "worker", a blocked application later receives the topic message of a member that left during the block', async () => {
   const publisher = await startPeer();
   await using child = startNode([BLOCKED_PEER, publisher.address]);
   await eventually(() => expect([...publisher.members().values()][1]?.health).toBe("not-serving"));
@@ -72,7 +72,7 @@ test("a blocked application later receives the message of a member that left dur
   await eventually(() => expect(child.stdout).toBe("farewell"));
 });
 
-test("a peer with a worker sees its own changes immediately, and its state can be read after it has stopped", async () => {
+test('with detector: "worker", a peer sees its own changes immediately, and its state can be read after it has stopped', async () => {
   const peer = await startPeer({ detector });
   expect(peer.isOwner("key")).toBe(true);
   void peer.cordon();
@@ -82,7 +82,7 @@ test("a peer with a worker sees its own changes immediately, and its state can b
   expect([peer.members().size, peer.stats().faults, peer.health().isJoined]).toEqual([1, 0, false]);
 });
 
-test("an error thrown in the worker keeps its code and its cause", async () => {
+test('with detector: "worker", an error thrown in the worker thread keeps its code and its cause', async () => {
   const { address } = await startPeer();
   await expect(startPeer({ address, detector })).rejects.toMatchObject({
     code: "ADDRESS_IN_USE",
@@ -90,7 +90,7 @@ test("an error thrown in the worker keeps its code and its cause", async () => {
   });
 });
 
-test("a seed whose name cannot be resolved gives the same error as without a worker", async () => {
+test('with detector: "worker", addSeed rejects an unresolvable host name with SEED_UNREACHABLE and the cause LOOKUP_FAILED', async () => {
   const peer = await startPeer({ detector });
   // Resolvers reject .onion names without querying any server (RFC 7686).
   await expect(peer.addSeed("nobody.onion:1")).rejects.toMatchObject({
@@ -99,7 +99,7 @@ test("a seed whose name cannot be resolved gives the same error as without a wor
   });
 });
 
-test("an event's timestamp is the time at which it happened, not the time at which the blocked thread resumed", async () => {
+test('with detector: "worker", an event\'s timestamp is the time at which it happened, not the time at which the blocked application thread resumed', async () => {
   const peer = await startPeer({ detector });
   const events = peer.events();
   blockUntilNoticed(peer);
@@ -110,14 +110,14 @@ test("an event's timestamp is the time at which it happened, not the time at whi
   expect(event.at).toBeLessThanOrEqual(seenAt);
 });
 
-test("a sole peer is not-serving while its thread is blocked, and serves again afterwards", async () => {
+test('with detector: "worker", a peer without other members is not-serving while its application thread is blocked, and serves again afterwards', async () => {
   const peer = await startPeer({ detector, pingPeriodMs: 1_000 });
   blockUntilNoticed(peer);
   await eventually(() => expect(peer.detail(peer.address)?.health).toBe("serving"));
   await eventually(() => expect(peer.isOwner("key")).toBe(true));
 });
 
-test("explain() still returns a member's history after the peer has stopped", async () => {
+test('with detector: "worker", explain() still returns a member\'s history after the peer has stopped', async () => {
   const peer = await startPeer({ detector });
   const other = await startPeer({ seeds: [peer.address] });
   await peer.waitFor(({ size }) => size === 2);
@@ -127,14 +127,14 @@ test("explain() still returns a member's history after the peer has stopped", as
   expect(peer.explain(other.address)).not.toEqual([]);
 });
 
-test("reloadTls accepts an object with extra properties that cannot be sent to the worker", async () => {
+test('with detector: "worker", reloadTls accepts an object with extra properties that cannot be sent to the worker thread', async () => {
   const tls = await (await TestAuthority.make()).issue();
   const peer = await startPeer({ detector, tls });
   const renewed = { ...tls, renew: () => {} };
   await expect(peer.reloadTls(renewed)).resolves.toBeUndefined();
 });
 
-test("NODE_OPTIONS is not applied to the worker, and the process exits after its peer has left", async () => {
+test('with detector: "worker", NODE_OPTIONS is not applied to the worker thread, and the process exits after its peer has left', async () => {
   const program = `const { Peer } = await import(${JSON.stringify(BUILT.href)});
     await (await Peer.start({ address: "127.0.0.1:0", detector: "worker" })).leave();`;
   const env = { NODE_OPTIONS: "--input-type=module" };
@@ -142,12 +142,12 @@ test("NODE_OPTIONS is not applied to the worker, and the process exits after its
   expect((await child.ended).code).toBe(0);
 });
 
-test("the worker's bundle requires only Node's built-in modules", () => {
+test("the bundled code of the detector's worker thread requires only Node's built-in modules", () => {
   const code = readFileSync(new URL("peer/worker/worker-main.cjs", BUILT), "utf8");
   expect(code.match(/require\("(?!node:)[^"]*/g)).toBeNull();
 });
 
-test("stop() resolves if the worker dies while the peer is stopping", async () => {
+test('with detector: "worker", stop() resolves if the worker thread dies while the peer is stopping', async () => {
   const [[worker], peer] = await Promise.all([once(process, "worker"), startPeer({ detector })]);
   // Terminate the worker in place of delivering the close request, so that it dies before the peer can notice.
   const post = MessagePort.prototype.postMessage;
@@ -160,7 +160,7 @@ test("stop() resolves if the worker dies while the peer is stopping", async () =
   await expect(peer.stop()).resolves.toBeUndefined();
 });
 
-test("a peer whose worker has died throws an explanatory error, and leave() still resolves", async () => {
+test('with detector: "worker", a peer whose worker thread has died throws an explanatory error, and leave() still resolves', async () => {
   const [[worker], peer] = await Promise.all([once(process, "worker"), startPeer({ detector })]);
   await worker.terminate();
   expect(() => peer.details()).toThrow("start a new peer");
@@ -174,7 +174,7 @@ test.each([
   // When run from source, there is no built worker file next to the module, just as in an application's bundle.
   [{}, "out of your bundle"],
 ] as const)(
-  "a setup that cannot work with a detector worker is rejected with an explanation: %o",
+  'Peer.start rejects detector: "worker" with an explanation if the setup cannot support it: %o',
   async (options, why) => {
     await expect(Peer.start({ address: "127.0.0.1:0", detector, ...options })).rejects.toThrow(why);
   },

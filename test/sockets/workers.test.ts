@@ -1,4 +1,5 @@
-// Tests workers of node:cluster and PM2, which are configured with the same port and data directory.
+// Tests peers in the worker processes of node:cluster and PM2, which are all configured with the same port and data
+// directory.
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import { testFolder } from "../support/folder.js";
@@ -14,7 +15,7 @@ async function workerOptions() {
 }
 
 test.each(["main", "worker"])(
-  "a rolling reload of workers keeps the data (detector: %s)",
+  "a rolling reload of PM2 workers that share a port and a data directory keeps the map data (detector: %s)",
   async (detector) => {
     const options = { ...(await workerOptions()), detector, dataDir: testFolder() };
     let old = await startPeer(options);
@@ -34,7 +35,7 @@ test.each(["main", "worker"])(
   },
 );
 
-test("without /proc, a worker on the configured port finds a sibling that has moved to another port", async () => {
+test("without /proc, a PM2 worker on the configured port finds another worker that had to move to a different port", async () => {
   needsPosix("sockets in a directory");
   pretendPlatform("darwin");
   const options = await workerOptions();
@@ -48,7 +49,7 @@ test("without /proc, a worker on the configured port finds a sibling that has mo
 });
 
 test.each([{ cluster: "" }, { listenRetryMs: 0 }, { advertiseAddress: "127.0.0.1:1" }])(
-  "a worker with %j fails with ADDRESS_IN_USE instead of moving to another port",
+  "a second PM2 worker with the options %j fails with ADDRESS_IN_USE instead of moving to another port",
   async (more) => {
     const options = { ...(await workerOptions()), ...more };
     await startPeer(options);

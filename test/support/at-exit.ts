@@ -1,9 +1,12 @@
-// Cleanup that runs however this process ends, including on Ctrl-C.
+// Registers cleanup functions that run when this process exits, including on Ctrl-C and other termination signals.
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const pending = new Set<() => void>();
 
-/** Registers `cleanup`, and returns a function that runs it early. It runs once at most. */
+/**
+ * Registers `cleanup` to run when the process exits, and returns a function that runs it early. `cleanup` runs at most
+ * once.
+ */
 export function atExit(cleanup: () => void): () => void {
   const run = (): void => {
     if (!pending.delete(run)) return;

@@ -13,7 +13,10 @@ import type { TlsMaterial } from "../../src/transport/tls/transport-tls.js";
 
 const HOUR_MS = 3_600_000;
 
-/** The contents of a test certificate. By default it is valid now, and names the loopback addresses. */
+/**
+ * Describes a test certificate to issue. By default the certificate is currently valid, and names the loopback
+ * addresses.
+ */
 export interface TestSubject extends Partial<Omit<CertificateSubject, "notBefore" | "notAfter">> {
   /** The start of the validity period, in milliseconds from now. `to` is its end. */
   readonly from?: number;

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { fork, start, startNode } from "./child.js";
 import { testFolder } from "./folder.js";
 
-test("calls wait for a child that is still starting, and return its values and errors", async () => {
+test("the Child test helper's call() waits for a child process that is still starting, and returns its values and errors", async () => {
   const file = join(testFolder(), "child.mts");
   writeFileSync(
     file,
@@ -22,13 +22,13 @@ test("calls wait for a child that is still starting, and return its values and e
   await expect(child.call("exit")).rejects.toThrow("ended with 3");
 });
 
-test("waiting for a line that is never printed fails with the child's stderr when the child exits", async () => {
+test("the Child test helper rejects a wait for an output line with the child's stderr if the child exits without printing that line", async () => {
   const child = startNode(["--eval", 'console.log("a\\nb"); console.error("broken")']);
   expect(await child.lines.next((line) => line === "b")).toBe("b");
   expect(await child.lines.next()).toBe("a");
   await expect(child.lines.next()).rejects.toThrow("ended with 0\nbroken");
 });
 
-test("starting a program that does not exist ends with ENOENT in its stderr", async () => {
+test("the Child test helper reports ENOENT in stderr for a program that does not exist", async () => {
   expect((await start("no-such-program").ended).stderr).toContain("ENOENT");
 });

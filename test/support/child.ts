@@ -9,11 +9,14 @@ import { atExit } from "./at-exit.js";
 type Stdio = "pipe" | "ignore" | "inherit" | number;
 
 export interface ChildOptions extends Pick<SpawnOptions, "cwd" | "detached" | "timeout"> {
-  /** Added to this process's environment. `undefined` removes a variable. */
+  /** Environment variables for the child, added to those of this process. A value of `undefined` removes a variable. */
   readonly env?: NodeJS.ProcessEnv;
-  /** The network namespace to run in. */
+  /** The Linux network namespace in which the child runs. */
   readonly namespace?: string | undefined;
-  /** Pipes by default. The child's `stdout` and `stderr` collect piped output. */
+  /**
+   * The child's standard streams, which are pipes by default. Piped output is collected in `Child.stdout` and
+   * `Child.stderr`.
+   */
   readonly stdio?: readonly [Stdio, Stdio, Stdio, "ipc"?];
 }
 
@@ -33,7 +36,10 @@ export function startNode(args: readonly string[], options: ChildOptions = {}) {
   return start(process.execPath, args, options);
 }
 
-/** Starts a JavaScript or TypeScript file with a message channel. It shares this process's stderr. */
+/**
+ * Starts a JavaScript or TypeScript file as a child process with an IPC channel. The child shares this process's
+ * stderr.
+ */
 export function fork<Message = unknown>(
   file: URL | string,
   args: readonly string[] = [],
@@ -47,14 +53,14 @@ export function fork<Message = unknown>(
   });
 }
 
-/** A running process. `await using` kills it at the end of the scope. */
+/** A running child process. `await using` kills it at the end of the scope. */
 export class Child<Message = unknown> implements AsyncDisposable {
   readonly process: ChildProcess;
   /** Resolves when the process has ended and its output has been read. */
   readonly ended: Promise<Ended>;
   /** The lines of stdout. */
   readonly lines = new Inbox<string>();
-  /** What a forked child passes to `process.send`. */
+  /** The messages that a forked child sends with `process.send`. */
   readonly messages = new Inbox<Message>();
   stdout = "";
   stderr = "";
@@ -76,7 +82,7 @@ export class Child<Message = unknown> implements AsyncDisposable {
       "close",
       atExit(() => this.kill()),
     );
-    // A write to a dead child fails with EPIPE. `ended` reports the death.
+    // Ignore EPIPE from writes to a child that has exited. `ended` reports the exit.
     child.stdin?.on("error", () => {});
     child.on("error", (error) => {
       this.stderr += `${error.message}\n`;
@@ -114,7 +120,8 @@ export class Child<Message = unknown> implements AsyncDisposable {
     try {
       setPriority(this.pid, constants.priority.PRIORITY_HIGHEST);
     } catch {
-      // Only root may raise priorities. Other users need an otherwise idle machine.
+      // Ignore the failure: only root may raise priorities. Other users need an otherwise idle machine for accurate
+      // measurements.
     }
   }
 
@@ -128,7 +135,7 @@ export class Child<Message = unknown> implements AsyncDisposable {
     this.process.send(message, () => {});
   }
 
-  /** Sends a message, and waits for the next message that matches. */
+  /** Sends a message to the child, and resolves with the child's next message for which `matches` returns true. */
   ask(message: NonNullable<unknown>, matches?: (reply: Message) => boolean): Promise<Message> {
     this.send(message);
     return this.messages.next(matches);
@@ -151,7 +158,7 @@ export class Child<Message = unknown> implements AsyncDisposable {
   /** Kills the process, and waits until it has ended. */
   async stop(): Promise<void> {
     this.kill();
-    // A grandchild may hold the pipes open.
+    // Destroy the output pipes, because a grandchild may hold them open and so delay the "close" event.
     this.process.stdout?.destroy();
     this.process.stderr?.destroy();
     await this.ended;
@@ -210,7 +217,10 @@ function isReply(message: unknown): message is Reply {
   return typeof message === "object" && message !== null && "replyTo" in message;
 }
 
-/** Lines or messages from a child. An item that no listener or waiter takes is kept for `next`. */
+/**
+ * A queue of output lines or IPC messages from a child process. An item that no listener or pending `next` call
+ * receives is kept for a later `next`.
+ */
 class Inbox<Item> {
   readonly #kept: Item[] = [];
   readonly #listeners = new Set<(item: Item) => void>();
@@ -221,7 +231,10 @@ class Inbox<Item> {
   }>();
   #closed: Error | undefined;
 
-  /** Takes the first item that matches. Rejects if the child ends without one. */
+  /**
+   * Removes and returns the first item for which `matches` is true, and waits for it if necessary. Rejects if the child
+   * exits first.
+   */
   next(matches: (item: Item) => boolean = () => true): Promise<Item> {
     const index = this.#kept.findIndex(matches);
     if (index >= 0) return Promise.resolve(this.#kept.splice(index, 1)[0] as Item);
@@ -229,7 +242,7 @@ class Inbox<Item> {
     return new Promise((resolve, reject) => this.#waiters.add({ matches, resolve, reject }));
   }
 
-  /** Calls the listener with every later item. Returns a function that removes it. */
+  /** Calls `listener` with every item that arrives from now on. Returns a function that removes the listener. */
   each(listener: (item: Item) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -7,7 +7,10 @@ import { type Child, start } from "./child.js";
 
 const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 
-/** On a busy machine, a command and an agent that have just started can miss the default timeout. */
+/**
+ * Environment variables for every command. The timeout is raised because, on a busy machine, a newly started command
+ * and agent can exceed the default.
+ */
 const ENV = { TZ: "UTC", GOSSIP_TIMEOUT: "20s" };
 
 /** The exit code and output of a command. */

@@ -1,10 +1,10 @@
-// Collects the events of a peer for assertions.
+// Collects the membership events of a peer for assertions.
 
 import type { Peer, PeerEvent } from "gossip";
 import { expect } from "vitest";
 import { eventually } from "./eventually.js";
 
-/** Reads a peer's events from now on until the peer stops. */
+/** Records a peer's events from the creation of this object until the peer stops. */
 export class EventLog {
   readonly events: PeerEvent[] = [];
   /** Resolves when the event stream has ended. */
@@ -27,7 +27,7 @@ export class EventLog {
     return events.filter((event) => !isTimingDependent(event)).map(lineOf);
   }
 
-  /** Waits for an event with the given line, and returns that event. */
+  /** Waits for an event whose text form equals `line`, such as `member-joined peer1`, and returns that event. */
   waitFor(line: string, boundMs?: number): Promise<PeerEvent> {
     return eventually(() => {
       expect(this.events.map(lineOf)).toContain(line);
@@ -39,8 +39,8 @@ export class EventLog {
     const blocked = new Set<string>();
     for await (const event of events) {
       if (event.type === "member-updated") {
-        // Skip the updates in which a worker reports its application as blocked and then as serving again. They occur
-        // at random on a busy machine.
+        // Skip the updates in which a peer's detector thread reports its application as blocked, and then as serving
+        // again. They occur at random on a busy machine.
         const { address, reason } = event.member;
         const wasBlocked = blocked.delete(address);
         if (reason === "its event loop is blocked") blocked.add(address);

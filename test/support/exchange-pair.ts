@@ -13,13 +13,16 @@ import { PeerStatistics } from "../../src/membership/core/table/peer-statistics.
 import type { SharedMembers } from "../../src/membership/core/table/shared-members.js";
 import { seededRandom } from "./seeded-random.js";
 
-/** One side of an `ExchangePair`. */
+/**
+ * One of the two peers in an anti-entropy test: its membership table, its exchange logic, and the frames that it has
+ * sent.
+ */
 export class ExchangeSide {
   readonly table: MembershipTable;
   readonly exchanges: Exchanges;
   readonly counters = new NodeCounters();
   readonly link: LinkState;
-  /** The addresses in the last "busy" probe answer that this side received. */
+  /** The member addresses listed in the last probe answer of type "busy" that this side received. */
   named: readonly string[] | undefined;
   readonly sent: Frame[] = [];
 
@@ -62,7 +65,7 @@ export class ExchangeSide {
   }
 }
 
-/** Two sides, of which `one` starts each exchange. */
+/** Two membership tables that run anti-entropy exchanges with each other. The side `one` starts each exchange. */
 export class ExchangePair {
   readonly one: ExchangeSide;
   readonly two: ExchangeSide;
@@ -75,7 +78,10 @@ export class ExchangePair {
     this.#carry = carry;
   }
 
-  /** Runs one exchange. Returns the types of the frames in order, and the number of one-way rounds. */
+  /**
+   * Runs one anti-entropy exchange. Returns the types of the frames in order, and the number of one-way network trips
+   * (`rounds`).
+   */
   exchange(now: number): { readonly frames: readonly string[]; readonly rounds: number } {
     this.#seq += 1;
     const frames: string[] = [];

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { needsPosix } from "./platform.js";
 
-/** Makes an empty folder. */
+/** Creates an empty temporary folder, which is removed when the test ends. */
 export function testFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), "gossip-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

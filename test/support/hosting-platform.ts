@@ -7,12 +7,16 @@ import { startNode } from "./child.js";
 import { freePorts } from "./hosts.js";
 
 /**
- * The wait between releases. Replicas that start within ten seconds of the oldest replica count as part of its release.
+ * The minimum wait between two deploys. A store treats replicas that start within ten seconds of the oldest replica as
+ * part of the same deploy.
  */
 const RELEASE_GAP_MS = 11_000;
 export const GRACE_MS = 5_000;
 
-/** Starts and ends replicas, and balances requests among those that have passed their health check. */
+/**
+ * A simulated hosting platform. It starts and stops application replicas, and balances requests among the replicas that
+ * have passed their health check.
+ */
 export class Platform {
   serving = [];
   readonly all = [];

@@ -1,5 +1,5 @@
-// Network fixtures that stand where a peer expects another peer: unresponsive hosts, unused ports, and a proxy that can
-// be cut.
+// Network fixtures that a peer can dial in place of a healthy peer: unresponsive hosts, unused ports, and a proxy whose
+// connections can be cut.
 
 import { randomInt } from "node:crypto";
 import { connect, createServer, type Server, type Socket } from "node:net";
@@ -23,7 +23,10 @@ const FULL_HOST = `
 
 const PORTS_PER_WORKER = 1_000;
 const FIRST_PORT = 12_000 + PORTS_PER_WORKER * (Number(process.env["VITEST_POOL_ID"] ?? 0) % 20);
-/** Starts at a random offset, because concurrent runs of Vitest use the same port ranges. */
+/**
+ * The offset of the last port tried within this Vitest worker's port range. It starts at random, because concurrent
+ * runs of Vitest use the same ranges.
+ */
 let lastOffset = randomInt(PORTS_PER_WORKER);
 
 /** A TCP port that accepts connections and never sends anything. */
@@ -49,7 +52,7 @@ export async function startFullHost(): Promise<string> {
   return (await startSlowHost()).address;
 }
 
-/** Starts a host with a full backlog, so that connection attempts hang until `open` is called. */
+/** Starts a listener whose TCP accept backlog is full, so that connection attempts hang until `open` is called. */
 export async function startSlowHost(): Promise<{ readonly address: string; open(): void }> {
   needsLinux("a full backlog that drops connection attempts");
   const child = startNode(["-e", FULL_HOST], { stdio: ["pipe", "ignore", "inherit", "ipc"] });
@@ -82,7 +85,7 @@ export async function freePorts(count: number): Promise<readonly number[]> {
   return ports;
 }
 
-/** An address of loopback that refuses connections. */
+/** Returns a loopback address at which nothing listens, so that connections to it are refused. */
 export async function unusedAddress(): Promise<string> {
   const [port] = await freePorts(1);
   return `127.0.0.1:${port}`;
@@ -95,7 +98,7 @@ export function hasIpv6Loopback(): boolean {
   );
 }
 
-/** A loopback address other than 127.0.0.1. macOS has only ::1. */
+/** A loopback address other than 127.0.0.1. It is ::1 where that exists, because macOS has no other. */
 export const ANOTHER_LOOPBACK = hasIpv6Loopback() ? "::1" : "127.0.0.2";
 
 /** The port of `host:port`. */
@@ -125,7 +128,7 @@ export class Road {
     return road;
   }
 
-  /** Sets the target. Call it before the first connection arrives. */
+  /** Sets the address to which the proxy forwards connections. Call it before the first connection arrives. */
   leadTo(address: string): void {
     this.#targetPort = portOf(address);
   }

@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Peer, type PeerOptions } from "gossip";
 
-/** What the process prints. */
+/** The JSON report that this script prints: the resources and promises that the stopped peers left behind. */
 export interface Leftovers {
   /** The number of peers that were started. */
   readonly peers: number;
@@ -14,7 +14,7 @@ export interface Leftovers {
   /** The types of the active resources that keep a process alive, with one entry for each resource. */
   readonly resourcesBefore: readonly string[];
   readonly resourcesAfter: readonly string[];
-  /** The purposes of the promises that never settled. */
+  /** The names of the calls, such as `stop` or `addSeed`, whose promises never settled. */
   readonly pending: readonly string[];
   /** Errors that were not expected. */
   readonly unexpected: readonly string[];
@@ -125,7 +125,7 @@ async function runMidDial(silent: string): Promise<void> {
   );
 }
 
-/** Attempts starts that fail because the address is in use. */
+/** Tries ten times to start a peer on an address that is in use. Each start must fail. */
 async function runFailures(): Promise<void> {
   const holder = await start();
   for (let attempt = 0; attempt < 10; attempt += 1) {
@@ -148,8 +148,8 @@ async function run(): Promise<void> {
 }
 
 /**
- * Lists the active resources. Always samples from a timer callback, so that the resources of sampling itself are the
- * same before and after.
+ * Lists the active Node.js resources. Always samples right after a timer, so that the sampling's own resources are the
+ * same in every sample.
  */
 async function resources(): Promise<string[]> {
   await sleep(20);

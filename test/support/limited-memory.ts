@@ -1,5 +1,6 @@
 /**
- * Simulates a container with a memory limit for a peer. The used memory is that of the stores' slabs plus `otherBytes`.
+ * Simulates a container with a memory limit for a peer. The simulated memory usage is the size of the buffers (slabs)
+ * that the peer's stores have allocated, plus `otherBytes`.
  */
 export function limitMemory(peer, limitBytes) {
   const { memory } = peer.runtime.setup.environment;
@@ -11,7 +12,7 @@ export function limitMemory(peer, limitBytes) {
       usedBytes += core.usage.slabs.bytes;
     return { usedBytes, limitBytes: container.limitBytes };
   };
-  // Record the peak at each allocation, so that it does not depend on how often the memory guard polls.
+  // Record the peak usage at each allocation, so that it does not depend on how often the store polls its memory usage.
   memory.allocate = (bytes) => {
     container.mostBytes = Math.max(container.mostBytes, memory.resident().usedBytes + bytes);
     return allocate(bytes);

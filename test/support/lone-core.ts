@@ -1,5 +1,5 @@
-// A single legacy protocol core in virtual time, for tests of its limits. Its calls stay pending until the test answers
-// them.
+// Runs one instance of the legacy protocol's state machine in virtual time, for tests of its limits. Its outgoing calls
+// stay pending until the test answers them.
 
 import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
 import type { PeerRecord } from "../../src/base/core/members/record.js";
@@ -9,7 +9,7 @@ import { LegacyCore } from "../../src/legacy/core/legacy-core.js";
 import type { Effect, Input } from "../../src/legacy/core/legacy-io.js";
 import { seededRandom } from "./seeded-random.js";
 
-/** A live record. */
+/** Builds a legacy-protocol record of a live member. */
 export function record(address: string, version: number, name = ""): PeerRecord {
   return { address, version, deleted: false, name };
 }
@@ -33,7 +33,7 @@ export class LoneCore {
     );
   }
 
-  /** The exchanges that the core began, in order. */
+  /** The exchange calls that the protocol core has started, in order. */
   get exchanges() {
     return this.#effects.filter((effect) => effect.type === "call-exchange");
   }
@@ -55,8 +55,8 @@ export class LoneCore {
   }
 
   /**
-   * Makes the core list a member: delivers the member's record, and answers the exchange that the core then starts with
-   * it.
+   * Makes the protocol core list `member`. Delivers the member's record, and answers the exchange that the core then
+   * starts with that member.
    */
   meet(member: PeerRecord): void {
     this.ask(member);
@@ -71,7 +71,7 @@ export class LoneCore {
     this.#handle({ type: "seed-resolved", seed, addresses, reason: "no such name" });
   }
 
-  /** The number of records rejected for this reason. */
+  /** Returns the number of records that the core has rejected for `reason`. */
   rejected(reason: RejectionReason): number {
     return this.#effects
       .filter((effect) => effect.type === "rejected")
@@ -79,7 +79,7 @@ export class LoneCore {
       .reduce((sum, { rejection }) => sum + rejection.count, 0);
   }
 
-  /** Collects the core's effects. */
+  /** Moves the effects that the protocol core has emitted into this object's record of effects. */
   settle(): void {
     this.#effects.push(...this.core.takeEffects());
   }

@@ -1,4 +1,5 @@
-// A single messages core with a mocked membership, for tests that inspect its effects.
+// Runs one instance of the messaging state machine (registry, requests, topics and maps) with a mocked membership, for
+// tests that inspect the effects that it emits.
 
 import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
 import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
@@ -20,7 +21,7 @@ export const OWN = "10.0.0.1:7946";
 export const OTHER = "10.0.0.2:7946";
 const OTHER_PROCESS = 2;
 
-/** Wraps a messages core. Most methods deliver one input and return the resulting effects. */
+/** Wraps the messaging state machine of one peer. Most methods deliver one input and return the resulting effects. */
 export class LoneMessagesCore {
   readonly core: WholeCore;
   readonly statuses = new Map<string, PeerStatus>([[OTHER, "live"]]);
@@ -29,7 +30,7 @@ export class LoneMessagesCore {
   /** The neighbours of each member, by address. */
   overlay: Readonly<Record<string, readonly string[]>> = {};
   neighbours: ReadonlySet<string> = new Set([OTHER]);
-  /** The capabilities of members that lack some of this release's capabilities. */
+  /** The capability bits, by address, of members that lack some of this release's capabilities. */
   readonly capabilities = new Map<string, number>();
   liveMembers = new Map([[OTHER, { generation: GENERATION, capabilities: OWN_CAPABILITIES }]]);
   now = 1_000;
@@ -56,7 +57,9 @@ export class LoneMessagesCore {
     );
   }
 
-  /** Calls an input of the core, such as `onLinkOver`. Returns the effects. */
+  /**
+   * Calls the core's method named `input`, such as `onLinkOver`, with the current time. Returns the resulting effects.
+   */
   tell(input, ...argv) {
     this.core[input](...argv, this.now);
     return this.core.effects(this.now);
@@ -71,14 +74,20 @@ export class LoneMessagesCore {
     return this.tell("onMessage", linkId, message);
   }
 
-  /** Asks a question as the application would. Returns the question's ID and the resulting effects. */
+  /**
+   * Sends a request to the members in `targets`, as the application would. Returns the request's ID and the resulting
+   * effects.
+   */
   ask(targets: readonly string[], question: Partial<Question> = {}) {
     const asked = { name: "task", payload: NO_PAYLOAD, timeoutMs: 10_000, ...question, targets };
     const id = this.core.requests.outgoing.ask(asked, this.now);
     return { id, effects: this.core.effects(this.now) };
   }
 
-  /** Publishes a message as the application would, and runs the update that follows at the end of its tick. */
+  /**
+   * Publishes a message as the application would, and then runs the topic update that would follow at the end of that
+   * tick.
+   */
   publish(topic: string, content: MessageContent, retention: Retention | undefined) {
     const id = this.core.topics.publish(topic, content, retention, this.now);
     this.core.topics.update(this.now);
@@ -113,14 +122,14 @@ export function requestOf(id: number, request: Partial<Request> = {}): Request {
   };
 }
 
-/** A message that is not in a batch yet. */
+/** A topic message that has not been encoded into a batch yet. */
 export type PlainMessage = MessageContent & { readonly clock: number; readonly ageMs: number };
 
 const ONE_BYTE: PlainMessage = { clock: 1, ageMs: 0, encoding: "bytes", payload: Uint8Array.of(1) };
 
 /**
- * Builds a run of topic messages with one batch for each message. By default it holds its publisher's first message, of
- * one byte.
+ * Builds a `TopicRun`: consecutive messages of one publisher on one topic, here with one batch per message. By default
+ * it holds only the publisher's first message, which has a payload of one byte.
  */
 export function runOf({
   messages = [ONE_BYTE],

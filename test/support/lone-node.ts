@@ -1,5 +1,5 @@
-// A single core of the native protocol with virtual time, seeded randomness, and forged peers at the other ends of its
-// links. Tests feed it frames and inspect its effects.
+// Runs one instance of the native membership protocol with virtual time, seeded randomness, and scripted peers at the
+// other ends of its links. Tests feed it frames and inspect the effects that it emits.
 
 import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
 import type { Rejection, RejectionReason } from "../../src/base/core/rejection.js";
@@ -61,7 +61,7 @@ export function forged(address: string, what: Partial<MemberRecord> = {}): Membe
 export class ForgedPeer {
   readonly address: string;
   readonly linkId: number;
-  /** The frames received from the core, in order. */
+  /** The frames that this scripted peer has received from the core under test, in order. */
   readonly received: Frame[] = [];
   readonly #send: (frame: Frame) => void;
 
@@ -146,7 +146,9 @@ export class LoneNode {
     );
   }
 
-  /** Makes a forged peer at `address` open a link to the core and send its hello. */
+  /**
+   * Makes a scripted peer at `address` open a link to the core under test and send its hello frame. Returns that peer.
+   */
   meets(address: string, cluster = "", generation = GENERATION, clock = 0): ForgedPeer {
     this.#lastInboundId -= 1;
     const linkId = this.#lastInboundId;
@@ -156,7 +158,10 @@ export class LoneNode {
     return peer;
   }
 
-  /** Adds `address` as a seed, and answers the link that the core opens with a hello. */
+  /**
+   * Adds `address` as a seed of the core under test. When the core opens a link to it, a scripted peer answers with a
+   * hello frame. Returns that peer.
+   */
   joins(address: string): ForgedPeer {
     this.act((core, now) => core.addSeed(address, now));
     const linkId = this.#outbound.get(address);
@@ -167,8 +172,8 @@ export class LoneNode {
   }
 
   /**
-   * Makes the core list these members without keeping a link to them. Each member connects, announces itself, and says
-   * goodbye.
+   * Makes the core under test list these members without keeping a link to them. Each member connects, announces
+   * itself, and closes its link with a goodbye frame.
    */
   knows(...addresses: readonly string[]): void {
     for (const address of addresses) {
@@ -205,7 +210,7 @@ export class LoneNode {
     return this.core.records().find((record) => record.address === address);
   }
 
-  /** Returns how many items the core has rejected for `reason`. */
+  /** Returns how many records or frames the core has rejected for `reason`. */
   rejected(reason: RejectionReason): number {
     const concerned = this.#rejections.filter((rejection) => rejection.reason === reason);
     return concerned.reduce((sum, rejection) => sum + rejection.count, 0);

@@ -1,5 +1,5 @@
-// The modules of one membership core, wired as in a node but without timers. A test sets up links and members by hand,
-// delivers a frame or a fact, and inspects the result.
+// The modules of one peer's membership protocol, wired together as in production but without timers. A test sets up
+// links and members by hand, delivers a frame or an internal event, and inspects the result.
 
 import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
 import { DEFAULT_TIMING } from "../../src/base/core/timing/shared-timing.js";
@@ -14,7 +14,7 @@ import { seededRandom } from "./seeded-random.js";
 export const ALICE = "10.0.0.2:7946";
 export const BOB = "10.0.0.3:7946";
 
-/** Creates the modules of a peer that starts at time 0. */
+/** Creates and wires the membership modules of a peer that starts at time 0. */
 export function loneParts(limits: Partial<Limits> = {}) {
   const parts = wire(
     {
@@ -44,7 +44,7 @@ export function readyLink(parts: LoneParts, address: string, now = 0): LinkState
   return link;
 }
 
-/** Lists a member, and returns a ready link to it. */
+/** Adds a live member at `address` to the member list, and returns a ready link to it. */
 export function linkedMember(parts: LoneParts, address: string): LinkState {
   parts.table.merge(forged(address));
   parts.dispatcher.drain(0);

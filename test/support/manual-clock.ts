@@ -1,4 +1,4 @@
-// A clock that a test advances by hand. Promises settle between its timers.
+// A clock that a test advances by hand. Pending promise callbacks run between one timer and the next.
 
 import { setImmediate } from "node:timers/promises";
 import type { Clock } from "../../src/base/time/clock.js";

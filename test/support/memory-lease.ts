@@ -1,4 +1,5 @@
-// An in-memory lease store. Each call awaits `gate`, so that a test can make it fail or hang.
+// An in-memory store for the leases of singletons. Each call first awaits `gate`, so that a test can make the call fail
+// or hang.
 
 import type { Lease, StoredLease } from "gossip";
 

@@ -1,4 +1,5 @@
-// A mesh core with the registry, request, topic and map services, but without a driver.
+// A peer's messaging state machine (`MeshCore`) with the registry, request, topic and map services, but without the
+// driver that performs I/O.
 
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
@@ -39,8 +40,8 @@ export class WholeCore extends MeshCore {
   }
 
   /**
-   * Runs a step and returns its effects. Callbacks from the request service to the application are returned as effects
-   * too.
+   * Runs one processing step of the core, and returns its effects. Callbacks from the request service to the
+   * application are returned as effects too.
    */
   effects(now) {
     this.concern();

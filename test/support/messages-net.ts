@@ -1,5 +1,5 @@
-// A network of messages cores in virtual time, with a mocked membership. Every frame passes through the codec. A node's
-// neighbours are the nodes that it has a link to.
+// A simulated network of messaging state machines in virtual time, with a mocked membership. Every frame is encoded and
+// decoded. A node's neighbours are the nodes that it has a link to.
 
 import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
@@ -22,7 +22,7 @@ const SHAPES = {
   mesh: () => true,
   line: (a, b) => b === a + 1,
   ring: (a, b, count) => b === a + 1 || b - a === count - 1,
-  /** A ring with about three more links for each node. */
+  /** A ring, plus about three random extra links for each node in the network. */
   overlay: (a, b, count, random) => SHAPES.ring(a, b, count) || random() < 6 / (count + 6),
 };
 
@@ -38,7 +38,10 @@ export class MessagesNet {
   #isFull = false;
   #lastId = 0;
 
-  /** `loss` is the share of frames that arrive late, as retransmitted packets do. */
+  /**
+   * Creates `count` nodes, linked in the topology `shape`. `loss` is the fraction of frames that arrive late, as
+   * retransmitted packets do.
+   */
   constructor(count, shape: keyof typeof SHAPES = "mesh", { seed = 1, loss = 0 } = {}) {
     this.#random = seededRandom(seed);
     this.#loss = loss;
@@ -62,7 +65,7 @@ export class MessagesNet {
     this.setListed(index, false);
   }
 
-  /** Starts a node again without its state, and renews the links that it still has. */
+  /** Restarts a node with empty state, and reopens the links that it had before the restart. */
   restart(index) {
     const linked = [...this.nodes[index].pipes.keys()];
     this.crash(index);
@@ -134,7 +137,8 @@ export class MessagesNet {
       next.run?.();
     }
     this.now = endMs;
-    // Run one more step at each node, because maps are pruned during any step and set no timer of their own.
+    // Process each node once more. Maps discard expired entries whenever the node runs, and set no timer of their own
+    // for that.
     for (const node of this.nodes) this.#drain(node);
   }
 
@@ -237,7 +241,7 @@ export class MessagesNet {
 }
 
 /**
- * Drains a subscriber's queue, and returns each item as text: a message's payload, or `n0!2` for a gap of two messages
+ * Drains a subscriber's queue, and returns each entry as text: a message's payload, or `n0!2` for a gap of two messages
  * from node n0.
  */
 export function heardBy(reader) {

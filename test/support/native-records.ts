@@ -1,5 +1,5 @@
-// Native protocol records for tests: simple builders, and arbitraries that draw from few values so that ties are
-// common.
+// Member records of the native protocol for tests: simple builders, and fast-check generators that draw from few values
+// so that ties are common.
 
 import fc from "fast-check";
 import type { Random } from "../../src/base/core/random.js";
@@ -45,7 +45,7 @@ const lives = fc.oneof(
   }),
 );
 
-/** Generates records that all belong to the same member. */
+/** A fast-check generator of records that all belong to the same member. */
 export const recordsOfOne: fc.Arbitrary<MemberRecord> = fc
   .tuple(
     fc.constantFrom(0, 1, 2),
@@ -64,8 +64,8 @@ export const recordsOfOne: fc.Arbitrary<MemberRecord> = fc
   });
 
 /**
- * Returns the record after a random event (a restart, failure, refutation or update) that gives it precedence over
- * `record`.
+ * Returns a newer record of the same member, which takes precedence over `record`. It reflects a random event: a
+ * restart, a failure, a refutation or an update.
  */
 export function changed(record: MemberRecord, random: Random): MemberRecord {
   const { generation, incarnation, version } = record;

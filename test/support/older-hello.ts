@@ -1,9 +1,9 @@
-// Builds the hello frame of an older release that has no cluster IDs. A peer that sends it is assumed to belong to the
-// cluster.
+// Builds the hello frame of an older release, which has no cluster IDs. The receiver assumes that the sender of such a
+// hello belongs to its cluster.
 
 import type { Hello } from "../../src/membership/core/links/frames.js";
 
-/** Returns such a hello for the peer at `address`. It carries no clock value. */
+/** Returns an older release's hello frame for the peer at `address`. It carries no cluster IDs and no clock value. */
 export function olderHello(address: string, generation: number): Hello {
   return {
     type: "hello",

@@ -26,13 +26,14 @@ export interface TestPeerOptions extends Partial<PeerOptions> {
 const LONG_TIMEOUTS = { probeTimeoutMs: 2_000, exchangeTimeoutMs: 10_000, pingTimeoutMs: 10_000 };
 
 /**
- * The `worker` project in vitest.config.ts runs the tests a second time, with each peer's engine in a worker thread.
+ * True in the `worker` project of vitest.config.ts, which runs the tests a second time with each peer's membership
+ * protocol in a worker thread.
  */
 const IN_WORKER = process.env["TEST_DETECTOR"] === "worker";
 
 /**
- * Starts a peer from the built library in `dist`, because only that library can find the built file that its worker
- * runs.
+ * Starts a peer with `detector: "worker"`. Imports the built library from `dist`, because only the built library can
+ * find the script that its worker thread runs.
  */
 async function startInWorker(options: PeerOptions): Promise<Peer> {
   const built = new URL("../../dist/index.js", import.meta.url);
@@ -42,7 +43,7 @@ async function startInWorker(options: PeerOptions): Promise<Peer> {
 /** The `failureDetection` of peers that do not specify it. Set by `forEachFailureDetection`. */
 let failureDetection: FailureDetection | undefined;
 
-/** Declares tests once for each kind of failure detection, the default first. */
+/** Declares the tests in `declare` once for each value of the `failureDetection` option, starting with the default. */
 export function forEachFailureDetection(declare: (kind: FailureDetection) => void): void {
   describe.each(["suspicion", "immediate"] as const)("with failureDetection %s", (kind) => {
     beforeEach(() => {
@@ -83,7 +84,10 @@ export function restartPeer(
   return eventually(() => startPeer({ ...options, address }));
 }
 
-/** Starts `count` peers named peer0, peer1, …; the first is the seed of the others. */
+/**
+ * Starts `count` peers named peer0, peer1 and so on, with the first as the seed of the others. Resolves when all peers
+ * list each other.
+ */
 export async function startCluster(
   count: number,
   options: TestPeerOptions = {},

@@ -22,7 +22,7 @@ export class ScriptedPeer {
   knowsSubscribers = true;
   /** This peer's own registry entries. */
   entries = {};
-  /** The parcels that this peer has sent, each formatted as "receivers: values". */
+  /** The batches of pub/sub messages that this peer has sent, each formatted as "receivers: values". */
   parcels = [];
   /** The value that each send returns. Set it to a promise to simulate backpressure. */
   backlog = undefined;
@@ -69,14 +69,14 @@ export class ScriptedPeer {
   events = () => this.ownEvents;
   callOut = (what, call) => call().catch(({ message }) => this.errors.push(`${what}: ${message}`));
 
-  /** The context that the classes of `src/pubsub` take in place of the peer. */
+  /** The context object that the classes of `src/pubsub` receive in place of a peer. */
   get context() {
     return new AdapterHost(this).pubSubContext();
   }
 
   /**
-   * Simulates a registry entry in which the member `owner` announces its number of subscribed clients. Without `count`,
-   * the entry is deleted.
+   * Simulates receiving a registry entry in which the member `owner` announces how many of its clients subscribe to
+   * `key`. Without `count`, simulates the deletion of that entry.
    */
   hear(owner, kind, key, count?) {
     this.#observers[SUBSCRIPTION_TABLES[kind]](key, owner, count && Buffer.from(String(count)));

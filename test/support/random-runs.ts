@@ -1,14 +1,14 @@
-// Declares tests that play the simulator's random runs for a range of seeds.
+// Declares tests that run the simulator's randomized fault scenarios for a range of seeds.
 
 import { expect, test } from "vitest";
 import type { PlannedKind } from "../../src/verification/faults/fault-plan.js";
 import { type RandomRunResult, runRandom } from "../../src/verification/random-run.js";
 import { replayCommand, shrink } from "../../src/verification/shrink.js";
 
-/** The number of runs in each test. It is small, so that a run that hangs is noticed soon. */
+/** The number of simulation runs in each test. It is small, so that a run that hangs is noticed soon. */
 const RUNS_PER_TEST = 5;
 
-/** Shrinks a failed run, and returns the command that replays it, followed by the violated invariant. */
+/** Minimizes a failed simulation run. Returns the command that replays it, followed by the violated invariant. */
 async function failureOf(result: RandomRunResult): Promise<string> {
   const smallest = await shrink(result);
   const [first] = smallest.violations;
@@ -16,8 +16,8 @@ async function failureOf(result: RandomRunResult): Promise<string> {
 }
 
 /**
- * Declares tests that the runs with seeds `first` to `last` keep all invariants. Returns a set that is filled with the
- * kinds of faults that fired, as those tests run.
+ * Declares tests which check that the randomized simulations with seeds `first` to `last` violate no invariant. Returns
+ * a set to which those tests, as they run, add each kind of fault that occurred.
  */
 export function randomRuns(first: number, last: number): ReadonlySet<PlannedKind> {
   const fired = new Set<PlannedKind>();
@@ -26,7 +26,7 @@ export function randomRuns(first: number, last: number): ReadonlySet<PlannedKind
     to: first + (batch + 1) * RUNS_PER_TEST - 1,
   }));
   test.each(batches)(
-    "keep all invariants: seeds $from to $to",
+    "keep all invariants: seeds $from to $to of the randomized cluster simulation cause no violation",
     { timeout: 900_000 },
     async ({ from, to }) => {
       const failures: string[] = [];

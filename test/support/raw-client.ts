@@ -24,7 +24,7 @@ export interface RawCallOptions {
   readonly deadlineMs?: number;
 }
 
-/** A client of one peer. It is closed when the test ends. */
+/** A gRPC client of one peer that sends raw bytes. It is closed when the test ends. */
 export class RawClient {
   readonly #client: Client;
 

@@ -5,7 +5,7 @@ import { Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-j
 import { onTestFinished } from "vitest";
 import { SHARE_DATA } from "./raw-client.js";
 
-/** Handles one exchange. It may write any messages, and need not end the call. */
+/** Handles one `ShareData` call of the legacy protocol. It may write any messages, and need not end the call. */
 export type ServeExchange = (call: ServerDuplexStream<Buffer, Buffer>) => void;
 
 /** Starts a server and returns its address. The server is closed when the test ends. */

@@ -1,5 +1,6 @@
-// Loads a second copy of the package in its own JavaScript realm, as test runners do that give each test file a node:vm
-// context. In that realm, errors from Node's modules and values from this realm are instances of foreign classes.
+// Loads a second copy of the package in its own JavaScript realm. Some test runners do the same, because they give each
+// test file a node:vm context. In that realm, errors from Node's modules and values from the main realm are instances
+// of foreign classes.
 
 import { createRequire } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -8,7 +9,10 @@ import { build } from "esbuild";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
-/** Another realm: the exports of the loaded source, and a function that evaluates a script in it. */
+/**
+ * A separate JavaScript realm: the exports of the source that was loaded in it, and a function that evaluates a script
+ * in it.
+ */
 export interface Realm<T> {
   readonly exports: T;
   run(script: string): unknown;
@@ -39,7 +43,7 @@ export async function loadInRealm<T>(source: string): Promise<Realm<T>> {
   return { exports: module.exports as T, run: (script) => runInContext(script, context) };
 }
 
-/** Exposes each global of this realm that the context lacks, as such test runners do. */
+/** Exposes each global of the main realm that the node:vm context lacks, as test runners that use node:vm do. */
 function lendGlobals(context: object): void {
   const own = new Set<string>(runInContext("Object.getOwnPropertyNames(globalThis)", context));
   for (const name of Object.getOwnPropertyNames(globalThis).filter((name) => !own.has(name))) {

@@ -1,4 +1,4 @@
-// Turns a TypeScript block of a document into arguments for Node.js.
+// Turns a TypeScript code block from the documentation into command-line arguments with which Node.js runs it.
 
 import { transformSync } from "esbuild";
 

@@ -1,4 +1,4 @@
-// A seeded random generator, which tests pass to a core in place of the real generator to make its behaviour
+// A seeded random generator. Tests pass it to the protocol logic in place of the real generator, to make the behaviour
 // reproducible.
 
 import type { Random } from "../../src/base/core/random.js";

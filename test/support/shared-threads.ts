@@ -9,8 +9,8 @@ import { makePipe, testFolder } from "./folder.js";
 const THREADS = 8;
 
 /**
- * Blocks all threads of the pool. The returned function releases them, and rejects if any of the blocking calls had
- * already returned.
+ * Blocks all threads of the libuv pool. The returned function releases them. It rejects if any of the blocking calls
+ * had already returned, because the pool was then not fully blocked.
  */
 export function takeSharedThreads(): () => Promise<void> {
   const pipe = join(testFolder(), "pipe");

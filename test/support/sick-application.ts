@@ -2,15 +2,15 @@
 
 import type { Peer } from "gossip";
 
-/** The `limits` option to start the peer with, so that the map that `sicken` writes is nearly full. */
+/** The `limits` option with which to start the peer, so that `sicken` nearly fills `maxMapBytes`. */
 export const SMALL_MAPS = { maxMapBytes: 70_000 };
 
 const fail = (message: string) => () => Promise.reject(new Error(message));
 const onError = () => {};
 
 /**
- * Causes each problem, and resolves after the last one. The peer must be the only candidate for the shards and
- * singletons used here.
+ * Makes the peer's shards, singletons, leases, maps and stores each report a problem, and resolves after the last
+ * problem has occurred. No other member may have registered the shards and singletons used here.
  */
 export async function sicken(peer: Peer): Promise<void> {
   peer.shards("carts", { count: 8, open: fail("the database refuses the password"), onError });

@@ -1,4 +1,5 @@
-// Degrades one of five simulated members, and times the store calls of the other four.
+// Gives one of five simulated members a fault, such as a slow disk or a blocked thread, and times the store calls of
+// the other four.
 
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { forkRandom } from "../../src/simulator/world/random.js";
@@ -19,7 +20,10 @@ interface Patient {
 
 interface Sickness {
   readonly hold?: boolean;
-  /** The minimum number of large values to write first, because the memory guard does not restrict small stores. */
+  /**
+   * The minimum number of large values to write first. A memory fault needs them, because the store's memory limits do
+   * not restrict small stores.
+   */
   readonly leastPages?: number;
   begin(patient: Patient): unknown;
 }
@@ -51,8 +55,8 @@ export const SICKNESSES: Record<string, Sickness> = {
 };
 
 /**
- * Degrades a member, waits ten seconds, and then measures the other members' calls that start within `forMs`. Returns
- * their failures and latency quantiles.
+ * Gives one member the given fault, waits ten seconds, and then measures the other members' store calls that start
+ * within `forMs`. Returns the failures and latency quantiles of those calls.
  */
 export async function callsBeside(
   { hold = true, leastPages = 0, begin }: Sickness,
@@ -125,8 +129,8 @@ function loadedKeyAt(atMs: number): string {
 }
 
 /**
- * Simulates a disk whose appends block for `appendMs`. Virtual time does not advance within a step, so each append
- * occupies the CPU and moves the process's clock ahead instead.
+ * Simulates a disk whose appends block the process for `appendMs`. Virtual time cannot advance during a synchronous
+ * call, so each append instead occupies the simulated CPU and moves the process's clock ahead.
  */
 function blockingDiskOf({ files, host }: SimPeer): Patient["disk"] {
   const pace = { appendMs: 0 };

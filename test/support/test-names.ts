@@ -12,7 +12,7 @@ interface TestLookup {
   isCancelled: boolean;
 }
 
-/** A resolver together with its pending lookups. */
+/** A mock DNS resolver, together with its pending lookups. */
 export class TestNames {
   readonly lookups: TestLookup[] = [];
   readonly resolver: NameResolver;

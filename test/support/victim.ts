@@ -8,7 +8,10 @@ import { expectAllSeeAll, startPeer } from "./peers.js";
 import { RawClient } from "./raw-client.js";
 import { RecordingLogger } from "./recording-logger.js";
 
-/** The victim, its friend, and the attacker's connection to the victim. */
+/**
+ * The peer that receives bad input (`peer`), a healthy second peer (`friend`), and the raw gRPC client that sends the
+ * bad input (`attacker`).
+ */
 export class Victim {
   readonly peer: Peer;
   readonly friend: Peer;
@@ -34,8 +37,8 @@ export class Victim {
   }
 
   /**
-   * Asserts that the victim's rejection counters equal `counts` exactly, and that its log has a warning for each of
-   * these reasons.
+   * Asserts that the rejection counters of the peer that received bad input equal `counts` exactly, and that its log
+   * has a warning for each of these reasons.
    */
   expectRejected(counts: Partial<Record<RejectionReason, number>>): void {
     const rejected = Object.entries(this.peer.stats().rejected).filter(([, count]) => count > 0);
@@ -50,8 +53,8 @@ export class Victim {
   }
 
   /**
-   * Asserts that the victim still answers calls, and lists exactly itself, its friend and `others`. It must never have
-   * removed a member, and the victim and its friend must still receive each other's updates.
+   * Asserts that the peer that received bad input still answers calls, and lists exactly itself, `friend` and `others`.
+   * It must never have removed a member, and it and `friend` must still receive each other's updates.
    */
   async expectUnharmed(others: readonly Peer[] = []): Promise<void> {
     const all = [this.peer, this.friend, ...others];

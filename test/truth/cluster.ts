@@ -6,7 +6,8 @@ export const PEERS = 16;
 export const PEERS_PER_PROCESS = 4;
 
 /**
- * The options of every peer. The timeouts keep their defaults, so that a busy machine causes no false failure.
+ * The options of every peer. The timeouts keep their defaults, so that no peer is wrongly declared failed on a busy
+ * machine.
  *
  * The scenario uses the legacy protocol, because its durations are long enough to measure. The native protocol joins,
  * spreads an update and detects a crash within milliseconds, which is less than the noise of a shared machine.
@@ -27,24 +28,24 @@ export interface CpuTime {
   readonly waitedMs: number;
 }
 
-/** The measured durations, in milliseconds. */
+/** The durations measured in each stage of the scenario, in milliseconds. */
 export interface Times {
-  /** From the start of all peers except the seed until every peer lists all peers. */
+  /** The time from the start of all peers except the seed until every peer lists all peers. */
   readonly join: readonly number[];
-  /** From an update until every peer has received it. */
+  /** For each name change, the time until every peer has received it. */
   readonly update: readonly number[];
-  /** For each paused peer, from the start of the pause until no peer of another process lists it. */
+  /** For each paused peer, the time from the start of the pause until no peer of another process lists it. */
   readonly pause: readonly number[];
-  /** For each paused peer, from the end of the pause until every peer lists it again. */
+  /** For each paused peer, the time from the end of the pause until every peer lists it again. */
   readonly resume: readonly number[];
-  /** From a crash until no surviving peer lists the crashed peer. */
+  /** For each crashed peer, the time from its crash until no surviving peer lists it. */
   readonly crash: readonly number[];
 }
 
 /** The name of one stage of the scenario. */
 export type Stage = keyof Times;
 
-/** For each stage, an array with one value per process. */
+/** For each stage of the scenario, an array with one value per process. */
 export type OfStages<T> = Readonly<Record<Stage, readonly T[]>>;
 
 /** The member list of each peer, by the peer's index. Each list maps addresses to names. */
@@ -70,13 +71,13 @@ export function listNowhere(lists: Lists, address: string, except: readonly numb
   return lists.every((list, index) => except.includes(index) || !list.has(address));
 }
 
-/** The durations and CPU times measured in one stage. */
+/** The durations and CPU times measured in one stage of the scenario. */
 export interface StageResult<Cpu> {
   readonly times: readonly number[];
   readonly cpu: readonly Cpu[];
 }
 
-/** Regroups the results of all stages into their durations and their CPU times. */
+/** Regroups the results of the scenario's stages into one object of durations and one object of CPU times. */
 export function gather<Cpu>(stages: Readonly<Record<Stage, StageResult<Cpu>>>): {
   readonly times: Times;
   readonly cpu: OfStages<Cpu>;

@@ -1,4 +1,5 @@
-// The messages between the truth test and its worker processes.
+// The IPC messages between the test that compares the simulator with real processes (truth.test.ts) and its worker
+// processes.
 
 /** A request from the test to a worker. */
 export type WorkerRequest =

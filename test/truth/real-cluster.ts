@@ -1,4 +1,4 @@
-// Runs the scenario with real processes on loopback.
+// Runs the scenario of cluster.ts (join, update, pause, resume, crash) with real processes on loopback.
 
 import { existsSync, readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
@@ -73,7 +73,10 @@ export class RealProcesses {
   }
 }
 
-/** The durations of a run, and the CPU time of each process in each stage. */
+/**
+ * The durations measured in one run of the scenario with real processes, and the CPU time of each process in each
+ * stage.
+ */
 export interface RealRun {
   readonly times: Times;
   readonly cpu: OfStages<CpuTime>;
@@ -89,7 +92,7 @@ export async function warmUp(processes: RealProcesses): Promise<void> {
   }
 }
 
-/** Runs the scenario once. */
+/** Runs the scenario once with real processes, and returns the measured durations and CPU times. */
 export async function runReal(processes: RealProcesses): Promise<RealRun> {
   const cluster = new RealCluster(processes);
   try {
@@ -159,7 +162,7 @@ class RealCluster {
     return (await this.#until("an update", (lists) => listName(lists, address, name))) - startMs;
   }
 
-  /** Pauses a process, and waits until all other peers have removed its peers. */
+  /** Pauses one process, and waits until the peers of all other processes have removed that process's peers. */
   #pause(): Promise<number[]> {
     const startMs = nowMs();
     this.#processes.of(PAUSED[0]).kill("SIGSTOP");

@@ -1,4 +1,4 @@
-// Runs the scenario in the simulator, in virtual time.
+// Runs the scenario of cluster.ts (join, update, pause, resume, crash) in the simulator, in virtual time.
 
 import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
 import { Simulator } from "../../src/simulator/world/simulator.js";
@@ -25,15 +25,19 @@ const PATIENCE_MS = 30_000;
 /** The latency of a loopback connection. */
 const LOOPBACK = { oneWayMs: 0.03, jitterMs: 0.02 } as const;
 
-/** The durations of a run, and the CPU time in milliseconds that each process was charged in each stage. */
+/**
+ * The durations measured in one simulated run of the scenario, and the simulated CPU time in milliseconds that each
+ * process used in each stage.
+ */
 export interface SimulatedRun {
   readonly times: Times;
   readonly cpu: OfStages<number>;
 }
 
 /**
- * Runs the scenario once. `slowness` gives, for each stage and process, the factor by which charged CPU time is
- * stretched. It models waiting for a CPU, or a CPU whose speed differs from the simulator's cost table.
+ * Runs the scenario once in the simulator. `slowness` gives, for each stage and process, the factor by which simulated
+ * CPU time is multiplied. It models waiting for a CPU, or a CPU that is faster or slower than the simulator's table of
+ * CPU costs assumes.
  */
 export function runSimulated(seed: number, slowness?: OfStages<number>): SimulatedRun {
   return new SimulatedCluster(seed, slowness).run();
@@ -85,7 +89,7 @@ class SimulatedCluster {
     return { times, cpu };
   }
 
-  /** Returns the CPU time charged to each process so far. */
+  /** Returns the simulated CPU time that each process has used so far. */
   #cpuMs(): number[] {
     const charged = new Array<number>(PEERS / PEERS_PER_PROCESS).fill(0);
     for (const { index, host } of this.#sim.peers) {
@@ -110,7 +114,7 @@ class SimulatedCluster {
     return this.#until("an update", (lists) => listName(lists, address, name));
   }
 
-  /** Pauses a process, and runs until all other peers have removed its peers. */
+  /** Pauses one process, and runs until the peers of all other processes have removed that process's peers. */
   #pause(): number[] {
     for (const index of PAUSED) this.#sim.pause(this.#sim.peer(index));
     return this.#untilEach("a pause", PAUSED, (lists, address) =>

@@ -13,10 +13,11 @@ const REPETITIONS = 5;
 const SIMULATED_PER_REPETITION = 10;
 const MAX_DEVIATION = 0.25;
 /**
- * The tolerance for the resume stage, which is wider than for the other stages. The peers of a resumed process return
- * after about 60 ms, or one round later, after about 200 ms, if the first answer is late. That holds for both real and
- * simulated runs, and the four peers are not independent. So only the first peer to return is compared, and the median
- * of five runs can only show an error by a large factor.
+ * The allowed deviation between simulated and real time in the resume stage, which is wider than in the other stages.
+ * The peers of a resumed process are listed again after about 60 ms. If the first answer is late, they need one more
+ * ping period, and take about 200 ms. That holds for both real and simulated runs, and the four peers are not
+ * independent. So only the first peer to return is compared, and the median of five runs can only show an error by a
+ * large factor.
  */
 const MAX_DEVIATION_RESUMED = 1;
 
@@ -27,7 +28,7 @@ beforeAll(async () => {
 }, 150_000);
 afterAll(() => processes.stop());
 
-test("each stage of a scenario takes about as long in the simulator as with real processes", {
+test("joining, updating, pausing, resuming and crashing take about as long in the simulator as with real processes", {
   timeout: 180_000,
 }, async () => {
   const charged = runSimulated(0).cpu;
@@ -67,16 +68,16 @@ function expectApart(stage: Stage, ratio: number, least: number, most: number): 
 }
 
 /**
- * Returns the ratio of real CPU time, including waits for a CPU, to the time that the simulator charges for the same
- * stage. This machine differs from the one behind the cost table, and other programs share it. The simulator does not
- * model that, so it receives these factors as input.
+ * Returns, for each stage and process, the ratio of real CPU time (including waits for a CPU) to simulated CPU time.
+ * This machine differs from the machine on which the simulator's CPU costs were measured, and other programs share it.
+ * The simulator does not model that, so it receives these ratios as input.
  */
 function slownessOf(cpu: OfStages<CpuTime>, charged: OfStages<number>): OfStages<number> {
   const slowness = (stage: Stage): number[] =>
     cpu[stage].map(({ spentMs, waitedMs }, index) => {
       const chargedMs = charged[stage][index] ?? 0;
-      // Outside Linux no CPU time is available, so the machine must be idle and about as fast as the cost table
-      // assumes.
+      // Outside Linux, no CPU time is available and the ratio is 1. The machine must then be idle, and about as fast as
+      // the simulator's CPU costs assume.
       return spentMs === 0 || chargedMs === 0 ? 1 : (spentMs + waitedMs) / chargedMs;
     });
   return {

@@ -28,7 +28,7 @@ const HOSTS = ["127.0.0.1", "localhost", ...(hasIpv6Loopback() ? ["[::1]"] : [])
 
 export function describePortProbes(newTransport: () => Transport): void {
   test.each(HOSTS)(
-    'reports "accepted" for a listener on %s, and leaves no connection open',
+    'a port probe reports "accepted" for a listener on %s, and leaves no connection open',
     async (host) => {
       const listener = newTransport();
       const address = await listenWith(listener, echo, { address: `${host}:0` });
@@ -40,7 +40,7 @@ export function describePortProbes(newTransport: () => Transport): void {
     },
   );
 
-  test('reports "refused" for an unused port, and for a port whose listener has closed', async () => {
+  test('a port probe reports "refused" for an unused port, and for a port whose listener has closed', async () => {
     const listener = newTransport();
     const address = await listenWith(listener, echo);
     const caller = newTransport();
@@ -50,7 +50,7 @@ export function describePortProbes(newTransport: () => Transport): void {
     expect(await portProbeBy(caller, address)).toBe("refused");
   });
 
-  test('that holds its connection open needs no dial budget, and reports "refused" when the listener closes', async () => {
+  test('a port probe that holds its connection open is exempt from the rate limit on dials, and reports "refused" when the listener closes', async () => {
     const listener = newTransport();
     const address = await listenWith(listener, echo);
     const caller = newTransport();
@@ -64,19 +64,19 @@ export function describePortProbes(newTransport: () => Transport): void {
   });
 
   test.each(["", "nonsense", "127.0.0.1:0", "host:1\n"])(
-    'reports "silent" for the invalid address %j',
+    'a port probe reports "silent" for the invalid address %j',
     async (address) => {
       const caller = newTransport();
       expect(await portProbeBy(caller, address)).toBe("silent");
     },
   );
 
-  test('reports "silent" if the connection attempt gets no response', async () => {
+  test('a port probe reports "silent" if the connection attempt gets no response', async () => {
     const caller = newTransport();
     expect(await portProbeBy(caller, await startFullHost(), 300)).toBe("silent");
   });
 
-  test("reports nothing after the transport closes", async () => {
+  test("a port probe reports no outcome after its transport has closed", async () => {
     const address = await listenWith(newTransport(), echo);
     const vanished = await startFullHost();
     const outcomes: PortProbeOutcome[] = [];

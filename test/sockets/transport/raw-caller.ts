@@ -14,7 +14,7 @@ const INITIAL_WINDOW_SIZE = 4;
 const LARGEST_WINDOW = 2 ** 31 - 1;
 const DEFAULT_WINDOW = 65_535;
 
-/** One TCP connection to a server. */
+/** A test client with one TCP connection to a server, over which it writes HTTP/2 frames by hand. */
 export class RawCaller {
   readonly socket: Socket;
   /** All frames received so far. */

@@ -21,7 +21,7 @@ async function sessionCounter(address: string): Promise<() => number> {
   return () => queryObjects(Http2Session, { format: "count" });
 }
 
-test("callers that send garbage and disconnect leave no session in memory", async () => {
+test("callers that send garbage and disconnect do not leak HTTP/2 sessions at the gRPC server", async () => {
   const address = await listenWith(closedAtEnd(new GrpcTransport(DEFAULT_LIMITS)), echo);
   const count = await sessionCounter(address);
   const before = count();

@@ -1,4 +1,5 @@
-// A mock store channel that records its frames, and never delays a page.
+// A mock of the channel over which a store sends frames to another member. It records the frames, and applies no flow
+// control to the pages of a shard transfer.
 
 export function recordingChannel(address) {
   const [sent, acks] = [[], []];

@@ -1,9 +1,13 @@
-// Records, receipts and summaries for the store's unit tests.
+// Builders for the store's unit tests: key records, receipts (the saved results of calls, which deduplicate retries),
+// and summaries of a shard copy's state.
 
 import type { Receipt, Summary, TermMark } from "../../../src/store/core/model/store-frames.js";
 import type { StoreRecord } from "../../../src/store/core/model/store-record.js";
 
-/** Builds a store record. By default it is a value of the key `k`, written in term 1. */
+/**
+ * Builds a store record with the write timestamp `stamp`. By default it is a value of the key `k`, written by the
+ * shard's first holder (term 1).
+ */
 export function record(stamp: number, fields: Partial<StoreRecord> = {}): StoreRecord {
   const { kind = "value" } = fields;
   const value = kind === "value" ? "v" : undefined;
@@ -20,7 +24,10 @@ export function mark(term: number, seen: number, forgotten = 0): TermMark {
   return { term, seen, forgotten };
 }
 
-/** Builds a copy's summary. By default it describes a complete copy that has seen no writes. */
+/**
+ * Builds the summary that describes the state of a shard's copy. By default it describes a complete copy that has seen
+ * no writes.
+ */
 export function summary(fields: Partial<Summary> = {}): Summary {
   return {
     isComplete: true,

@@ -1,5 +1,5 @@
-// A network of pure store cores with a single shard. The test decides which member holds the shard, and when each frame
-// arrives.
+// A simulated network of the store's I/O-free state machines, with a single shard. The test decides which member holds
+// the shard, and when each frame arrives.
 
 import { textOfBytes } from "../../../src/base/core/byte-text.js";
 import { OWN_CAPABILITIES } from "../../../src/base/core/capabilities.js";
@@ -24,13 +24,14 @@ import { StoreCore } from "../../../src/store/core/store-core.js";
 
 const WRITER = new ByteWriter();
 /**
- * Makes placement choose only the backups and never move the holder, as it does when a holder runs an older release.
+ * Placement settings under which the store chooses only the backups and never moves the shard to another holder. The
+ * store behaves this way when a holder runs an older release.
  */
 const FIXED_HOLDERS = { ...NO_EXCLUSION, dialect: { ...NO_EXCLUSION.dialect, movesByCopy: false } };
 
 /**
- * Passes a frame through the codec. Frames with large values bypass it, because encoding them would take most of a
- * test's time.
+ * Encodes and decodes a frame, as the network would. Frames with large values skip this, because encoding them would
+ * take most of a test's time.
  */
 function overTheWire(frame) {
   const items = frame.records ?? frame.answers ?? frame.calls?.map(({ operation }) => operation);
@@ -53,7 +54,7 @@ class Member {
   weight = 1;
   mayWriteAlone = true;
   capabilities = OWN_CAPABILITIES;
-  /** The claim that this member believes to be the shard's current claim. */
+  /** This member's view of the shard's current claim, which names the shard's holder. */
   claim = undefined;
   listing = undefined;
   reports = [];
@@ -111,7 +112,9 @@ class Member {
     return this.core.copies.all.get(0)?.copy;
   }
 
-  /** Starts a call, and returns an object whose `result` is set when the call completes. */
+  /**
+   * Starts a store operation at this member, and returns an object whose `result` is set when the operation completes.
+   */
   call(name, key, { value, ttlMs = 0, ...rest } = {}) {
     const text = name === "set" ? JSON_MARK + value : value?.toString();
     const call = { name, shard: 0, key, hash: hashOf(key), value: text, ttlMs, ...rest };
@@ -123,7 +126,7 @@ class Member {
     return call;
   }
 
-  /** Makes a call, runs the network until it is idle, and returns the call's value. */
+  /** Runs a store operation at this member, runs the network until it is idle, and returns the operation's value. */
   run(name, key, options) {
     const call = this.call(name, key, options);
     this.net.settle();
@@ -131,8 +134,8 @@ class Member {
   }
 
   /**
-   * Sets the member's weight. With a weight of 0 the member takes no work, so a backup copy that it has moves to
-   * another member.
+   * Sets the member's placement weight. With a weight of 0 the member takes no work, so its backup copy, if it has one,
+   * moves to another member.
    */
   setWeight(weight) {
     this.weight = weight;
@@ -144,7 +147,7 @@ class Member {
     this.core.onClaimChanged(0, this.net.now);
   }
 
-  /** Returns the member's copy as the pages that a store file would contain. */
+  /** Returns the member's copy of the shard as the chunks (pages) that a saved store file would contain. */
   save() {
     const { copy } = this;
     const clock = { ms: clockAt(this.net.now) };
@@ -220,7 +223,7 @@ export class StoreNet {
     return this.holdersOn(0).find((each) => each !== this.holder && each.listing);
   }
 
-  /** A holder that has no copy. */
+  /** A member that may hold the shard but has no copy of it. */
   get spare() {
     return this.holdersOn(0).find(({ listing }) => !listing);
   }
@@ -241,8 +244,8 @@ export class StoreNet {
   }
 
   /**
-   * Makes the given member the shard's holder. The member `unaware` is not notified, and keeps its old claim until the
-   * test calls its `follow`.
+   * Makes the given member the shard's holder. The member `unaware` is not notified, and keeps its old view of the
+   * holder until the test calls its `follow`.
    */
   moveTo({ address, side }, unaware?) {
     const claim = { address, id: this.#nextId(), state: "open" };
@@ -256,7 +259,10 @@ export class StoreNet {
     this.members.splice(this.members.indexOf(member), 1);
   }
 
-  /** Partitions `members` from the rest. On each side that lacks the shard's holder, another holder takes over. */
+  /**
+   * Partitions `members` from the other members. On a side that lacks the shard's holder, another eligible member takes
+   * the shard over.
+   */
   split(members, side = 1) {
     for (const member of members) member.side = side;
     for (const member of this.members)
@@ -276,8 +282,8 @@ export class StoreNet {
   }
 
   /**
-   * Replaces all links of `member`. Frames in flight on the old links are lost. With `isLate`, they are still
-   * delivered, in addition to their retries.
+   * Replaces all links of `member` with new links. Frames in flight on the old links are lost, unless `isLate` is true.
+   * In that case they are still delivered, in addition to their retries.
    */
   relink(member, isLate = false) {
     const others = this.members.filter((each) => each !== member && each.side === member.side);
@@ -302,7 +308,7 @@ export class StoreNet {
     return true;
   }
 
-  /** Advances time in one step, without delivering any frame. */
+  /** Advances time by `ms` in one jump and runs the members' timeouts, without delivering any frame. */
   skip(ms) {
     this.now += ms;
     for (const { core, isStalled } of this.members) if (!isStalled) core.onTimeout(this.now);
@@ -317,7 +323,7 @@ export class StoreNet {
     }
   }
 
-  /** Runs until two ticks in a row have sent nothing. */
+  /** Advances time in steps of 50 ms and delivers all frames, until two steps in a row have sent nothing. */
   settle() {
     for (let [quiet, ticks] = [0, 0]; quiet < 3; [quiet, ticks] = [quiet + 1, ticks + 1]) {
       if (ticks > 1_000) throw new Error("the store does not come to rest");

@@ -30,8 +30,8 @@ export class StoreReference {
   }
 
   /**
-   * Merges the other side of a split. The later write wins, unless it wrongly assumed that the key was absent because
-   * its side had started empty.
+   * Merges the model of the other side of a split into this model. For each key the later write wins. The exception is
+   * a write that wrongly assumed that the key was absent because its side had started empty.
    */
   merge(other, now) {
     for (const key of this.keys) {

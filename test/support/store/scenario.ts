@@ -1,11 +1,12 @@
-// Plays a scripted scenario on the store's pure cores: one complete run, and further runs with a crash after each step.
+// Plays a scripted sequence of frames on the store's I/O-free state machines: once completely, and then again with a
+// crash after each step.
 
 import { describe, expect, test } from "vitest";
 import { StoreNet } from "./net.js";
 
 /**
- * An idle shard that holds a counter with the value 1. The fields `holder`, `backup` and `spare` keep naming the
- * members that had these roles at the start.
+ * The starting point of a scripted scenario: an idle shard that holds a counter with the value 1. The fields `holder`,
+ * `backup` and `spare` (a member without a copy) keep naming the members that had these roles at the start.
  */
 class Stage {
   net = new StoreNet(3);
@@ -65,18 +66,18 @@ function counterAt({ copy }) {
   return numberIn(copy?.records.get("counter"));
 }
 
-/** Returns the members that send a frame in the script, except for the client. */
+/** Returns the roles (`holder`, `backup`, `spare`) of the members that send at least one frame in the script. */
 function holdersIn(steps) {
   const sends = (name) => steps.some((step) => typeof step === "string" && step.startsWith(name));
   return ["holder", "backup", "spare"].filter(sends);
 }
 
-/** A step in which the client increments the counter. */
+/** A script step in which the client increments the counter. */
 export function increment({ client, calls }) {
   calls.push(client.call("increment", "counter", { value: 1 }));
 }
 
-/** Returns a step that checks the counter's value in the copies of the named members. */
+/** Returns a script step that checks the counter's value in the shard copies of the named members. */
 export function copiesAre(counters) {
   return (stage) => {
     for (const [name, counter] of Object.entries(counters))
@@ -84,32 +85,37 @@ export function copiesAre(counters) {
   };
 }
 
-/** A step that checks that the client's latest call has no answer, and that no frame to the client is in flight. */
+/**
+ * A script step that checks that the client's latest call has no answer, and that no frame to the client is in flight.
+ */
 export function clientWaits({ net, client, calls }) {
   expect(net.ways.filter(({ to }) => to === client).flatMap(({ frames }) => frames)).toEqual([]);
   expect(calls.at(-1).result).toBeUndefined();
 }
 
 /**
- * Declares the tests of a script. A step is either a function, or a string such as "holder -> backup: writes", which
- * delivers the next frame of that link and checks its kind.
+ * Declares the tests of a scripted store scenario. Each step is either a function or a string. A string such as "holder
+ * -> backup: writes" delivers the next frame on that link and checks its kind.
  */
 export function scenario(name, steps, victims = holdersIn(steps)) {
   describe(name, () => {
-    test("sends exactly the scripted frames", () => {
+    test("a store's members send exactly the frames in the scenario's script, and each increment is applied once", () => {
       const stage = new Stage();
       stage.play(steps);
       expect(stage.kindsUnderWay).toEqual([]);
       stage.expectRecovery("without a crash");
     });
 
-    test.each(victims)("survives a crash of the %s after each step", (victim) => {
-      for (let count = 1; count <= steps.length; count += 1) {
-        const stage = new Stage();
-        stage.play(steps.slice(0, count));
-        stage.net.crash(stage[victim]);
-        stage.expectRecovery(`a crash after step ${count}`);
-      }
-    });
+    test.each(victims)(
+      "a store applies each increment exactly once if the %s member crashes after any step of the scenario's script",
+      (victim) => {
+        for (let count = 1; count <= steps.length; count += 1) {
+          const stage = new Stage();
+          stage.play(steps.slice(0, count));
+          stage.net.crash(stage[victim]);
+          stage.expectRecovery(`a crash after step ${count}`);
+        }
+      },
+    );
   });
 }

@@ -1,4 +1,4 @@
-// Creates the memory accounting that a `Copy` needs, for tests without a store.
+// Creates the memory accounting object that a shard's `Copy` needs, for tests that have no store.
 
 import { UNLIMITED_MEMORY } from "../../../src/base/system/process-memory.js";
 import type { Usage } from "../../../src/store/core/copy/copy.js";
