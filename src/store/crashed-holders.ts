@@ -24,7 +24,10 @@ interface Verdict {
 export class CrashedHolders {
   readonly #context: FeatureContext;
   readonly #onCrashed: (address: string, now: number) => void;
-  /** Oldest first. */
+  /**
+   * For each recently lost member's address, whether it has crashed, and when that was checked. The oldest entry comes
+   * first.
+   */
   readonly #verdicts = new Map<string, Verdict>();
 
   constructor(context: FeatureContext, onCrashed: (address: string, now: number) => void) {
@@ -37,8 +40,8 @@ export class CrashedHolders {
   }
 
   /**
-   * Records no crash if a link was still open when the member was declared dead. A closed port would then only indicate
-   * a firewall.
+   * Called when a member is declared dead. If a link to it is still open, records that it has not crashed: a closed
+   * port would then only indicate a firewall.
    */
   onDead(address: string, now: number): void {
     if (this.#context.mesh.context.links.to(address) !== undefined) this.#note(address, now);

@@ -14,11 +14,14 @@ import {
 import type { StoresContext } from "./stores-context.js";
 import { MAX_UNOPENED_STORES } from "./stores-context.js";
 
-/** A move counts as complete only when no copy has changed for this long, because shards move a few at a time. */
+/**
+ * A failover, hand-over or recovery counts as complete only when no copy has changed for this long, because shards move
+ * a few at a time.
+ */
 const QUIET_MS = 1_000;
 const MAX_NAMED_MEMBERS = 5;
 
-/** A completed move, with a message for operators. */
+/** A completed failover, hand-over or recovery, with a message for operators. */
 export interface MoveReport extends Move {
   readonly message: string;
 }
@@ -36,7 +39,10 @@ interface WatchedStore {
   cancelTimer: (() => void) | undefined;
 }
 
-/** Watches the stores that this peer has opened. While there is a listener, it watches all other stores too. */
+/**
+ * Reports the completed failovers, hand-overs and recoveries of the stores that this peer has opened. While there is a
+ * listener, it watches all other stores too.
+ */
 export class MoveReports {
   readonly #sources: MoveSources;
   readonly #stores = new Map<string, WatchedStore>();
@@ -58,7 +64,9 @@ export class MoveReports {
     );
   }
 
-  /** Adds a listener for completed moves. Returns a function that removes the listener. */
+  /**
+   * Adds a listener for completed failovers, hand-overs and recoveries. Returns a function that removes the listener.
+   */
   listen(listener: (report: MoveReport) => void): () => void {
     this.#listeners.add(listener);
     for (const name of this.#sources.registry.core.keys(HOLDERS_TABLE)) this.watch(name);
@@ -77,8 +85,8 @@ export class MoveReports {
   }
 
   /**
-   * Distinguishes a leave from a failure. A leaving member stays a candidate, but a member that fails or restarts loses
-   * all its registry entries at once.
+   * Distinguishes a leave from a failure. A leaving member keeps its registry entry as a possible holder of the shards,
+   * but a member that fails or restarts loses all its registry entries at once.
    */
   #isLeaving(name: string, address: string): boolean {
     const { mesh, registry, directoryOf } = this.#sources;
@@ -97,7 +105,10 @@ export class MoveReports {
     if (mesh.context.membership.statusOf(owner) === "failed") tracker.onFailed(owner, now);
   }
 
-  /** Records the time of a change, and schedules a check. Returns the store's tracker if the store is watched. */
+  /**
+   * Records the time of a change to a store, and schedules a check of whether its shards have finished moving. Returns
+   * the store's tracker if the store is watched.
+   */
   #onChanged(name: string, now: number): MoveTracker | undefined {
     const store = this.#stores.get(name) ?? this.#add(name, now);
     if (store === undefined) return undefined;
@@ -128,7 +139,8 @@ export class MoveReports {
     const directory = directoryOf(name);
     store.cancelTimer = undefined;
     if (directory.candidates.size + directory.journals.size === 0) {
-      // The store has no holder. Keep watching if it may return, because the move completes when it has a holder again.
+      // The store has no holder. Keep watching it if a holder may return, because the failover or hand-over completes
+      // only then.
       const mayReturn = store.tracker.hasFailure || directory.copiesOf(0).size > 0;
       if (!hasOpened(name) && !mayReturn) this.#stores.delete(name);
       return;

@@ -75,7 +75,8 @@ export interface StoreStats {
   /** The number of shards that are closed or have no up-to-date backup. While it is above 0, a crash may lose keys. */
   readonly shardsWithoutBackup: number;
   /**
-   * This member's share of the store. Undefined if it has not opened the store and keeps no copies for other members.
+   * This member's own statistics for the store, such as its keys, bytes and hits. Undefined if it has not opened the
+   * store and keeps no copies for other members.
    */
   readonly own: StoreShare | undefined;
   /** Statistics about this member's calls to the store. Absent if it has not opened the store. */
@@ -119,7 +120,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       this.#context.blockedMembers.onLinkOver(link.address);
       this.#onLinkChanged(link);
     },
-    // Notify the holders too, because too few members may be left to write without a backup.
+    // Notify this peer's stores of the death too, because too few members may be left to allow writes without a backup.
     "member-dead": ({ address }, now) => {
       this.#context.blockedMembers.unwatch(address, now);
       this.#context.crashedHolders.onDead(address, now);
@@ -181,7 +182,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     context.registry.core.observe(JOURNALS_TABLE, (name, owner, value, now) => {
       const member = this.members.get(name);
       member?.core.gate.onAnnouncement(owner, now);
-      // An heir starts to journal its copies when the member that journaled them has gone.
+      // A member that only keeps a departed holder's copies starts to journal them when the member that journaled them
+      // has gone.
       if (value === undefined && member?.role === "heir" && hasShare(member)) void member.load();
       void this.#offerJournal(name);
     });
@@ -364,7 +366,10 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     return Math.min(this.#context.shards.directory.countOf(group) ?? SHARD_COUNT, SHARD_COUNT);
   }
 
-  /** Returns the current directory of a store, whether or not this peer has opened it. */
+  /**
+   * Returns the current registry view of a store (its holders and copies), whether or not this peer has opened the
+   * store.
+   */
   #viewOf(name: string): StoreDirectory {
     const member = this.members.get(name);
     if (member !== undefined) return member.directory;

@@ -24,8 +24,8 @@ import type { MemberContext } from "./stores-context.js";
 const AT_ONCE = { reads: 4_096, ms: 5 };
 
 /**
- * A placeholder for any key that cannot exist. A call with this key is answered locally, because no holder would accept
- * it.
+ * A placeholder for any key that cannot exist. A call with this key is answered locally as absent, because no holder
+ * would accept it.
  */
 export const IMPOSSIBLE_KEY = "";
 
@@ -43,8 +43,8 @@ export class StoreCaller {
    */
   #refusal: Promise<never> | undefined;
   /**
-   * Calls whose timeout has been counted. A call queued with the updates has one deadline there and one in the core,
-   * but must count as a single failure.
+   * The calls whose timeout has been counted in the statistics. A call that is queued behind an `update` has one
+   * deadline in that queue and another after it is sent, but must count as a single failure.
    */
   readonly #timedOutCalls = new WeakSet<Operation>();
 
@@ -248,7 +248,7 @@ export class StoreCaller {
   }
 
   #unsupported({ name }: Operation): GossipError {
-    // Do not count these two as failures, because `getOrSet` falls back to other operations.
+    // Do not count an unsupported `reserve` or `fill` as a failure, because `getOrSet` falls back to other operations.
     if (name !== "reserve" && name !== "fill") this.figures.onFailed("unsupported");
     const message = `${this.#store.subject} has a holder of release 0.3.0, which does not know ${name}: upgrade all holders first`;
     return new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });

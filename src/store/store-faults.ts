@@ -33,14 +33,17 @@ export class StoreFaults {
     this.onError(new GossipError(code, `${this.#subject}: ${message}`));
   }
 
-  /** Reports an error after the current step, because application code must not run during a step of the core. */
+  /**
+   * Reports an error after the peer has finished handling the current event, because application code must not run
+   * while the store's state is being changed.
+   */
   reportLater(code: GossipErrorCode, message: string): void {
     this.#afterStep(() => this.report(code, message));
   }
 
   /**
-   * Reports a journal failure. It is not counted as a loss, because no data is lost yet. It appears among the store's
-   * warnings while it lasts.
+   * Reports a journal failure. It is not counted as a data loss, because no data is lost yet. It appears among the
+   * store's warnings while it lasts.
    */
   onJournalFailed(fault: string): void {
     const error = new GossipError("STATE_LOST", `${this.#subject}: its journal ${fault}`);

@@ -26,11 +26,15 @@ export async function giveCopiesAway(store: StoreState, context: Context): Promi
   await new Promise<void>((resolve) =>
     context.mesh.run(() => store.core.handOffLastCopies(candidates, resolve)),
   );
-  // Drain again, because a candidate may have opened the store during the handoff.
+  // Wait for the copies to be taken over again, because one of the recipients may have opened the store during the
+  // handoff.
   await drain(store, context);
 }
 
-/** Whether the store has keys that only the leave can save, by giving them to heirs or by writing them to a disk. */
+/**
+ * Whether the store has keys that only a graceful leave can save, by handing them to members that have not opened the
+ * store or by writing them to a disk.
+ */
 export function dependsOnLeave(
   store: StoreState,
   context: Pick<StoresContext, "mesh" | "members" | "storeFolder">,
@@ -60,8 +64,8 @@ export function reportLastCopies(
     ({ address, reason }) => address !== own && reason !== SHUTDOWN_REASON,
   );
   if (areSaved) {
-    // In development, every saved file restarts this process, and no other application needs its keys during the
-    // restart.
+    // In development, this process restarts each time a source file is saved, and no other application needs its keys
+    // during the restart.
     if (context.isDev && areOthersObservers(members(), own)) return;
     const warning = `${subject}: this member has left with the last copies of ${lost.length} shards. Their keys are absent until a member starts with its dataDir`;
     // Warn only if a remaining member has no journal. A member with a journal would have taken the copies, unless it is
@@ -102,8 +106,8 @@ function copiesWithKeys({ core }: StoreState): Copy[] {
 }
 
 /**
- * Returns the possible heirs, starting with the oldest and the youngest member. The oldest is most likely to survive a
- * bad release, and the youngest to survive a deploy.
+ * Returns the members that could keep this member's last copies, starting with the oldest and the youngest. The oldest
+ * is most likely to survive a bad application release, and the youngest to survive a deploy.
  */
 function heirCandidates(context: Pick<Context, "mesh" | "members">): string[] {
   const { membership } = context.mesh.context;
@@ -135,8 +139,8 @@ async function drain(
     try {
       await store.waits.until(() => left() < before, { timeoutMs }, String);
     } catch {
-      // Keep waiting if any copy of any store has become current, because this member's copies may be queued behind
-      // others. Otherwise give up, and let the stop report what is left.
+      // Keep waiting if any copy of any store has got in sync, because this member's transfers may be queued behind
+      // others. Otherwise give up, and let the stop report the copies that are left.
       const { size } = seen;
       for (const copy of allCopies()) seen.add(copy);
       if (seen.size === size) return;
@@ -145,7 +149,7 @@ async function drain(
 }
 
 /**
- * Yields an id for each current copy, made of its shard, member and store. A copy that is resynced repeatedly keeps its
+ * Yields an id for each in-sync copy, made of its shard, member and store. A copy that is resynced repeatedly keeps its
  * id, so it cannot prolong a leave.
  */
 function* currentCopies({ directory, shardCount }: StoreState): Generator<string> {

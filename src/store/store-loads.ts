@@ -1,6 +1,6 @@
-// Implements `getOrSet`. This process's calls for a key queue up, and ask the holder for a token to load the key. Only
-// one loader runs at a time until a loader fails. A loader's error is not shared with other calls, so each call must
-// then run its own loader.
+// Implements `getOrSet`. This process's calls for a key queue up, and ask the holder for a token, which is the
+// permission to load the key. Only one loader runs at a time until a loader fails. A loader's error is not shared with
+// other calls, so each call must then run its own loader.
 
 import { LinkedQueue } from "../base/core/collections/linked-queue.js";
 import { GossipError, stopped } from "../base/core/errors.js";
@@ -16,7 +16,10 @@ import type { StoreValues } from "./store-values.js";
 
 /** While another member loads the key, the holder is polled again after this fraction of the time waited so far. */
 const ASK_AGAIN = { share: 0.2, leastMs: 2, mostMs: 100 };
-/** A call gives up after it has waited as long as this many hanging loads of other calls would take. */
+/**
+ * A `getOrSet` call gives up waiting for other calls' loaders after this many times its load timeout, plus the store's
+ * call timeout.
+ */
 const AWAITED_LOADS = 3;
 
 /** The result of a loader. */
@@ -48,12 +51,12 @@ export interface Load {
 }
 
 interface Waiter extends Load {
-  /** Increases with each call. */
+  /** The call's sequence number, which increases with each `getOrSet` call that finds no value. */
   readonly id: number;
   readonly deadlineMs: number;
   /**
-   * Asks the holder for the value or a token. It is bound to the call's own async context, which its loader and traces
-   * need even when another call triggers it.
+   * Asks the holder for the value, or for permission to load it. This function is bound to the call's own async
+   * context, which its loader and traces need even when another call triggers it.
    */
   ask(): Promise<boolean>;
   resolve(result: LoadResult): void;
@@ -75,15 +78,21 @@ interface KeyCalls {
 interface LoadPermit {
   /** Stores the loaded value. */
   readonly write: Operation;
-  /** A `fill` without a value, which releases the token. Undefined if the holder does not support tokens. */
+  /**
+   * A `fill` operation without a value, which returns the permission to load to the holder. Undefined if the holder's
+   * library version grants no such permissions.
+   */
   readonly release: Operation | undefined;
-  /** True if the write replaces an invalid entry. Such a write does not release the token. */
+  /**
+   * True if the write replaces an entry that failed validation. Such a write does not return the permission to load, so
+   * `release` must be sent too.
+   */
   readonly isReplacing: boolean;
 }
 
 type LoadingStore = StoreState & { readonly caller: StoreCaller };
 
-/** The loads of one store in this process. */
+/** Runs this process's `getOrSet` calls for one store, and lets concurrent calls for a key share a loader's result. */
 export class StoreLoads {
   readonly #environment: Environment;
   readonly #store: LoadingStore;
@@ -138,8 +147,8 @@ export class StoreLoads {
   }
 
   /**
-   * Serves a key's waiting calls. The number of calls that ask in parallel doubles while the holder refuses none, so
-   * that the round-trip time does not limit their rate.
+   * Serves the `getOrSet` calls that wait for one key. The number of calls that ask the holder in parallel doubles
+   * while the holder refuses none, so that the round-trip time does not limit their rate.
    */
   async #serve(calls: KeyCalls): Promise<void> {
     if (calls.isAsking) return;
@@ -194,9 +203,9 @@ export class StoreLoads {
   }
 
   /**
-   * Like `#reserve`, but for a key with an invalid entry. Until the load succeeds, the entry stays for the members that
-   * can decode it. Holders grant tokens only for absent keys, so members compete for the token of a stand-in key that
-   * is never written.
+   * Like `#reserve`, but for a key whose entry fails validation. Until the loader succeeds, the entry stays for the
+   * members that can decode it. Holders grant permission to load only for absent keys, so members compete for the
+   * permission on a placeholder key that is never written.
    */
   async #reserveInvalid(waiter: Waiter, version: number): Promise<string | LoadPermit | undefined> {
     const { operation } = waiter;
@@ -205,7 +214,7 @@ export class StoreLoads {
     const standIn = { ...operation, key, hash, shard: shardOf(hash, this.#store.shardCount) };
     const [reserved, release] = await this.#askForToken(standIn, waiter.timeoutMs);
     if (reserved?.outcome === "loading-elsewhere") return undefined;
-    // Read the key again, because the token's previous owner may have just replaced the entry.
+    // Read the key again, because the member that last had permission to load it may have just replaced the entry.
     const found = await this.#call(operation);
     if (found.value === undefined || this.#accepts(waiter, found.value)) {
       this.#release(release);
@@ -216,8 +225,8 @@ export class StoreLoads {
   }
 
   /**
-   * Requests a token. Returns the holder's answer and the `fill` that releases the token, or an empty array for release
-   * 0.3.0, which has no tokens.
+   * Asks the holder for permission (a token) to load the key. Returns the holder's answer and the `fill` operation that
+   * releases the token, or an empty array if a holder runs library version 0.3.0, which has no tokens.
    */
   async #askForToken(operation: Operation, timeoutMs: number): Promise<[Answer, Operation] | []> {
     const fill = { ...operation, name: "fill", ifVersion: this.#environment.uniqueId() } as const;
@@ -226,14 +235,14 @@ export class StoreLoads {
     return answer === undefined ? [] : [answer, fill];
   }
 
-  /** Releases a token. Errors are ignored, because the token expires anyway. */
+  /** Returns the permission to load a key to its holder. Errors are ignored, because the permission expires anyway. */
   #release(fill: Operation | undefined): void {
     if (fill !== undefined) this.#send(fill).catch(() => {});
   }
 
   /**
-   * Whether the call should complete with this value. If invalid entries are not replaced, an invalid value is accepted
-   * here, and the call then rejects.
+   * Whether the `getOrSet` call should complete with this stored value. If the store does not reload entries that fail
+   * validation, such a value is accepted here, and the call then rejects.
    */
   #accepts({ values }: Waiter, text: string): boolean {
     return !this.replacesInvalid || values.decodeQuietly(text).type === "set";
@@ -276,7 +285,8 @@ export class StoreLoads {
       const lastIdAfter = this.#lastId;
       if (loaded === undefined) this.#release(release);
       const isStored = loaded !== undefined && (await this.#write(write, loaded, calls));
-      // Reset the failures only if no other load is running. Such a load may hang, and would then occupy the only slot.
+      // Reset the failure count only if no other loader is running. A reset allows only one loader at a time, and that
+      // other loader may hang.
       if (calls.runningLoads === 1) calls.failures = 0;
       // If a concurrent write prevented storing the value, share it only with the calls that started before the load.
       this.#share(
@@ -349,7 +359,9 @@ export class StoreLoads {
   }
 }
 
-/** Removes and returns the oldest waiters: at most `most`, and no more than could start a load now. */
+/**
+ * Removes and returns the oldest waiting `getOrSet` calls: at most `most`, and no more than could start a loader now.
+ */
 function takeAskers({ waiters, failures, runningLoads }: KeyCalls, most: number): Waiter[] {
   const length = Math.min(most, parallelLoadsAfter(failures) - runningLoads);
   return Array.from({ length }).flatMap(() => waiters.shift() ?? []);

@@ -1,4 +1,5 @@
-// This peer's part in one store: connects its core to the peer, and makes it a candidate for the shards.
+// This peer's part in one store: connects the store's state machine to the peer, and offers this member as a holder of
+// the shards.
 
 import type { GossipError } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
@@ -231,7 +232,7 @@ export class StoreMember implements StoreState {
     if (this.directory.onShortagesChanged()) this.onPlacementChanged();
   }
 
-  /** Called when the set of holders, the candidates for shards or the blocked members have changed. */
+  /** Called when the set of holders, their willingness to hold shards, or the set of blocked members has changed. */
   onHoldersChanged(): void {
     this.waits.checkSoon();
     if (this.directory.setExclusion(this.#context.exclusionIn(this.directory)))

@@ -10,8 +10,8 @@ import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
 
 /**
- * How long a new replica waits for its copies if `ready()` has no `timeoutMs`. The wait is bounded because a deployment
- * platform kills a replica that never starts to listen.
+ * How long a newly deployed member waits to receive its copies if `ready()` has no `timeoutMs`. The wait is bounded
+ * because a deployment platform kills a process that never starts to listen.
  */
 const DEPLOY_WAIT_MS = 60_000;
 
@@ -25,8 +25,8 @@ export async function whenReady(
   const over = new AbortController();
   join.fitInto(options.timeoutMs, options.signal !== undefined);
 
-  // Once the registry is confirmed, this peer knows all holders, and all holders know whether this peer is a holder
-  // too.
+  // The state of the request that other members confirm this peer's registry entries. Once they have, this peer knows
+  // all holders, and all holders know whether this peer is a holder too.
   let confirmation: "not-asked" | "asked" | "done" = "not-asked";
   const confirm = async (): Promise<void> => {
     confirmation = "asked";
@@ -55,8 +55,8 @@ export async function whenReady(
     resolvesOnTimeout ||= store.awaitedJournals > 0 && store.rules.recoveryMs === undefined;
     if (!directory.hasAllCopies(shardCount)) return false;
     resolvesOnTimeout = true;
-    // No moves are pending until the holders have planned for a new member, so this member also checks for itself
-    // whether it still needs copies.
+    // The holders announce no shard moves until they have planned for a new member, so this member also checks for
+    // itself whether it still needs copies.
     if (directory.isAtRest(shardCount)) return isDeployWaitOver || !awaitsCopies();
     return isDeployWaitOver && awaitsCopies();
   };
@@ -73,7 +73,10 @@ export async function whenReady(
   }
 }
 
-/** Warns if killing all old replicas now would lose keys, although as many new replicas are running. */
+/**
+ * Warns if killing all older members now, as a deploy may do, would lose keys, although as many new members are
+ * running.
+ */
 export function warnOfExposure(store: StoreState, { environment, logger }: Context): void {
   const { shardCount, canShrink } = exposureAt(store, environment.now());
   if (shardCount === 0) return;
@@ -95,8 +98,8 @@ export function whyNoHolder(directory: StoreDirectory, join: Context["join"]): s
 }
 
 /**
- * Counts the shards that have copies only at older replicas. A member that is not a holder reports none, because it
- * does not replace any holder.
+ * Counts the shards that have copies only at the older members that a deploy may be about to kill. A member that is not
+ * a holder reports none, because it does not replace any holder.
  */
 function exposureAt({ core }: StoreState, now: number): Exposure {
   return core.holder?.mover.planning.exposureAt(now) ?? NO_EXPOSURE;

@@ -3,8 +3,8 @@
 import type { StoreMember } from "./store-member.js";
 
 /**
- * The fullness above which a store reports a memory shortage. It is less than 1 because a cache that the memory guard
- * limits stays slightly below its limit.
+ * The fraction of its memory allowance above which a store reports a memory shortage. It is less than 1 because a cache
+ * that the memory guard limits stays slightly below its limit.
  */
 const NEARLY_FULL = 0.9;
 
@@ -17,7 +17,7 @@ export interface StoreShare {
   /** The store's `maxBytes` option at this member. */
   readonly maxBytes: number;
   /**
-   * How full the store is at this member, from 0 to 1, measured against the member's share of `maxBytes` or its
+   * How full the store is at this member, from 0 to 1, measured against the member's part of `maxBytes` or its
    * process's memory. At 1 the member refuses writes or evicts keys.
    */
   readonly fullness?: number;

@@ -13,11 +13,17 @@ export interface StoreState {
   readonly core: StoreCore;
   readonly directory: StoreDirectory;
   readonly rules: StoreRules;
-  /** `updates.size` counts the updates, and the calls queued behind them, that wait outside the core. */
+  /**
+   * `updates.size` counts the `update` calls, and the calls queued behind them, that wait in this member's per-key
+   * queue and are not in `core.calls`.
+   */
   readonly caller: { readonly updates: { readonly size: number } };
   readonly waits: Waits;
   readonly faults: StoreFaults;
-  /** `flushing` is the last step of a leave. */
+  /**
+   * The store's lifecycle state. `flushing` is the last step of a leave, in which the member sends its remaining copies
+   * to other members.
+   */
   readonly stage: "running" | "flushing" | "stopped";
   /** True while this member is reading its disk. It starts to hold shards afterwards. */
   readonly isLoading: boolean;

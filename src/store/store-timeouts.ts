@@ -19,8 +19,8 @@ export interface TimedOutCall {
 }
 
 /**
- * Determines what a timed-out call was waiting for. `progress` is the last stage that the caller saw. Only the shard's
- * holder knows more, but the registry reveals part of the holder's state.
+ * Determines what a timed-out call was waiting for. `progress` is the last reason for waiting that the caller itself
+ * saw. Only the shard's holder knows more, but the registry reveals part of the holder's state.
  */
 export function timeoutReason(call: TimedOutCall, progress: WaitReason, now: number): WaitReason {
   const { store, context, operation } = call;

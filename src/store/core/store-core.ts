@@ -1,7 +1,8 @@
-// One store at one member, as a pure state machine. It connects the caller, the holder and the local copies to their
-// channels.
+// One store at one member, as a pure state machine. It connects this member's calls, its holder role and its local
+// copies to the channels that lead to other members.
 //
-// Invariant: a link's frames are handled in order, and every page and every `writes` frame is acknowledged.
+// Invariant: a link's frames are handled in order, and every batch of a copy transfer and every `writes` frame is
+// acknowledged.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { LastCopyHandoff } from "./backup/last-copy-handoff.js";
@@ -31,8 +32,8 @@ import { Timers } from "./model/timers.js";
 import { Sweep } from "./sweep.js";
 
 /**
- * Stamps more than this far ahead of the time of day (35 years) are rejected. A holder can therefore always generate a
- * stamp above a forged one.
+ * Write timestamps more than this far ahead of the wall clock (35 years, in microseconds) are rejected. A holder can
+ * therefore always generate a timestamp above a forged one.
  */
 const STAMP_HEADROOM = 2 ** 50;
 /**
@@ -121,7 +122,10 @@ export class StoreCore {
     return this.holder;
   }
 
-  /** Hands all copies to the first `candidates` that accept them as heirs. */
+  /**
+   * Hands all copies of this leaving member to the first `candidates` that accept them. The candidates are members that
+   * have not opened the store, and keep the copies until a holder takes them over.
+   */
   handOffLastCopies(candidates: string[], onEnd: () => void): void {
     const copies = Array.from(this.copies.all.values(), ({ copy }) => copy);
     this.handoff = new LastCopyHandoff(this.#context, copies, candidates, onEnd);
@@ -175,7 +179,8 @@ export class StoreCore {
     }
     this.handoff?.update(now);
     this.calls.update(now);
-    // Skip the holder's update during a handoff, because it would take back the copies that are being handed off.
+    // Skip the holder's update while this leaving member hands its last copies to other members, because the holder
+    // would take those copies back.
     if (this.handoff === undefined) this.holder?.update(now);
     this.channels.own.flush(now);
     this.holder?.budget.update(now);
@@ -188,8 +193,8 @@ export class StoreCore {
   }
 
   /**
-   * Returns the next deadline. The mesh calls this after it has finished its steps, so all input counts as handled from
-   * here on.
+   * Returns the store's next timer deadline. The mesh calls this after it has processed all pending events, so all
+   * input counts as handled from here on.
    */
   nextAtMs(): number {
     this.#hasInput = false;
@@ -254,8 +259,8 @@ export class StoreCore {
   }
 
   /**
-   * Handles an adoption. A former holder refuses it until its readers have dropped their cached entries, so that the
-   * new holder cannot write before then.
+   * Handles a new holder's request to take control of this member's copy. A former holder refuses the request until
+   * near caches have dropped the entries that they got from it, so that the new holder cannot write before then.
    */
   #onAdopt(channel: Channel, frame: AdoptFrame, now: number): void {
     const { shard, round } = frame;

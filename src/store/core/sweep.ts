@@ -1,5 +1,5 @@
-// Periodically frees expired values, receipts and tombstones. Every member that keeps a copy does this, whether or not
-// it holds the store.
+// Periodically frees expired values, stored write results and tombstones. Every member that keeps a copy does this,
+// whether or not it holds the store.
 
 import { nextTickMs } from "../../base/core/timing/ticks.js";
 import type { LocalCopies, LocalCopy } from "./backup/local-copies.js";
@@ -8,17 +8,18 @@ import type { Holder } from "./holder/holder.js";
 import { clockAt } from "./model/store-frames.js";
 
 const PERIOD_MS = 1_000;
-/** One sweep scans about this many records. If more are due, the next sweep runs sooner. */
+/** One run of the periodic cleanup scans about this many records. If more are due, the next run starts sooner. */
 const SWEPT_RECORDS = 5_000;
 
 type Context = Pick<StoreContext, "shardCount" | "timers" | "stamps">;
 
-/** Runs the periodic sweeps of one store. */
+/** Runs the periodic cleanup of one store, which frees expired values, stored write results and tombstones. */
 export class Sweep {
   readonly #context: Context;
   readonly #copies: LocalCopies;
   /**
-   * The position in the sweep. Each shard takes two steps: one expires its values, and the next drops its tombstones.
+   * The position of the periodic cleanup. Each shard takes two steps: one expires its values, and the next drops its
+   * tombstones.
    */
   #steps = 0;
 
@@ -53,8 +54,8 @@ export class Sweep {
 }
 
 /**
- * Drops old expiry tombstones from an inherited copy, as long as no holder has adopted it. Returns how many were
- * dropped.
+ * Drops old expiry tombstones from a copy that this member keeps for a departed holder, as long as no new holder
+ * controls that copy. Returns how many were dropped.
  */
 function forgetExpired({ copy, channel }: LocalCopy, now: number): number {
   if (channel?.isOver === false) return 0;

@@ -1,36 +1,45 @@
-// The names of the stores' files. All files of one store share a stem.
+// The names of the stores' files. All files of one store share a common part of their names, called the stem.
 
 import { createHash } from "node:crypto";
 
-/** Earlier releases treat a file with this prefix as temporary, and remove it when they start. */
+/**
+ * The prefix for files that must not survive a rollback. Earlier library versions treat a file with this prefix as
+ * temporary, and remove it when they start.
+ */
 const UNTIL_ROLLBACK = "snapshot.json.";
 /**
- * The file that contains the directory's id. Release 0.3.0 removes it, so a journal with a different id may have missed
- * writes made by that release.
+ * The file that contains the data directory's id. Library version 0.3.0 removes it, so a journal with a different id
+ * may have missed writes made by that version.
  */
 export const DIRECTORY_ID_NAME = `${UNTIL_ROLLBACK}directory-id`;
 const NUMBER_DIGITS = 10;
 
 /**
- * The stem is a hash, because a store's name may contain any text. It includes the cluster name, so a start under
- * another cluster name leaves the files alone.
+ * Returns the part that all file names of one store share. It is a hash, because a store's name may contain any text.
+ * It includes the cluster name, so a start under another cluster name leaves the files alone.
  */
 export function stemOf(cluster: string, store: string): string {
   const hash = createHash("sha256").update(JSON.stringify([cluster, store]));
   return `store-${hash.digest("hex").slice(0, 16)}`;
 }
 
-/** Releases 0.3.0 and 0.4.0 remove the manifest, so it never describes files that they have changed. */
+/**
+ * The name of the journal's manifest, which records its newest segment. Library versions 0.3.0 and 0.4.0 remove this
+ * file, so it never describes files that they have changed.
+ */
 export function manifestName(stem: string): string {
   return UNTIL_ROLLBACK + stem;
 }
 
-/** The name for a file saved at a stop that has since become outdated. Earlier releases remove it. */
+/**
+ * The new name for a snapshot that was saved when the member stopped, and has since become outdated. Earlier library
+ * versions remove a file with this name.
+ */
 export function oldSavedName(stem: string): string {
   return `${UNTIL_ROLLBACK}${stem}.old`;
 }
 
-/** The name of the file that reserves spare disk space. Every release removes it at start. */
+/** The name of the file that reserves spare disk space. Every library version removes this file at start. */
 export function spareName(stem: string): string {
   return `${UNTIL_ROLLBACK}${stem}.spare`;
 }
@@ -48,7 +57,7 @@ export function isSegment(name: string): boolean {
   return /\.\d+\.(journal|old)$/.test(name);
 }
 
-/** The new name for a segment that has missed changes. Earlier releases ignore files with that name. */
+/** The new name for a journal segment that has missed changes. Earlier library versions ignore files with that name. */
 export function oldNameOf(segment: string): string {
   return segment.replace(/journal$/, "old");
 }

@@ -1,9 +1,10 @@
-// The file format of a store's journal. Every later release must be able to read it: see
+// The file format of a store's journal. Every later version of the library must be able to read it: see
 // test/released/store-journal-1.bin.
 //
-// A segment consists of "GOSSIPJOURNAL", a four-byte version, and blocks. A block consists of its length, the same
-// length XOR a constant, the CRC-32 of its content, and the content. Four-byte numbers are little-endian. The content
-// is a protobuf message whose fields are the entries, in order. A block is applied atomically.
+// A segment (one file of the journal) consists of "GOSSIPJOURNAL", a four-byte version, and blocks. A block consists of
+// its length, the same length XOR a constant, the CRC-32 of its content, and the content. Four-byte numbers are
+// little-endian. The content is a protobuf message whose fields are the entries, in order. A block is applied
+// atomically.
 
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../base/protobuf/byte-writer.js";
@@ -21,7 +22,10 @@ export const SEGMENT_HEADER = Buffer.concat([Buffer.from(MAGIC), Uint8Array.of(V
 const BLOCK_HEAD_BYTES = 12;
 const LENGTH_MASK = 0x9e37_79b9;
 
-/** The journals for which a restart must wait, and the holders that were already missing. */
+/**
+ * What a member's journal records about other members: the ids of the journals for which a restart must wait, and the
+ * holders that were already missing.
+ */
 export interface Roster {
   /** The id by which other members know this journal, if it differs from the directory's id. Otherwise 0. */
   readonly ownId: number;
@@ -32,11 +36,14 @@ export interface Roster {
 export type JournalEntry =
   | CopyChange
   /**
-   * Releases a copy, but keeps it on disk as an old copy. It is encoded as a `release` with an extra field, so release
-   * 0.4.0 drops the copy.
+   * The member has dropped a copy from memory, but the next start should still load it from the journal, marked as
+   * outdated. This entry is encoded as a `release` with an extra field, so library version 0.4.0 drops the copy.
    */
   | { readonly type: "keep"; readonly shard: number }
-  /** The first entry of each block: the current time on the expiry clock, and in milliseconds since 1970. */
+  /**
+   * The first entry of each block: the current time, both on the monotonic clock that expiry times use, and in
+   * milliseconds since 1970.
+   */
   | { readonly type: "clock"; readonly clockMs: number; readonly wallMs: number }
   /**
    * Starts each segment: the id of the data directory, and the length of the previous segment up to its last complete
@@ -66,7 +73,7 @@ const TYPES: readonly FieldType[] = [
   "start",
   "complete",
 ];
-/** The field tags of entries other than records and receipts. */
+/** The protobuf field tags of all journal entries except records and stored write results. */
 const FIELD = { first: 0x08, second: 0x10, summary: 0x1a, ids: 0x22, missing: 0x2a } as const;
 
 /** Collects entries, and encodes them as one block. */

@@ -18,7 +18,7 @@ const CHECK_PERIOD_MS = 5_000;
 export class JournalKeeper {
   journal: Journal | undefined;
   readonly manifest: Manifest;
-  /** Whether the journal has a current copy of every shard, and its roster lists no other journal. */
+  /** Whether the journal has an up-to-date copy of every shard, and records no other member's journal to wait for. */
   wasLastHolder = false;
   readonly #folder: StoreFolder;
   readonly #store: SavedStore;
@@ -35,8 +35,8 @@ export class JournalKeeper {
   }
 
   /**
-   * Returns the files to load. If a backup has been copied over the directory, files that are newer than the backup are
-   * set aside.
+   * Returns the files to load. If a backup of the data directory has been restored over it, files that are newer than
+   * that backup are set aside.
    */
   async findFiles(): Promise<StoreFileNames> {
     await this.manifest.read();
@@ -46,8 +46,8 @@ export class JournalKeeper {
     if (!isStopped || !hasBackup) return files;
     const later = files.segments.filter((name) => numberOf(name) > newestNumber || isOldFile(name));
     if (later.length === 0) return files;
-    // Set the saved files aside too. They may date from the backup or from later, and the backup's journal has all the
-    // backup's keys.
+    // Set aside the snapshots saved at earlier stops too. They may date from the restored directory backup or from
+    // later, and that backup's journal has all of its keys.
     const places = await this.#keepAside([...files.saved, ...later]);
     this.#report(
       `a backup has been copied over later files, which are kept as ${places}. It opens the backup, but other members may have the later changes`,
@@ -82,7 +82,8 @@ export class JournalKeeper {
   }
 
   /**
-   * Closes the journal. Old copies are released first, because earlier releases would mistake them for current copies.
+   * Closes the journal. Copies that are known to be outdated are first marked as dropped in it, because earlier library
+   * versions would mistake them for up-to-date copies.
    */
   close(): void {
     this.#isClosed = true;
@@ -92,7 +93,7 @@ export class JournalKeeper {
     this.journal?.close();
   }
 
-  /** Keeps a file saved at an earlier stop as an old copy, until the journal works again. */
+  /** Marks a snapshot from an earlier stop as outdated, and keeps it until the journal works again. */
   async keepSaved(name: string, bytes: number): Promise<void> {
     const oldName = oldSavedName(this.#folder.stemOf(this.#store.name));
     this.#segments?.addOld(oldName, bytes);
@@ -107,8 +108,8 @@ export class JournalKeeper {
   }
 
   /**
-   * Records a clean stop in the manifest if the journal has every change. A copy of the directory is then a valid
-   * backup. Call it after {@link close}.
+   * Records a clean stop in the manifest if the journal has every change. The data directory can then be backed up by
+   * copying it. Call this after {@link close}.
    */
   async markStopped(): Promise<void> {
     const segments = this.#segments;

@@ -48,14 +48,34 @@ function outlineOf({ summary: { isComplete, isOld }, records }) {
 }
 
 test.each([
-  ["changes apply in their order", [put("b"), { ...put("a"), type: "remove" }], "current b", false],
-  ["a released copy is gone", [{ type: "release", shard: 0 }], undefined, false],
-  ["a kept copy is old", [KEEP], "old a", true],
-  ["a partial copy does not drop the old one", [KEEP, put("b"), PARTIAL], "old a,b", true],
-  ["a whole copy drops the old one", [KEEP, put("b"), WHOLE], "current b", false],
-  ["another shard does not drop the old copy", [KEEP, { ...WHOLE, shard: 1 }], "old a", true],
-  ["a compaction drops the old copies", [KEEP, COMPLETE], undefined, false],
-])("in a replay, %s", async (_, entries, expected, differs) => {
+  [
+    "applies the changes in their order",
+    [put("b"), { ...put("a"), type: "remove" }],
+    "current b",
+    false,
+  ],
+  ["omits a copy that was dropped", [{ type: "release", shard: 0 }], undefined, false],
+  ["loads a copy that was dropped with 'keep' as outdated", [KEEP], "old a", true],
+  [
+    "merges a later partial copy into the outdated copy",
+    [KEEP, put("b"), PARTIAL],
+    "old a,b",
+    true,
+  ],
+  [
+    "replaces an outdated copy with a later complete copy",
+    [KEEP, put("b"), WHOLE],
+    "current b",
+    false,
+  ],
+  [
+    "keeps an outdated copy when another shard gets a complete copy",
+    [KEEP, { ...WHOLE, shard: 1 }],
+    "old a",
+    true,
+  ],
+  ["drops the outdated copies at the end of a compaction", [KEEP, COMPLETE], undefined, false],
+])("a journal replay %s", async (_, entries, expected, differs) => {
   const { replay, outline } = await replayed({ first: COMPACTED, second: [START, ...entries] });
   expect(outline).toBe(expected);
   expect(replay).toMatchObject({ differs, isComplete: true, fault: undefined, foreign: [] });
@@ -63,21 +83,26 @@ test.each([
 
 test.each([
   [
-    "a stale last segment",
+    "its last segment is marked as stale",
     { first: COMPACTED, second: [START], "third.old": [START] },
     "old a",
     undefined,
   ],
-  ["a stale segment", { "first.old": COMPACTED, second: [UNCONNECTED] }, "old a", undefined],
-  ["an unfinished compaction", { first: [START, put("a"), WHOLE] }, "partial a", undefined],
   [
-    "a copy that was kept too early",
+    "a stale segment precedes an unconnected one",
+    { "first.old": COMPACTED, second: [UNCONNECTED] },
+    "old a",
+    undefined,
+  ],
+  ["its compaction is unfinished", { first: [START, put("a"), WHOLE] }, "partial a", undefined],
+  [
+    "the copy was dropped before the compaction finished",
     { first: [START, put("a"), WHOLE, KEEP, KEEP] },
     "partial a",
     undefined,
   ],
   [
-    "a lost segment",
+    "a segment is lost",
     { first: COMPACTED, third: [UNCONNECTED, put("b"), WHOLE] },
     "old a,b",
     "third does not continue the segment before it",
@@ -89,27 +114,30 @@ test.each([
     "second has no start",
   ],
   [
-    "an unknown shard",
+    "a record has an unknown shard",
     { first: [...COMPACTED, put("b", { shard: 2 })] },
     "old a",
     "first has an unknown shard",
   ],
-])("a replay yields no current copy after %s", async (_, segments, expected, fault) => {
-  const { replay, outline } = await replayed(segments);
-  expect([outline, replay.fault, replay.isComplete]).toEqual([expected, fault, false]);
-});
+])(
+  "a journal replay yields no up-to-date copy (cause: %s)",
+  async (_, segments, expected, fault) => {
+    const { replay, outline } = await replayed(segments);
+    expect([outline, replay.fault, replay.isComplete]).toEqual([expected, fault, false]);
+  },
+);
 
-test("a journal whose newest segment is missing yields old copies", async () => {
+test("replaying a journal whose newest segment is missing yields outdated copies", async () => {
   expect((await replayed({ first: COMPACTED }, { hasEnd: false })).outline).toBe("old a");
 });
 
-test("segments from another directory, and empty segments, are not replayed", async () => {
+test("journal segments from another data directory, and empty segments, are not replayed", async () => {
   const { replay, outline } = await replayed({ other: [{ ...START, id: 8 }, put("b")], empty: [] });
   expect([outline, replay.foreign, replay.segments]).toEqual([undefined, ["other"], []]);
   expect(replay.roster).toEqual({ ownId: 0, ids: [], missing: [] });
 });
 
-test("a replayed summary drops the earlier receipts", async () => {
+test("replaying a journal entry with a copy's version vector drops the write results stored before it", async () => {
   const [early, late] = [1, 2].map((id) => ({ type: "receipt", receipt: receipt(id) }));
   const { copy } = await replayed({ first: [...COMPACTED, early, WHOLE, late] });
   expect(copy.receipts.all().map(({ answer }) => answer.id)).toEqual([2]);
@@ -120,7 +148,7 @@ test.each([
   [-1_000, 11_000, 100, false],
   [-1_001, 10_000, 100, true],
 ])(
-  "after %i ms offline, a ten-second lifetime has %i ms left",
+  "after %i ms offline, a key replayed from the journal has %i ms of its ten-second lifetime left",
   async (ageMs, leftMs, missingForMs, isSetBack) => {
     const roster = {
       type: "roster",
@@ -142,7 +170,7 @@ test.each([
   },
 );
 
-test("a copy that was replayed as old is marked as old again before the journal closes", async () => {
+test("a copy that was loaded as outdated is marked as outdated in the journal again before the journal closes", async () => {
   const { copies } = await replayed({ first: [...COMPACTED, KEEP, { ...WHOLE, shard: 1 }] });
   const all = new Map(Array.from(copies.all, ([shard, copy]) => [shard, { copy }]));
   const keeper = new JournalKeeper(

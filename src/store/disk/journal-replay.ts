@@ -1,7 +1,7 @@
 // Rebuilds a member's copies from its journal, segment by segment.
 //
-// Invariant: a copy counts as current only if no change is missing between a complete state of it and the end of the
-// journal. Anything before a gap becomes an old copy.
+// Invariant: a copy counts as up to date only if no change is missing between a complete state of it and the end of the
+// journal. Anything before a missing part of the journal is loaded as an outdated copy.
 
 import { thrownText } from "../../base/core/thrown.js";
 import type { CopyChange } from "../core/model/change-log.js";
@@ -22,7 +22,7 @@ export class JournalReplay {
   readonly segments: Segment[] = [];
   /** The segments that were skipped because their id differs from the directory's id. */
   readonly foreign: string[] = [];
-  /** Whether the segments after the last gap contained all copies. */
+  /** Whether the segments after the last missing or damaged part of the journal contained all copies. */
   isComplete = false;
   /**
    * Whether the loaded copies differ from the state that the journal's files describe, so that the journal must be

@@ -22,8 +22,8 @@ export class JournalSegments {
   /** Obsolete files, which are removed before the next segment is created. */
   #obsoleteNames: string[];
   /**
-   * The sizes of the files that have missed changes, by name. These files are kept until the journal has all copies
-   * again.
+   * The sizes of the journal files that are outdated because they have missed changes, by name. These files are kept
+   * until the journal has all copies again.
    */
   readonly #old = new Map<string, number>();
   readonly #unsynced: Set<Segment>;
@@ -134,8 +134,8 @@ export class JournalSegments {
   }
 
   /**
-   * Renames all segments to mark them as old, which needs no free space. The oldest is renamed first, so that a crash
-   * cannot make an earlier state look like the latest. Never throws.
+   * Renames all segments to mark them as outdated, which needs no free space. The oldest is renamed first, so that a
+   * crash cannot make an earlier state look like the latest. Never throws.
    */
   markAsOld(): void {
     for (const { name, bytes } of this.#segments.splice(0)) {
@@ -145,8 +145,8 @@ export class JournalSegments {
   }
 
   /**
-   * Stops using all current segments. If they have all copies, they replace the old files. Otherwise they are removed.
-   * Never throws.
+   * Stops using all current segments. If they contain all copies, they are marked as outdated, and replace any earlier
+   * outdated files. Otherwise they are removed. Never throws.
    */
   abandon(hasAllCopies: boolean): void {
     this.close();
@@ -154,7 +154,7 @@ export class JournalSegments {
       this.removeOld();
       this.markAsOld();
     } else this.#obsoleteNames.push(...this.#segments.splice(0).map(({ name }) => name));
-    // Leave an empty segment. Release 0.4.0 sees only that segment, and reports the loss.
+    // Leave an empty segment. Library version 0.4.0 sees only that segment, and reports the loss.
     succeeds(() => this.#create());
     this.close();
     void this.#disk.sync();

@@ -14,7 +14,7 @@ import { JournalSegments } from "./journal-segments.js";
 /** Long enough for a few syncs, but much shorter than the sync period. */
 const MOMENT_MS = 50;
 const SPARE_BYTES = 8 * 2 ** 20;
-/** Two such values fill a page of a compaction. */
+/** Two values of this size fill the batch that a compaction writes in one event-loop iteration. */
 const HALF_PAGE = "x".repeat(33_000);
 const HEAD = ["start", "roster"];
 
@@ -158,7 +158,7 @@ async function opened(...keys: string[]): Promise<Rig> {
 }
 
 describe("opening a journal", () => {
-  test("continues complete files with a new segment that records the previous segment's length", async () => {
+  test("opening a complete journal adds a new segment that records the previous segment's length", async () => {
     const rig = await opened();
     expect(entriesOf(rig.newest.chunks)).toEqual([
       { type: "clock", clockMs: clockAt(0), wallMs: 1e12 },
@@ -171,7 +171,7 @@ describe("opening a journal", () => {
   test.each([
     ["are incomplete", false, (rig: Rig) => rig.copy.records.put(record(1))],
     ["have missed a change", true, (rig: Rig) => rig.write("k")],
-  ])("rewrites files that %s", async (_, isComplete, addKey) => {
+  ])("opening a journal rewrites its files if they %s", async (_, isComplete, addKey) => {
     const rig = new Rig({ isComplete });
     addKey(rig);
     await rig.journal.open();
@@ -183,7 +183,7 @@ describe("opening a journal", () => {
     [4, [[], [], [], [], HEAD]],
     [5, [compacted()]],
   ])(
-    "waits for a compaction only if there are at least five segments (%i segments)",
+    "opening a journal waits for a compaction only if there are at least five segments (%i segments)",
     async (segmentCount, files) => {
       const rig = new Rig({ segmentCount });
       const onOpen = vi.fn();
@@ -193,7 +193,7 @@ describe("opening a journal", () => {
     },
   );
 
-  test("writes nothing until the directory's id is saved", async () => {
+  test("a journal writes nothing until the data directory's id is saved", async () => {
     const rig = new Rig({ segmentCount: 0 });
     rig.saveId.mockImplementationOnce(failWith("EROFS"));
     await rig.journal.open();
@@ -204,7 +204,7 @@ describe("opening a journal", () => {
   });
 });
 
-test("a flush writes all changes since the previous flush as one block", async () => {
+test("a journal flush writes all changes since the previous flush as one block", async () => {
   const { journal, copy, roster, newest } = await opened();
   copy.put(record(1));
   roster.ids = [3];
@@ -221,7 +221,7 @@ test("a flush writes all changes since the previous flush as one block", async (
 });
 
 describe("a sync", () => {
-  test("runs one second after a write, and later writes do not postpone it", async () => {
+  test("a journal syncs one second after a write, and later writes do not postpone that sync", async () => {
     const rig = await opened();
     for (const key of ["a", "b", "c"]) {
       rig.write(key);
@@ -232,7 +232,7 @@ describe("a sync", () => {
     expect([rig.synced, rig.clock.hasTimers]).toEqual([[...HEAD, "a", "b", "c"], false]);
   });
 
-  test("runs immediately if a caller awaits it, and covers changes that were not yet flushed", async () => {
+  test("a journal syncs without the one-second delay if a caller awaits the sync, and includes changes that were not yet flushed", async () => {
     const rig = await opened();
     rig.copy.put(record(1));
     const calls = rig.awaitSync();
@@ -240,7 +240,7 @@ describe("a sync", () => {
     expect(calls).toEqual([[...HEAD, "k"]]);
   });
 
-  test("that a caller awaits replaces the periodic sync", async () => {
+  test("a journal sync that a caller awaits replaces the periodic sync", async () => {
     const rig = await opened();
     for (const key of ["a", "b"]) {
       rig.write(key);
@@ -255,7 +255,7 @@ describe("a sync", () => {
     expect(rig.clock.hasTimers).toBe(false);
   });
 
-  test("in progress does not satisfy a wait for a later change", async () => {
+  test("a journal sync in progress does not satisfy a wait for a later change", async () => {
     const rig = await opened();
     rig.write("a");
     const first = rig.awaitSync();
@@ -269,7 +269,7 @@ describe("a sync", () => {
     ]);
   });
 
-  test("that becomes due during another sync runs afterwards", async () => {
+  test("a journal sync that becomes due during another sync runs afterwards", async () => {
     const rig = await opened();
     rig.drive.syncMs = 1_500;
     rig.write("a");
@@ -279,7 +279,7 @@ describe("a sync", () => {
     expect(rig.synced).toEqual([...HEAD, "a", "b"]);
   });
 
-  test("does not notify waiters while the files lack some copies", async () => {
+  test("a journal does not notify sync waiters until its files contain all copies", async () => {
     const rig = new Rig({ isComplete: false });
     const calls = rig.awaitSync();
     await rig.clock.advance(MOMENT_MS);
@@ -288,7 +288,7 @@ describe("a sync", () => {
     expect(calls).toEqual([compacted()]);
   });
 
-  test("never keeps a caller waiting for more than three seconds", async () => {
+  test("a journal releases its sync waiters after three seconds, even if the sync has not finished", async () => {
     const rig = await opened();
     rig.drive.syncMs = 5_000;
     rig.write("a");
@@ -300,7 +300,7 @@ describe("a sync", () => {
     expect([first, second, rig.awaitSync()]).toEqual([[HEAD], [HEAD], [HEAD]]);
   });
 
-  test("that is slow logs one warning, and sets the journal's fault until a fast sync follows", async () => {
+  test("slow journal syncs log one warning, and set the journal's fault until a fast sync follows", async () => {
     const rig = await opened();
     rig.drive.syncMs = 5_000;
     for (const key of ["a", "b"]) {
@@ -313,7 +313,7 @@ describe("a sync", () => {
     expect(rig.journal.fault).toBeUndefined();
   });
 
-  test("does not count as slow if the process was only stalled", async () => {
+  test("a journal sync does not count as slow if the process was only stalled", async () => {
     const rig = await opened();
     rig.drive.syncMs = 12_000;
     rig.write("a");
@@ -325,7 +325,7 @@ describe("a sync", () => {
   });
 
   test.each(["EMFILE", "ENFILE"])(
-    "is retried after %s, without marking the journal as failed",
+    "a journal sync is retried after %s, without marking the journal as failed",
     async (code) => {
       const rig = await opened();
       rig.sync.mockImplementationOnce(failWith(code));
@@ -338,7 +338,7 @@ describe("a sync", () => {
 });
 
 describe("a compaction", () => {
-  test("starts when the files exceed 1.5 times the size of the records and receipts, plus 8 MiB", async () => {
+  test("a journal compaction starts when the files exceed 1.5 times the size of the records and stored write results, plus 8 MiB", async () => {
     const rig = await opened("a");
     rig.copy.receipts.add(receipt(1), 0);
     const limit = 1.5 * (rig.copy.bytes + rig.copy.receipts.bytes) + SPARE_BYTES;
@@ -348,7 +348,7 @@ describe("a compaction", () => {
     expect(results).toEqual([false, true, false, true]);
   });
 
-  test("adjusts its threshold for keys that are larger on disk than in memory", async () => {
+  test("a journal raises its compaction threshold for keys that are larger on disk than in memory", async () => {
     const rig = await opened();
     for (const letter of "日本語") rig.write(letter.repeat(300));
     await rig.compactsAt(Infinity);
@@ -360,16 +360,19 @@ describe("a compaction", () => {
     [2_000, 0],
     [2_001, 1],
     [-2_001, 1],
-  ])("after a clock step of %i ms runs %i times", async (stepMs, count) => {
-    const rig = await opened();
-    rig.create.mockClear();
-    rig.stepClock(stepMs);
-    await rig.clock.advance(MOMENT_MS);
-    expect(rig.create).toHaveBeenCalledTimes(count);
-    expect(rig.clock.hasTimers).toBe(false);
-  });
+  ])(
+    "after the wall clock jumps by %i ms, the journal is compacted %i times",
+    async (stepMs, count) => {
+      const rig = await opened();
+      rig.create.mockClear();
+      rig.stepClock(stepMs);
+      await rig.clock.advance(MOMENT_MS);
+      expect(rig.create).toHaveBeenCalledTimes(count);
+      expect(rig.clock.hasTimers).toBe(false);
+    },
+  );
 
-  test("writes one page in each event-loop iteration, and more if the store is writing heavily", async () => {
+  test("a journal compaction writes one batch in each event-loop iteration, and a larger batch if the store is writing heavily", async () => {
     const rig = await opened(..."abcdefghij");
     rig.stepClock();
     await rig.clock.step();
@@ -383,16 +386,19 @@ describe("a compaction", () => {
     ["key that is removed", (copy: Copy) => copy.records.remove("c"), ["summary"]],
     ["copy that is discarded", (copy: Copy) => copy.discard(), ["release"]],
     ["copy that moves to another journal", (copy: Copy) => copy.logTo(new Rig().journal), []],
-  ])("skips the remaining records of a %s while it runs", async (_, drop, rest) => {
-    const rig = await opened("a", "b", "c");
-    rig.stepClock();
-    await rig.clock.step();
-    drop(rig.copy);
-    await rig.clock.advance(MOMENT_MS);
-    expect(rig.files).toEqual([[...HEAD, "a", "b", ...rest, "complete"]]);
-  });
+  ])(
+    "a journal compaction skips the remaining records of a %s during the compaction",
+    async (_, drop, rest) => {
+      const rig = await opened("a", "b", "c");
+      rig.stepClock();
+      await rig.clock.step();
+      drop(rig.copy);
+      await rig.clock.advance(MOMENT_MS);
+      expect(rig.files).toEqual([[...HEAD, "a", "b", ...rest, "complete"]]);
+    },
+  );
 
-  test("is aborted when a retiring member keeps an old copy, and runs when the member takes work again", async () => {
+  test("a journal compaction is aborted when a member that takes no work hands over a copy, and runs when the member takes work again", async () => {
     const rig = await opened("a", "b", "c");
     rig.stepClock();
     await rig.clock.step();
@@ -405,7 +411,7 @@ describe("a compaction", () => {
     expect(await rig.compactsAt(0)).toBe(true);
   });
 
-  test("drops a retiring member's old copies only after its hand-over is stuck, and logs a warning", async () => {
+  test("a journal compaction drops handed-over copies only after no copy has been handed over for a minute, and logs a warning", async () => {
     const rig = await opened("a");
     rig.isRetiring = true;
     rig.copy.discard();
@@ -415,7 +421,7 @@ describe("a compaction", () => {
     expect(rig.warn.mock.calls).toEqual([[expect.stringContaining("drops the old copies")]]);
   });
 
-  test("drops large old copies one minute after the hand-over, even without further writes", async () => {
+  test("a journal drops large handed-over copies one minute after the hand-over, even without further writes", async () => {
     const rig = await opened();
     rig.write("a", "x".repeat(SPARE_BYTES));
     rig.isRetiring = true;
@@ -427,7 +433,7 @@ describe("a compaction", () => {
     expect(rig.files).toEqual([[...HEAD, "complete"]]);
   });
 
-  test("removes the older files only after a sync that started after its last page", async () => {
+  test("a journal compaction removes the older files only after all of its own output is synced", async () => {
     const rig = await opened("a", "b", "c");
     rig.write("d");
     rig.awaitSync();
@@ -437,7 +443,7 @@ describe("a compaction", () => {
     expect(rig.synced).toEqual(compacted(..."abcd"));
   });
 
-  test("that becomes due during another compaction runs afterwards", async () => {
+  test("a journal compaction that becomes due during another compaction runs afterwards", async () => {
     const rig = await opened();
     rig.create.mockClear();
     for (const stepMs of [5_000, 5_000]) {
@@ -449,7 +455,7 @@ describe("a compaction", () => {
     expect(rig.create).toHaveBeenCalledTimes(2);
   });
 
-  test("is retried after one second if no file descriptor is free, while writes continue", async () => {
+  test("a journal compaction is retried after one second if no file descriptor is free, while writes continue", async () => {
     const rig = await opened();
     rig.create.mockImplementationOnce(failWith("EMFILE"));
     rig.stepClock();
@@ -463,7 +469,7 @@ describe("a compaction", () => {
 });
 
 describe("when the disk fails", () => {
-  test("files that lack a change are marked as old before the flush returns, and sync waiters are released", async () => {
+  test("when a journal write fails, the files are marked as outdated before the flush returns, and sync waiters are released", async () => {
     const rig = await opened("a");
     const calls = rig.awaitSync();
     rig.failWrite("b");
@@ -474,7 +480,7 @@ describe("when the disk fails", () => {
     expect(rig.filesNamed("")).toEqual([compacted("a", "b")]);
   });
 
-  test("after repeated sync failures, only the latest old files are kept", async () => {
+  test("after repeated sync failures, a journal keeps only its latest outdated files", async () => {
     const rig = await opened();
     rig.sync.mockImplementation(async (name) => name && failWith("EIO")());
     for (const [index, key] of [..."abcd"].entries()) {
@@ -486,7 +492,7 @@ describe("when the disk fails", () => {
   });
 
   test.each(["sync", "create", "remove"] as const)(
-    "a failed %s leaves the files in place until a record changes",
+    "after the disk's %s call fails, the journal's files stay in place until a record changes",
     async (call) => {
       const rig = await opened("a");
       rig[call].mockImplementationOnce(failWith("EIO"));
@@ -507,7 +513,7 @@ describe("when the disk fails", () => {
     },
   );
 
-  test("an entry that was not yet flushed does not count as written", async () => {
+  test("a journal entry that was not yet flushed when the disk failed does not count towards the journal's size", async () => {
     const rig = await opened();
     rig.sync.mockImplementationOnce(() => {
       rig.journal.onRosterChanged();
@@ -520,7 +526,7 @@ describe("when the disk fails", () => {
     expect(rig.journal.bytes).toBe(bytes);
   });
 
-  test("a sync that started before the failure does not complete the retry's compaction", async () => {
+  test("a journal sync that started before a disk failure does not complete the compaction that the retry starts", async () => {
     const rig = await opened("a");
     rig.drive.syncMs = 1_200;
     rig.stepClock();
@@ -535,7 +541,7 @@ describe("when the disk fails", () => {
     expect(rig.files).toEqual([compacted("a")]);
   });
 
-  test("a failure during the removal of older files starts no compaction before the next retry", async () => {
+  test("a disk failure during the removal of older journal files starts no compaction before the next retry", async () => {
     const rig = await opened();
     rig.remove.mockImplementationOnce(async () => {
       rig.stepClock();
@@ -546,7 +552,7 @@ describe("when the disk fails", () => {
     expect(rig.files).toEqual([[]]);
   });
 
-  test("running out of file descriptors counts as a failure if no segment is open", async () => {
+  test("running out of file descriptors fails the journal if no segment is open", async () => {
     const { journal, create } = new Rig();
     create.mockImplementationOnce(failWith("EMFILE"));
     await journal.open();
@@ -554,22 +560,25 @@ describe("when the disk fails", () => {
   });
 
   test.each([
-    ["count too if they block the process", Array(11).fill(150), 0, true],
-    ["count from the third on if they take over 200 ms", [201, 201, 201], 0, true],
-    ["do not count on an ordinary network disk", Array(100).fill(20), 0, false],
-    ["do not count if they are rare", Array(11).fill(150), 2_000, false],
-    ["do not count if they may be pauses", [9_000, 9_000, 1, 9_000], 0, false],
-  ])("as a sign of failure, slow appends %s", async (_, durationsMs, gapMs, isFault) => {
-    const rig = await opened();
-    for (const appendMs of durationsMs) {
-      rig.appendMs = appendMs;
-      rig.write("a");
-      await rig.clock.advance(gapMs);
-    }
-    expect(/blocks the process/.test(rig.journal.fault)).toBe(isFault);
-  });
+    ["a run of 150 ms appends", Array(11).fill(150), 0, true],
+    ["three appends of over 200 ms", [201, 201, 201], 0, true],
+    ["a hundred 20 ms appends, as on a network disk", Array(100).fill(20), 0, false],
+    ["150 ms appends that are two seconds apart", Array(11).fill(150), 2_000, false],
+    ["very slow appends that are interrupted by a fast one", [9_000, 9_000, 1, 9_000], 0, false],
+  ])(
+    "a journal fails only if slow appends keep blocking the process: %s",
+    async (_, durationsMs, gapMs, isFault) => {
+      const rig = await opened();
+      for (const appendMs of durationsMs) {
+        rig.appendMs = appendMs;
+        rig.write("a");
+        await rig.clock.advance(gapMs);
+      }
+      expect(/blocks the process/.test(rig.journal.fault)).toBe(isFault);
+    },
+  );
 
-  test("a journal suspended in favour of faster journals resumes as soon as those are no longer fast", async () => {
+  test("a journal that was suspended for being slower than the other holders' journals resumes when those are no longer fast", async () => {
     const rig = await opened();
     rig.appendMs = 150;
     while (rig.journal.isWhole) rig.write("a");
@@ -579,7 +588,7 @@ describe("when the disk fails", () => {
     expect(rig.journal.isWhole).toBe(true);
   });
 
-  test("during a hand-over, a retry does not replace the files that contain the released copies", async () => {
+  test("while a member hands its shards over, a failed journal's retry does not replace the files that contain the handed-over copies", async () => {
     const rig = await opened("a");
     rig.failWrite("b");
     rig.isRetiring = true;
@@ -588,7 +597,7 @@ describe("when the disk fails", () => {
     expect(rig.filesNamed(".old")).toContainEqual([...HEAD, "a"]);
   });
 
-  test("the failure is reported once, and the retry backoff doubles up to one minute", async () => {
+  test("a journal's disk failure is reported once, and the retry backoff doubles up to one minute", async () => {
     const rig = await opened();
     const seconds: number[] = [];
     const failedAtMs = rig.clock.nowMs;
@@ -602,7 +611,7 @@ describe("when the disk fails", () => {
     expect(rig.onFailed).toHaveBeenCalledOnce();
   });
 
-  test("all copies are rewritten when the disk works again, and the next failure is reported and retried as a new one", async () => {
+  test("a journal rewrites all copies when its disk works again, and reports and retries the next failure as a new one", async () => {
     const rig = await opened();
     for (const key of ["a", "b"]) {
       rig.failWrite(key);
@@ -613,7 +622,7 @@ describe("when the disk fails", () => {
   });
 
   test.each([0, 1, 2, 3])(
-    "after %i steps of a compaction, nothing more is written until the next retry",
+    "if a write fails after %i steps of a compaction, the journal writes nothing more until the next retry",
     async (turns) => {
       const rig = await opened("a", "b", "c");
       rig.stepClock();
@@ -627,7 +636,7 @@ describe("when the disk fails", () => {
   );
 
   test.each([0, 1])(
-    "in step %i of a compaction, the older files are kept until the next retry",
+    "if the disk fills up in step %i of a compaction, the journal keeps its older files until the next retry",
     async (turn) => {
       const rig = await opened("a", "b", "c");
       rig.stepClock();
@@ -644,7 +653,7 @@ describe("when the disk fails", () => {
 });
 
 describe("closing a journal", () => {
-  test("flushes, releases all waiters, cancels all timers, and writes nothing afterwards", async () => {
+  test("closing a journal flushes it, releases all sync waiters, cancels all timers, and stops further writes", async () => {
     const rig = await opened();
     rig.copy.put(record(1));
     const calls = rig.awaitSync();
@@ -654,7 +663,7 @@ describe("closing a journal", () => {
     expect([calls.length, rig.awaitSync().length, rig.clock.hasTimers]).toEqual([1, 1, false]);
   });
 
-  test("while it is opening creates no new file", async () => {
+  test("closing a journal while it is opening creates no new file", async () => {
     const { journal, create } = new Rig();
     const opening = journal.open();
     journal.close();
@@ -663,7 +672,7 @@ describe("closing a journal", () => {
   });
 
   test.each(["EIO", "EMFILE"])(
-    "during a sync that fails with %s leaves no fault and no timer",
+    "closing a journal during a sync that fails with %s leaves no fault and no timer",
     async (code) => {
       const rig = await opened();
       rig.sync.mockImplementationOnce(() => {

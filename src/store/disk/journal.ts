@@ -1,8 +1,8 @@
 // Appends the changes to one store's copies to its journal. Changes are written immediately, synced every second, and
 // compacted in the background. A compaction writes all copies to a new segment, interleaved with ongoing changes.
 //
-// Invariant: replaying the files yields the copies as of the last flush. If the disk fails, the files are marked as old
-// before any change that they lack is acknowledged, and the store continues in memory.
+// Invariant: replaying the files yields the copies as of the last flush. If the disk fails, the files are marked as
+// outdated before any change that they lack is acknowledged, and the store continues in memory.
 
 import { assert } from "../../base/core/assert.js";
 import { backoffMs } from "../../base/core/random.js";
@@ -23,7 +23,10 @@ import type { SpareSpace } from "./spare-space.js";
 const SYNC_PERIOD_MS = 1_000;
 const CLOCK_STEP_MS = 2_000;
 const SLOW_SYNC_MS = 3_000;
-/** A hand-over that has released no copy for this long has finished or is stuck, and stops delaying compactions. */
+/**
+ * Compactions are delayed while this member hands its shards over. If it has handed over no copy for this long, the
+ * hand-over has finished or is stuck, and stops delaying them.
+ */
 const HAND_OVER_MS = 60_000;
 const RETRY_BACKOFF = { baseMs: 2_000, maxMs: 60_000 };
 /**
@@ -32,8 +35,8 @@ const RETRY_BACKOFF = { baseMs: 2_000, maxMs: 60_000 };
  */
 const COMPACTED_AT = { timesData: 1.5, spareBytes: 8 * 1_024 * 1_024, segments: 5 };
 /**
- * Each step of a compaction writes one page, or `timesWritten` times what the store has written since the previous step
- * if that is more.
+ * How much a compaction writes in one event-loop iteration: `bytes` (`bytesAtStart` while opening the journal waits for
+ * it), or `timesWritten` times what the store has written since the previous iteration if that is more.
  */
 const PAGE = { bytes: 64 * 1_024, bytesAtStart: 512 * 1_024, timesWritten: 4 };
 
@@ -45,7 +48,10 @@ export interface JournalParts {
   readonly usage: Usage;
   /** Writes the files that must exist before a segment is created. */
   prepare(): Promise<void>;
-  /** Whether this member is giving its copies away. Copies that it releases then stay on disk as old copies. */
+  /**
+   * Whether this member is handing its copies to other members. Copies that it drops from memory then stay on disk, and
+   * the next start loads them as outdated copies.
+   */
   isRetiring(): boolean;
   /** Whether there are other holders, and all of them have a fast journal. */
   areOthersQuick(): boolean;
@@ -53,7 +59,7 @@ export interface JournalParts {
   announce(isQuick: boolean): void;
   copies(): Copy[];
   roster(): Roster;
-  /** Runs a callback as a step of the store's core. */
+  /** Runs a callback inside the peer's event processing, so that the store updates its state afterwards. */
   run(call: () => void): void;
   onFailed(fault: string): void;
   warn(fault: string): void;
@@ -74,7 +80,7 @@ export class Journal implements ChangeLog {
   #files: "partial" | "outdated" | "complete";
   /** Whether a record has changed since the last flush. */
   #hasChanges = false;
-  /** The state of the current compaction. Only a sync that started after its last page may complete it. */
+  /** The state of the current compaction. Only a sync that started after its last write may complete it. */
   #compaction: Iterator<void> | "written" | "syncing" | undefined;
   #bytesSincePage = 0;
   /**
@@ -91,9 +97,12 @@ export class Journal implements ChangeLog {
   readonly #pace = new AppendPace();
   /** Whether this journal is suspended only because it is slow while the other holders' journals are fast. */
   #hasYielded = false;
-  /** Whether the files contain released copies, which the next start would load as old copies. */
+  /**
+   * Whether the files contain copies that this member has handed over, which the next start would load as outdated
+   * copies.
+   */
   #hasOldCopies = false;
-  /** Resolves the promise with which {@link open} waits for the last page of its compaction. */
+  /** Resolves the promise with which {@link open} waits until its compaction has written all copies. */
   #onWritten: (() => void) | undefined;
   #retries = 0;
   #isClosed = false;
@@ -153,8 +162,8 @@ export class Journal implements ChangeLog {
   }
 
   /**
-   * Releases a copy, but leaves it in the files for the next start to load as an old copy. A running compaction would
-   * drop that copy, so it is aborted.
+   * Records that a copy is dropped from memory, but leaves it in the files for the next start to load as an outdated
+   * copy. A running compaction would drop that copy, so the compaction is aborted.
    */
   keepAsOld(shard: number): void {
     const { segments } = this.#parts;
@@ -170,8 +179,8 @@ export class Journal implements ChangeLog {
   }
 
   /**
-   * Frees disk space by removing the old files, but only if the copies in memory could then be written instead. Returns
-   * true if it removed them.
+   * Frees disk space by removing the outdated journal files, but only if the copies in memory could then be written
+   * instead. Returns true if it removed them.
    */
   makeRoom(): boolean {
     const { segments, spare } = this.#parts;
@@ -281,7 +290,8 @@ export class Journal implements ChangeLog {
   }
 
   /**
-   * True during a hand-over. The files then contain copies that are no longer in memory, so they must not be rewritten.
+   * True while this member hands its shards over. The files then contain copies that are no longer in memory, so they
+   * must not be rewritten.
    */
   get #isHandingOver(): boolean {
     return this.#hasOldCopies && this.#parts.isRetiring() && this.#timers.has("hand-over");
@@ -298,8 +308,8 @@ export class Journal implements ChangeLog {
     const isLarge =
       segments.bytes > COMPACTED_AT.timesData * this.#dataBytes + COMPACTED_AT.spareBytes;
     if (this.#hasOldCopies) return isLarge || !isRetiring();
-    // Compact after a clock step. A replay would treat the step as elapsed time for the lifetimes that were written
-    // before it.
+    // Compact after the wall clock has jumped. A replay would treat the jump as elapsed time for the key lifetimes that
+    // were written before it.
     const hasClockStepped = Math.abs(offsetOf(clock) - this.#clockOffsetMs) > CLOCK_STEP_MS;
     return isLarge || hasClockStepped;
   }
@@ -422,8 +432,9 @@ export class Journal implements ChangeLog {
   }
 
   /**
-   * Handles a disk error. Old files are removed only after a failed retry, so that another program that is filling the
-   * disk has had time to take the spare space.
+   * Handles a disk error. Outdated files are removed to make space only after a failed retry. By then, another program
+   * that is filling the disk has had time to take the space that this journal had reserved, which shows that removing
+   * them would not help.
    */
   #onError(error: unknown): void {
     const isRetry = this.#failure !== undefined && !this.#isClosed;

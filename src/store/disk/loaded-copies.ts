@@ -11,7 +11,10 @@ import { shift } from "../core/model/store-frames.js";
 export class LoadedCopies {
   readonly all = new Map<number, Copy>();
   readonly shardCount: number;
-  /** Copies that the journal continued without. Each is kept until a complete copy replaces it. */
+  /**
+   * The outdated copies, by shard: those for which the journal lacks later changes. Each is kept until a complete copy
+   * replaces it.
+   */
   readonly #old = new Map<number, Copy>();
   readonly #usage: Usage;
   #log: ChangeLog | undefined;
@@ -42,7 +45,7 @@ export class LoadedCopies {
     this.all.delete(shard);
   }
 
-  /** Sets the shard's copy aside as an old copy. Later changes to the shard start a new copy. */
+  /** Marks the shard's copy as outdated, and sets it aside. Later changes to the shard start a new copy. */
   setAsOld(shard: number, now: number): void {
     const [old, copy] = [this.#old.get(shard), this.all.get(shard)];
     if (copy === undefined) return;
@@ -53,7 +56,7 @@ export class LoadedCopies {
     mergeInto(old, copy, now);
   }
 
-  /** Discards a shard's old copy, or all old copies if no shard is given. */
+  /** Discards a shard's outdated copy, or all outdated copies if no shard is given. */
   dropOld(shard?: number): void {
     for (const each of shard === undefined ? this.#old.keys() : [shard]) {
       this.#old.get(each)?.discard();
@@ -61,7 +64,10 @@ export class LoadedCopies {
     }
   }
 
-  /** Restores the old copies, merged with the changes that followed them. Returns true if there were any old copies. */
+  /**
+   * Restores the outdated copies that were set aside, merged with the changes that followed them. Returns true if there
+   * were any.
+   */
   reviveOld(now: number): boolean {
     const hasOld = this.#old.size > 0;
     for (const [shard, old] of this.#old) {

@@ -17,7 +17,7 @@ export interface SavedStore {
   readonly stage: "running" | "flushing" | "stopped";
   /** The number of absent journals that are awaited. It is 0 unless a shard stays closed until they return. */
   readonly awaitedJournals: number;
-  /** Runs a callback as a step of the store's core. */
+  /** Runs a callback inside the peer's event processing, so that the store updates its state afterwards. */
   run(call: (now: number) => void): void;
 }
 

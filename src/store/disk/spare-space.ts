@@ -1,7 +1,7 @@
 // A file that reserves disk space, and is removed when its journal fails. It distinguishes two kinds of full disk. If
-// the freed space can be written again, then removing the journal's old files would help too. If not, another program
-// is taking all freed space, or has filled the blocks reserved for root, and removing the old files would only lose
-// their keys.
+// the freed space can be written again, then removing the journal's outdated files would help too. If not, another
+// program is taking all freed space, or has filled the blocks reserved for root, and removing the outdated files would
+// only lose their keys.
 
 import { createHash } from "node:crypto";
 import type { AppendOnlyFile, Disk } from "../../base/system/disk.js";
@@ -11,7 +11,7 @@ import { spareName } from "./file-names.js";
 const CHUNK_BYTES = 64 * 1_024;
 const SIZE = { shareOfJournal: 0.25, mostBytes: 2 * 1_024 * 1_024 };
 
-/** The spare file of one journal. No method throws. */
+/** The file that reserves disk space for one journal, in order to diagnose a full disk. No method throws. */
 export class SpareSpace {
   readonly #disk: Disk;
   readonly #name: string;

@@ -1,5 +1,5 @@
-// Persists one store in a data directory. It loads the copies from the journal and from the file saved at the last
-// stop, starts the journal, and saves that file again at the next stop.
+// Persists one store in a data directory. It loads the copies from the journal and from the snapshot file saved at the
+// last stop, starts the journal, and saves the snapshot again at the next stop.
 
 import { thrownText } from "../../base/core/thrown.js";
 import { readWhole, saveTimeoutMs } from "../../base/system/disk.js";
@@ -25,7 +25,7 @@ export class StoreDisk {
   readonly #loaded: LoadedCopies;
   readonly #keeper: JournalKeeper;
   readonly #stranded: StrandedJournals;
-  /** The sizes of the files saved at earlier stops that have been loaded, by name. */
+  /** The sizes of the loaded snapshot files, which were saved at earlier stops, by name. */
   readonly #savedBytes = new Map<string, number>();
 
   constructor(folder: StoreFolder, store: SavedStore) {
@@ -66,16 +66,17 @@ export class StoreDisk {
   }
 
   /**
-   * Stops journaling. Used when the application opens the store without a journal, after this member has already loaded
-   * one for the other members.
+   * Stops journaling. Used when the application opens the store with journaling turned off, after this member has
+   * already loaded its journal because other members needed it.
    */
   endJournal(): void {
     this.#keeper.end();
   }
 
   /**
-   * Removes the files that a working journal would have replaced, or marks them as old if the journal has failed. Call
-   * it only after the copies have backups, because until then the files are needed after a crash.
+   * Removes the files from earlier runs that a working journal would have replaced, or marks them as outdated if the
+   * journal has failed. Call it only after the copies have backups, because until then the files are needed after a
+   * crash.
    */
   removeOutdated(): void {
     this.#folder.queue(async () => {
@@ -90,8 +91,8 @@ export class StoreDisk {
   }
 
   /**
-   * Closes the journal, and saves the copies to a file. The store must have stopped. The journal is kept next to that
-   * file, which also allows a rollback to release 0.3.0.
+   * Closes the journal, and saves the copies to a snapshot file. The store must have stopped. The journal is kept next
+   * to that file. The snapshot also allows a rollback to library version 0.3.0.
    */
   close(): void {
     this.#stranded.close();
@@ -100,7 +101,7 @@ export class StoreDisk {
     const { clock } = this.#folder;
     const markStopped = (): Promise<void> => this.#keeper.markStopped();
     this.#folder.queue(() => this.#save());
-    // If this mark cannot be written, the next start treats the directory as after a crash.
+    // If the clean-shutdown marker cannot be written, the next start treats the directory as after a crash.
     this.#folder.queue(() =>
       withTimeout(clock, saveTimeoutMs(0), undefined, markStopped).catch(() => {}),
     );
@@ -120,8 +121,8 @@ export class StoreDisk {
     }
     const { journal } = this;
     if (journal === undefined) return;
-    // Remove the file before the next write. Otherwise, after a crash, release 0.3.0 would restore deleted keys from
-    // it.
+    // Remove the snapshot file before the store's next write. Otherwise, after a crash and a rollback, library version
+    // 0.3.0 would restore deleted keys from it.
     await new Promise<void>((resolve) => journal.whenSynced(resolve));
     if (journal.fault !== undefined || this.#store.stage === "stopped") return;
     await this.#remove([name]);
@@ -129,8 +130,8 @@ export class StoreDisk {
   }
 
   /**
-   * Passes the loaded copies to the core. Copies that this member inherited from a departed holder are merged in, so
-   * that the journal has them too.
+   * Passes the copies loaded from disk to the store. Copies that a leaving holder has handed to this member are merged
+   * in, so that the journal has them too.
    */
   #handToCore(): void {
     const { copies, usage } = this.#store.core;

@@ -1,8 +1,9 @@
-// The file to which a member saves its copies when it stops. Every later release must be able to read it: see
-// test/released/store-1.bin.
+// The snapshot file to which a member saves its copies when it stops. Every later version of the library must be able
+// to read it: see test/released/store-1.bin.
 //
-// It is a sealed file that contains the pages of the copies, each encoded as `Message.store`. Expiry times are in
-// milliseconds since 1970. Terms are stored in fields that release 0.3.0 skips, so that release can read the file too.
+// The file has a header and a checksum (see `sealed`), and contains the copies in batches, each encoded as
+// `Message.store`. Expiry times are in milliseconds since 1970. Version vectors are stored in fields that version 0.3.0
+// skips, so that version can read the file too.
 
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../base/protobuf/byte-writer.js";
@@ -30,8 +31,8 @@ function* chunksOf(name: string, copies: Copy[], clock: Clock): Generator<Uint8A
   const clockMs = Math.floor(clock.wallClockMs());
   for (const copy of copies) {
     for (const page of pagesOf({ kind: "page", copy, summary: () => copy.summary }, own)) {
-      // Clone the receipts before shifting their times. The records are fresh objects, but the receipts are shared with
-      // the copy.
+      // Clone the stored write results (receipts) before converting their times. The records are fresh objects, but the
+      // receipts are shared with the copy.
       const receipts = page.receipts.map((each) => ({ ...each, answer: { ...each.answer } }));
       const body = OLDEST_DIALECT.adapt({ ...page, receipts, kind: "page" }, own.ms);
       shiftPage(body, clockMs - own.ms);
@@ -52,8 +53,8 @@ function* chunksOf(name: string, copies: Copy[], clock: Clock): Generator<Uint8A
 }
 
 /**
- * Merges a file into the copies, one page in each event-loop iteration. Rejects with a message that is meant to follow
- * the file's name.
+ * Merges a snapshot file into the copies, one batch in each event-loop iteration. Rejects with a message that is meant
+ * to follow the file's name.
  */
 export async function mergeStoreFile(
   file: Buffer,
@@ -86,7 +87,7 @@ export async function mergeStoreFile(
     );
 }
 
-/** Yields the pages in a file's content. Throws if the content is malformed. */
+/** Yields the batches of records in a snapshot file's content. Throws if the content is malformed. */
 export function* pagesIn(
   content: Uint8Array,
   shardCount: number,

@@ -8,13 +8,13 @@ import { DIRECTORY_ID_NAME, isSegment, oldSavedName, stemOf } from "./file-names
 
 /** The files of one store. */
 export interface StoreFileNames {
-  /** The files saved at earlier stops: first the outdated file, and then the file of the last stop. */
+  /** The snapshot files saved at earlier stops: first the outdated file, and then the file of the last stop. */
   readonly saved: readonly string[];
   /** The segments of the store's journal, oldest first. */
   readonly segments: readonly string[];
 }
 
-/** The folder of another worker with the same `dataDir`. */
+/** The folder of another worker process that uses the same `dataDir`. */
 export interface SiblingFolder {
   readonly folder: StoreFolder;
   readonly isInUse: boolean;
@@ -24,7 +24,10 @@ export interface SiblingFolder {
 export class StoreFolder {
   readonly disk: Disk;
   readonly clock: Clock;
-  /** Lists the folders of the other workers. Undefined unless this process is a worker. */
+  /**
+   * Lists the folders of the other worker processes that use the same `dataDir`. Undefined unless this process is such
+   * a worker.
+   */
   readonly siblings: (() => Promise<SiblingFolder[]>) | undefined;
   readonly #cluster: string;
   readonly #newId: () => number;

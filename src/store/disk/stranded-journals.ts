@@ -1,6 +1,7 @@
-// Recovers the journals of workers that have not restarted. When fewer workers start than were running before, shards
-// wait for the journals in the unused folders. One worker reads those journals instead. It neither locks nor changes
-// them, so a worker that is merely late can still start with its folder.
+// Recovers the journals of worker processes that have not restarted. Workers that share a `dataDir` each use their own
+// folder in it. When fewer workers start than were running before, shards wait for the journals in the unused folders.
+// One worker reads those journals instead. It neither locks nor changes them, so a worker that is merely late can still
+// start with its folder.
 
 import { thrownText } from "../../base/core/thrown.js";
 import { numberOf } from "./file-names.js";
@@ -10,14 +11,17 @@ import { Manifest } from "./manifest.js";
 import type { SavedStore } from "./saved-store.js";
 import type { StoreFolder } from "./store-folder.js";
 
-/** The interval between checks. It is long enough for workers that start together to have taken their folders. */
+/**
+ * The interval between checks for journals in other workers' unused folders. It is long enough for workers that start
+ * together to have taken their folders.
+ */
 const CHECK_PERIOD_MS = 2_000;
 
 /** Reads one store's awaited journals from the unused folders of other workers. */
 export class StrandedJournals {
   readonly #folder: StoreFolder;
   readonly #store: SavedStore;
-  /** The ids of the journals that have been read during the current wait. */
+  /** The ids of the other workers' journals that have been read since the shards began to wait for absent journals. */
   readonly #read = new Set<number>();
   #cancel: (() => void) | undefined;
 
