@@ -12,8 +12,8 @@ function shareOf(isSo: (shape: RunShape) => boolean, among: readonly RunShape[] 
   return among.filter(isSo).length / among.length;
 }
 
-describe("among the shapes of many random runs", () => {
-  test("the same seed always gives the same shape", () => {
+describe("the random configurations (shapes) of simulations", () => {
+  test("a simulation's random configuration is the same for the same seed, and differs between seeds", () => {
     expect(drawShape({ seed: 7 })).toEqual(SHAPES[7]);
     expect(drawShape({ seed: 8 })).not.toEqual(SHAPES[7]);
   });
@@ -75,18 +75,21 @@ describe("among the shapes of many random runs", () => {
       least: 0.2,
       most: 0.3,
     },
-  ])("the expected fraction has $what", ({ isSo, least, most }) => {
-    expect(shareOf(isSo)).toBeGreaterThanOrEqual(least);
-    expect(shareOf(isSo)).toBeLessThanOrEqual(most);
-  });
+  ])(
+    "the fraction of random simulation configurations with the property $what lies within its expected range",
+    ({ isSo, least, most }) => {
+      expect(shareOf(isSo)).toBeGreaterThanOrEqual(least);
+      expect(shareOf(isSo)).toBeLessThanOrEqual(most);
+    },
+  );
 
-  test("every small cluster size occurs", () => {
+  test("every cluster size from 2 to 60 occurs among 20,000 random simulation configurations", () => {
     const sizes = new Set(SHAPES.map(({ peers }) => peers));
     const missing = Array.from({ length: 59 }, (_, step) => 2 + step).filter((n) => !sizes.has(n));
     expect(missing).toEqual([]);
   });
 
-  test("runs with low limits use several sizes, and their limits are consistent with each other", () => {
+  test("random simulation configurations with low limits use four different metadata limits, each below the message limit, which is below the limit on unsent bytes", () => {
     const low = SHAPES.map(({ limits }) => limits).filter(
       ({ maxMessageBytes }) => maxMessageBytes !== undefined,
     );
@@ -98,7 +101,7 @@ describe("among the shapes of many random runs", () => {
   });
 });
 
-describe("no random run combines incompatible settings, such as", () => {
+describe("incompatible settings in random simulation configurations", () => {
   const NEVER: readonly { what: string; isSo: (shape: RunShape) => boolean }[] = [
     {
       what: "originals beside another cluster, a twin, or very many",
@@ -128,12 +131,15 @@ describe("no random run combines incompatible settings, such as", () => {
     },
   ];
 
-  test.each(NEVER)("$what", ({ isSo }) => {
-    expect(SHAPES.filter(isSo)).toEqual([]);
-  });
+  test.each(NEVER)(
+    "none of 20,000 random simulation configurations has the invalid combination $what",
+    ({ isSo }) => {
+      expect(SHAPES.filter(isSo)).toEqual([]);
+    },
+  );
 });
 
-test("runs that simulate days have at most five peers, use suspicion, and forget dead members before the faults end", () => {
+test("random simulations that cover days of virtual time have at most five peers, use suspicion-based failure detection, and have a deadRetentionMs shorter than their fault phase", () => {
   expect(SLOW.length).toBeGreaterThan(0);
   for (const { peers, failureDetection, deadRetentionMs = 0, ...shape } of SLOW) {
     expect(peers).toBeLessThanOrEqual(5);
@@ -147,10 +153,10 @@ test("runs that simulate days have at most five peers, use suspicion, and forget
   expect(shareOf(({ deadRetentionMs }) => deadRetentionMs !== undefined, fast)).toBe(0);
 });
 
-describe("an explicit setting of a run's shape", () => {
+describe("fixing one setting of a random simulation's configuration", () => {
   const SOME = SHAPES.slice(0, 500);
 
-  test("applies, and leaves the other random choices unchanged", () => {
+  test("fixing the number of peers of a random simulation leaves its drawn network, limits, disk setting and ping period unchanged", () => {
     for (const [seed, shape] of SOME.entries()) {
       const { peers, network, limits, hasDisk, pingPeriodMs } = drawShape({ seed, peers: 6 });
       expect(peers).toBe(6);
@@ -163,7 +169,7 @@ describe("an explicit setting of a run's shape", () => {
     }
   });
 
-  test("that equals the random choice gives the same shape, so that a command repeats the run", () => {
+  test("fixing a simulation's number of peers and failure detection to the values that its seed would draw gives the same configuration", () => {
     for (const [seed, shape] of SOME.entries()) {
       const { peers, failureDetection } = shape;
       expect(drawShape({ seed, peers, failureDetection })).toEqual(shape);

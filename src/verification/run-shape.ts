@@ -20,7 +20,7 @@ export interface RunShape {
   readonly originals: number;
   readonly failureDetection: FailureDetection;
   readonly pingPeriodMs: number;
-  /** The end of the fault phase. */
+  /** The virtual time by which all of the simulation's faults have ended. */
   readonly faultsEndMs: number;
   readonly network: NetworkOptions;
   readonly limits: Partial<Limits>;
@@ -33,24 +33,30 @@ export interface RunShape {
   readonly startOverMs: number;
   /** Whether every peer lists all others from the start, as if the cluster had been running for a long time. */
   readonly startsConverged: boolean;
-  /** How many of the peers, counted from the last, form a second cluster. Neither cluster has a seed in the other. */
+  /**
+   * How many of the peers, counted from the end of the list, form a second, unrelated cluster. Neither cluster has a
+   * seed in the other.
+   */
   readonly strangers: number;
   /** Whether the last peer advertises the same address as the peer before it. */
   readonly hasTwin: boolean;
-  /** Whether one of the peers lies for a while. */
+  /** Whether one of the peers turns hostile for a while, and sends false protocol frames. */
   readonly hasLiar: boolean;
-  /** Whether the processes have applications that publish and ask. */
+  /** Whether the processes run simulated applications, which publish topic messages and ask questions. */
   readonly hasApplications: boolean;
-  /** Whether the peers share three slow machines unevenly, also after the faults. */
+  /**
+   * Whether the peers are spread unevenly over three slow machines. They stay on those machines after the faults have
+   * ended.
+   */
   readonly isCrowded: boolean;
 }
 
-/** The ping period and the length of the fault phase in most runs. */
+/** The ping period, and the virtual time for which faults are injected, in most random simulations. */
 const FAST_PERIOD_MS = 200;
 const FAST_END_MS = 20_000;
 /**
- * The ping period and the length of the fault phase in slow runs. These simulate days, to exercise long sleeps,
- * retention and clock errors.
+ * The ping period, and the virtual time for which faults are injected, in the few random simulations that cover days.
+ * Those exercise long sleeps, the expiry of dead members, and clock errors.
  */
 const SLOW_PERIOD_MS = 200_000;
 const SLOW_END_MS = 75 * 3_600_000;
@@ -63,29 +69,31 @@ const MOST_BESIDE_ORIGINALS = 24;
 const STRANGERS_SHARE = 1 / 12;
 const TWIN_SHARE = 1 / 16;
 /**
- * The maximum cluster size with a twin. Two peers with one address keep refuting each other, and each refutation goes
- * to all members.
+ * The largest cluster in which two peers may advertise the same address (a twin). Such peers keep refuting each other's
+ * records, and each refutation goes to all members.
  */
 const MOST_BESIDE_TWIN = 10;
 const LIAR_SHARE = 1 / 4;
 /**
- * The minimum cluster size with a hostile member. In a smaller cluster, it would make up half of a member's watchers.
+ * The smallest cluster that may have a hostile member. In a smaller cluster, the hostile member would make up half of
+ * another member's watchers.
  */
 const FEWEST_BESIDE_LIAR = 5;
 const MOST_BESIDE_LIAR = 60;
 const CONVERGED_SHARE = 1 / 8;
 const APPLICATIONS_SHARE = 7 / 8;
 /**
- * The maximum cluster size with applications, because each application sometimes sends a question to all other members.
+ * The largest cluster that runs simulated applications. It is limited because each application sometimes sends a
+ * question to all other members.
  */
 const MOST_WITH_APPLICATIONS = 24;
 /**
- * The fraction of the runs with only native peers and no applications that use crowded machines. Applications would
- * need more CPU than a crowded machine has.
+ * The probability that a simulation crowds its peers onto three slow machines. It applies only to simulations without
+ * legacy peers and without applications, because applications would need more CPU than a crowded machine has.
  */
 const CROWDED_SHARE = 1 / 2;
 
-/** Draws the shape of a run. */
+/** Draws the configuration of a random simulation from its seed. */
 export function drawShape({ seed, peers: given, failureDetection }: GivenShape): RunShape {
   const random = forkRandom(seed, "shape");
   const detection = drawIf(random, IMMEDIATE_SHARE) ? "immediate" : "suspicion";
@@ -136,8 +144,9 @@ function drawSize(random: Random, protocol: FailureDetection, isSlow: boolean): 
 }
 
 /**
- * Draws whether the run has legacy peers (originals), a second cluster or a twin. Legacy peers merge with every member
- * that they learn of, so they are never combined with the other two.
+ * Draws whether the simulation has one of three things: legacy peers (`originals`), a second cluster (`strangers`), or
+ * two peers with the same address (`hasTwin`). Legacy peers merge with every member that they learn of, so they are
+ * never combined with the other two.
  */
 function drawGroups(random: Random, peers: number, protocol: FailureDetection) {
   const [kind, count] = [random(), random()];
@@ -154,7 +163,10 @@ function drawGroups(random: Random, peers: number, protocol: FailureDetection) {
   return { originals: 0, strangers: 0, hasTwin: left < 0 && mayHaveTwin };
 }
 
-/** Drawn from its own generator, so that the rest of the run is the same without it. */
+/**
+ * Draws whether the simulation has a hostile member. It uses its own random generator, so that the draw does not affect
+ * the simulation's other random choices.
+ */
 function drawLiar(seed: number, peers: number, groups: ReturnType<typeof drawGroups>): boolean {
   const { originals, strangers, hasTwin } = groups;
   if (originals > 0 || strangers > 0 || hasTwin) return false;
@@ -163,8 +175,8 @@ function drawLiar(seed: number, peers: number, groups: ReturnType<typeof drawGro
 }
 
 /**
- * Uses its own random generator, so that it does not affect the run's other choices. So do `drawCrowded` and
- * `drawApplications`.
+ * Draws whether the cluster starts already converged. It uses its own random generator, so that the draw does not
+ * affect the simulation's other random choices. `drawCrowded` and `drawApplications` do the same.
  */
 function drawConverged(seed: number, groups: ReturnType<typeof drawGroups>): boolean {
   const { originals, strangers, hasTwin } = groups;
@@ -200,7 +212,7 @@ function drawNetwork(random: Random): NetworkOptions {
   };
 }
 
-/** One run in four has limits low enough to be reached. */
+/** Draws the peers' `limits` option. In one simulation out of four, the limits are low enough to be reached. */
 function drawLimits(random: Random): Partial<Limits> {
   const [isLow, draw] = [random() < 1 / 4, random()];
   if (!isLow) return {};

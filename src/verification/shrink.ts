@@ -4,15 +4,18 @@
 import { thrownStack } from "../base/core/thrown.js";
 import { type RandomRunOptions, type RandomRunResult, tryRandom } from "./random-run.js";
 
-/** The maximum number of runs that shrinking may try. */
+/** The maximum number of simulations that may be run in the search for a smaller failing simulation. */
 const MOST_TRIES = 60;
 /** The maximum total of simulation steps that shrinking may use, which is a few minutes of work. */
 const MOST_STEPS = 3_000_000;
 const FEWEST_PEERS = 2;
-/** Shortened fault phases are rounded up to whole seconds. */
+/**
+ * When shrinking a failed simulation shortens the time in which faults occur, that time is rounded up to a multiple of
+ * this step.
+ */
 const STEP_MS = 1_000;
 
-/** The command that repeats a run. */
+/** Returns the command line that replays a simulation exactly. */
 export function replayCommand(result: RandomRunResult): string {
   const { seed, peers, faultsForMs } = result;
   const faults = result.faults.length === 0 ? "none" : result.faults.join(",");
@@ -32,7 +35,8 @@ function failureOf({ thrown, violations }: RandomRunResult): string | undefined 
 
 /** Returns the smallest run that could be found that fails in the same way. */
 export async function shrink(failed: RandomRunResult): Promise<RandomRunResult> {
-  // A store run depends only on its seed, so it cannot be shrunk.
+  // If the failure is in the separate store simulation, return it unchanged. That simulation depends only on its seed,
+  // so it cannot be shrunk.
   if (failed.storeStory !== undefined) return failed;
   const shrinking = new Shrinking(failed);
   await shrinking.dropFaults();
@@ -52,7 +56,10 @@ class Shrinking {
     this.smallest = failed;
   }
 
-  /** Tries removing the faults in halves, then in quarters, and so on down to single faults. */
+  /**
+   * Tries to make the failing simulation smaller by leaving out faults: first half of them at a time, then a quarter,
+   * and so on down to single faults.
+   */
   async dropFaults(): Promise<void> {
     let size = Math.ceil(this.smallest.faults.length / 2);
     while (size >= 1) {

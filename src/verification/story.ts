@@ -11,11 +11,14 @@ import type { SimProcess } from "../simulator/world/processes.js";
 import type { SimPeer } from "../simulator/world/sim-peer.js";
 import { type RandomRunResult, tryRandom } from "./random-run.js";
 
-/** Maximum number of lines in a story. The latest are kept. */
+/** The maximum number of events in the timeline of a failed simulation. The latest events are kept. */
 const MOST_LINES = 40;
-/** Maximum number of processes named in a line. The rest are only counted. */
+/** The maximum number of processes that one line of a failure's timeline names. Further processes are only counted. */
 const NAMED = 6;
-/** The steps of a member's history that are significant enough to appear in a story. */
+/**
+ * The kinds of event in a member's failure-detection history that are significant enough to appear in the timeline of a
+ * failed simulation.
+ */
 const REPORTED_STEPS: ReadonlySet<HistoryStep["type"]> = new Set([
   "link-broken",
   "indirect-result",
@@ -23,13 +26,16 @@ const REPORTED_STEPS: ReadonlySet<HistoryStep["type"]> = new Set([
   "out-of-reach",
 ]);
 
-/** The violation or exception with which a story ends. */
+/** The violation or exception with which the timeline of a failed simulation ends. */
 interface Ending extends Concerned {
   readonly atMs: number;
   readonly text: string;
 }
 
-/** Returns the lines of a failed run's story. It repeats the run to collect them. */
+/**
+ * Returns a readable timeline of the events that led to a simulation's failure. It replays the simulation to collect
+ * those events.
+ */
 export async function storyOf(failed: RandomRunResult): Promise<string[]> {
   if (failed.storeStory !== undefined) return [...failed.storeStory];
   const ending = endingOf(failed);
@@ -40,7 +46,10 @@ export async function storyOf(failed: RandomRunResult): Promise<string[]> {
   return narrator.lines();
 }
 
-/** Builds a story's last line. An exception names no particular peer, so its story covers all peers. */
+/**
+ * Builds the last entry of a failure's timeline, from the exception or the first violation. An exception names no
+ * particular peer, so its timeline covers all peers.
+ */
 function endingOf({ thrown, violations: [violation] }: RandomRunResult): Ending | undefined {
   if (thrown !== undefined) {
     return { atMs: thrown.atMs, text: `THROWN: ${thrownText(thrown.error)}` };

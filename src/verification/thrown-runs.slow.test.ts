@@ -1,4 +1,5 @@
-// A random run that throws has failed: it is shrunk, and its story ends at the exception.
+// Tests that a random simulation that throws counts as failed: it is shrunk, and its printed timeline ends at the
+// exception.
 
 import { afterEach, expect, test, vi } from "vitest";
 import { Simulator } from "../simulator/world/simulator.js";
@@ -7,7 +8,10 @@ import { type RandomRunResult, runRandom, tryRandom } from "./random-run.js";
 import { replayCommand, shrink } from "./shrink.js";
 import { storyOf } from "./story.js";
 
-/** The end of the fault phase. Later crashes belong to the epilogue, not to the fault plan. */
+/**
+ * The time by which the planned faults have ended. Later crashes belong to the simulation's final checks, not to the
+ * fault plan.
+ */
 const FAULTS_END_MS = 20_000;
 /** The test uses a run with only a few, early faults, because shrinking repeats the run many times. */
 const FAULTS = 3;
@@ -38,7 +42,7 @@ async function thrownRun(): Promise<RandomRunResult> {
   return expect.fail("no run threw");
 }
 
-test("a run that throws is shrunk to the cause, and its story ends at the exception", async () => {
+test("a random simulation that throws is shrunk to two peers and one fault, and its printed timeline ends with the exception", async () => {
   breakCrashes();
   const failed = await thrownRun();
   const { seed, peers, faults } = failed;

@@ -1,5 +1,5 @@
-// The applications of a random run. Amid all faults, each process publishes, subscribes, asks, answers and handles
-// requests for its keys, and reports any violated guarantee.
+// The simulated applications of a random simulation. Amid all faults, each process publishes and subscribes to topics,
+// asks and answers questions, and handles requests for the keys that it owns. It reports any violated guarantee.
 
 import { GossipError } from "../../base/core/errors.js";
 import { type Random, randomIndex } from "../../base/core/random.js";
@@ -26,11 +26,11 @@ const TOPICS = ["news", "prices", "logs", "rest"] as const;
 const QUESTION = "echo";
 /** The name of the request that is sent to the owner of a key. */
 const TASK = "work on a key";
-/** A run has this many application actions, plus a random number below `MORE_ACTS`. */
+/** The applications of a simulation together perform `FEWEST_ACTS` actions, plus a random number below `MORE_ACTS`. */
 const FEWEST_ACTS = 5;
 const MORE_ACTS = 30;
 const MOST_AT_ONCE = 12;
-/** The size of long messages, which are sent in pieces. */
+/** The payload size of the occasional long topic message that the applications publish. */
 const LONG_BYTES = 60_000;
 /**
  * Long messages are published only on networks with at least this bandwidth. On a slower network, probes would wait
@@ -38,24 +38,32 @@ const LONG_BYTES = 60_000;
  */
 const WIDE_BYTES_PER_MS = 10_000;
 const QUESTION_TIMEOUT_MS = 3_000;
-/** The longest time that a slow handler or reader takes per item. */
+/** The longest time that a slow handler or a slow subscriber spends on one request or message. */
 const MOST_WORK_MS = 800;
-/** The last published message must reach every present subscriber within this time. */
+/**
+ * In the final check, the last message that each process publishes must reach the subscribers of all running processes
+ * within this time.
+ */
 const DELIVERED_WITHIN_MS = 30_000;
 const LOOK_MS = 500;
 
-/** The inputs of a run's applications. */
+/**
+ * The simulator, the random generator, the time limits and the violation callback that the simulated applications use.
+ */
 export interface ApplicationsContext {
   readonly sim: Simulator;
   readonly random: Random;
-  /** When the applications stop acting by themselves. */
+  /** The end of the period in which the applications' random actions are scheduled. */
   readonly endMs: number;
   /** Actions from this time on are skipped, so that a run can be replayed without its later part. */
   readonly untilMs: number;
   readonly violate: Violate;
 }
 
-/** A subscriber's position, from which another one can resume. */
+/**
+ * A subscriber's position in a topic, from which another subscriber can resume. `account` is the checker state for the
+ * events read so far.
+ */
 interface Place {
   readonly topic: string;
   readonly cursor: string;
@@ -65,7 +73,7 @@ interface Place {
 /** The application state of one process. */
 interface Application {
   readonly sim: SimPeer;
-  /** Checks the events of this process's subscription to the first topic. */
+  /** Checks the events that this process receives through its subscription to `TOPICS[0]`. */
   readonly account: SubscriberAccount;
   /** Removes the process's question handler. Undefined while the handler is not registered. */
   removal: HandlerRemoval | undefined;
@@ -73,7 +81,10 @@ interface Application {
   isOver: boolean;
 }
 
-/** The applications of all processes. */
+/**
+ * Runs a simulated application in every process of a random simulation, and checks the guarantees of the features that
+ * the applications use.
+ */
 export class Applications implements StepObserver {
   readonly #context: ApplicationsContext;
   readonly #questions: QuestionAccount;
@@ -143,7 +154,8 @@ export class Applications implements StepObserver {
   }
 
   /**
-   * Checks a settled cluster: each process's message must reach all other processes, and all must answer its question.
+   * The final check of a settled cluster. Each process publishes one message, which must reach all other processes, and
+   * asks one question, to which all must reply.
    */
   async checkAtRest(): Promise<void> {
     const { sim, violate } = this.#context;
@@ -163,7 +175,8 @@ export class Applications implements StepObserver {
     }
     this.#owners.checkAgreement(peers);
     this.#state.beginRest(peers);
-    // This check runs for longer than any question's timeout, so all questions must have ended afterwards.
+    // The check of the chat rooms runs for longer than any question's timeout, so all questions must have ended
+    // afterwards.
     await this.#chat.checkAtRest(peers);
     this.#questions.checkEnded();
     await this.#state.checkAtRest(() => this.#present.map((each) => each.sim));
@@ -228,7 +241,7 @@ export class Applications implements StepObserver {
     return network.bytesPerMs >= WIDE_BYTES_PER_MS && !isNarrowed;
   }
 
-  /** Returns the id of the published message, or nothing if the queue was full. */
+  /** Publishes a message. Returns an array with the message's ID, or an empty array if the publish queue was full. */
   #publish({ sim: { peer } }: Application, topic: string, text: string): string[] {
     try {
       return [peer.topic(topic).publish(Buffer.from(text))];
@@ -238,7 +251,10 @@ export class Applications implements StepObserver {
     }
   }
 
-  /** Adds a subscriber that resumes from another's cursor, or starts with a topic's retained messages. */
+  /**
+   * Adds a subscriber to a process. It either resumes from the cursor of an earlier subscriber in that process, or
+   * starts with a random topic's retained messages.
+   */
   #subscribe(actor: Application): void {
     const { random } = this.#context;
     const { place } = actor;
@@ -271,7 +287,7 @@ export class Applications implements StepObserver {
     });
   }
 
-  /** Removes the handler for a while. */
+  /** Removes the process's question handler, and registers it again after a random delay. */
   async #suspendHandler(actor: Application): Promise<void> {
     if (actor.removal === undefined) return;
     actor.removal();
@@ -304,7 +320,8 @@ export class Applications implements StepObserver {
     this.#asked += 1;
     const number = this.#asked;
     this.#questions.onAsked(number, address, members);
-    // Check subscription order for only every third question, because all processes ask at once in the final check.
+    // For every third question, subscribe first, to check that the subscription reaches the asked members before the
+    // question does. Not every question does this, because all processes ask at once in the final check.
     if (number % 3 === 0) this.#order.subscribe(peer, `question-${number}`);
     const giving = new AbortController();
     if (givesUpInMs !== undefined) sim.after(givesUpInMs, () => giving.abort());
@@ -329,14 +346,14 @@ export class Applications implements StepObserver {
     try {
       await peer.requestOwner(key, TASK, Buffer.from(number), { timeoutMs: QUESTION_TIMEOUT_MS });
     } catch (error) {
-      // Nobody owns the key, or its owner has gone.
+      // Ignore a `GossipError`, which is expected if no member owns the key, or if its owner has failed or left.
       if (!(error instanceof GossipError)) throw error;
     }
   }
 
   /**
-   * Sends a request with an epoch that may be stale when it arrives. Sometimes it deliberately addresses a member that
-   * is not the owner.
+   * Sends a request for a key together with the sender's `peer.epoch`, which identifies its view of key ownership and
+   * may be stale on arrival. Sometimes the request deliberately goes to a member that is not the key's owner.
    */
   async #askByEpoch({ sim: { peer } }: Application): Promise<void> {
     this.#asked += 1;
@@ -352,7 +369,7 @@ export class Applications implements StepObserver {
     });
   }
 
-  /** Makes several processes call `report` about this member, mostly with the outcome `failed`. */
+  /** Makes several processes call `peer.report` about the given process's address, mostly with the outcome `failed`. */
   #reportCalls({ sim: { advertised } }: Application): void {
     for (const { sim: caller } of this.#present.slice(0, MOST_AT_ONCE)) {
       caller.peer.report(advertised, this.#context.random() < 0.7 ? "failed" : "ok");
@@ -365,7 +382,7 @@ export class Applications implements StepObserver {
     try {
       await peer.askLinks(address, { timeoutMs: QUESTION_TIMEOUT_MS });
     } catch (error) {
-      // The member may be dead, unreachable, or a legacy peer.
+      // Ignore a `GossipError`, which is expected if the asked member is dead, unreachable, or a legacy peer.
       if (!(error instanceof GossipError)) throw error;
     }
   }

@@ -14,7 +14,10 @@ const ROOMS = ["room.a", "room.b"] as const;
 const HISTORY = "history";
 const RETAIN = { messages: 3, forMs: 600_000 };
 const MOST_AT_ONCE = 12;
-/** Longer than peers keep messages for repairs, so that afterwards only the retained messages remain. */
+/**
+ * A wait that is longer than peers keep messages beyond the retention for neighbours that missed them. After this wait,
+ * only the retained messages remain.
+ */
 const EXPIRY_MS = 11_000;
 const WAIT = { timeoutMs: 30_000 };
 const LOOK_MS = 500;
@@ -26,12 +29,13 @@ interface Server {
   /** For each room, the checker of a subscriber that may read slowly. */
   readonly accounts: ReadonlyMap<string, SubscriberAccount>;
   /**
-   * The IDs that a second, fast subscriber has received. Undefined once even that subscriber's queue has overflowed.
+   * The topics and IDs of the messages that this process's second subscriber has received. That subscriber reads
+   * without delay. Undefined once even its queue has overflowed.
    */
   ids: Set<string> | undefined;
 }
 
-/** The chat servers of all processes. */
+/** Runs a simulated chat server in every process, and checks the messages that the servers receive. */
 export class ChatRooms {
   readonly #context: WorkloadContext;
   readonly #servers = new Map<SimPeer, Server>();
@@ -65,9 +69,9 @@ export class ChatRooms {
   }
 
   /**
-   * Sends a burst of messages with headers, mostly to one room and partly to the other. After a `flush`, each
-   * subscriber that received the first message must have all messages of that room. In a settled cluster, where the
-   * caller passes `onSent`, every subscriber must have them.
+   * Sends a burst of messages with headers, mostly to one chat room and partly to the other, and then calls `flush`.
+   * Afterwards, each subscriber that received the first message must have all the messages for the main room. The
+   * caller passes `onSent` only in a settled cluster, and then every subscriber of that room must have them.
    */
   async talk(process: SimPeer, onSent?: () => void): Promise<boolean> {
     const { random, violate, audienceOf } = this.#context;
@@ -93,7 +97,7 @@ export class ChatRooms {
       await peer.flush(WAIT);
     });
     const others = audience();
-    // The subscribers may still be reading what has arrived.
+    // Let the subscribers finish reading the messages that have already arrived, before checking what they have.
     await settle();
     if (!isFlushed || peer.stats().rejected.undelivered > (onSent ? undelivered : 0))
       return isFlushed;
@@ -112,8 +116,9 @@ export class ChatRooms {
   }
 
   /**
-   * Checks a settled cluster. A room's messages must reach its subscribers, even if the links break while they are in
-   * flight. All peers must retain the history that its publisher asked for.
+   * The final check of a settled cluster. A chat room's messages must reach its subscribers, even if the links break
+   * while the messages are in flight. All peers must also retain as many messages of the `history` topic as its
+   * publisher asked for.
    */
   async checkAtRest(processes: readonly SimPeer[]): Promise<void> {
     const { sim, violate } = this.#context;

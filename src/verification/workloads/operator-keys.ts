@@ -1,17 +1,23 @@
-// The store keys that an operator run writes, and the checks of their values.
+// The store keys that are written in a simulation of operator actions, such as stops and restores, and the checks of
+// their values.
 
 import type { Store } from "../../store/store.js";
 import { GuaranteeViolation, type StoreCluster } from "./store-cluster.js";
 import { HOUR_MS } from "./store-incidents.js";
 
 const KEYS = Array.from({ length: 24 }, (_, index) => `key-${index}`);
-/** The lifetime of each key. It is longer than a run, but shorter than the error of a clock that is set wrong. */
+/**
+ * The TTL of each key. It is longer than the simulation, but shorter than the amount by which the simulated operator
+ * sets a clock wrong.
+ */
 export const LIFETIME_MS = 6 * HOUR_MS;
-/** How long to wait for a loss report, since a holder batches its reports for a second. */
+/** How long to wait for a member to report lost keys. A holder batches such reports for a second. */
 const REPORT_MS = 1_500;
 const GUESSING_MS = 600_000;
 
-/** The latest acknowledged write of each key. */
+/**
+ * Writes store keys, remembers the latest acknowledged write of each, and checks that the store still has those values.
+ */
 export class OperatorKeys {
   readonly #cluster: StoreCluster;
   readonly #values = new Map<string, unknown>();
@@ -44,7 +50,8 @@ export class OperatorKeys {
   }
 
   /**
-   * Checks that all keys have their latest values, unless a loss has been reported since the count was `reportsBefore`.
+   * Checks that all keys have their latest values, or else that a member has reported a data loss. `reportsBefore` is
+   * the number of loss reports before the incident, and those do not count.
    */
   async expectExactOrReported(reportsBefore: number): Promise<void> {
     const fault = await this.#firstFault();
@@ -60,8 +67,8 @@ export class OperatorKeys {
   }
 
   /**
-   * Checks the keys written at least ten minutes after an outdated copy first served. Those writes must survive, even
-   * if a loss was reported.
+   * Checks that late writes have survived. A write is late if it was made at least ten minutes after `servedAtMs`, when
+   * the store first served from a possibly outdated copy. Such writes must survive even if a data loss was reported.
    */
   async expectLateWrites(keys: readonly string[], servedAtMs: number): Promise<void> {
     const late = keys.filter(

@@ -1,4 +1,5 @@
-// The maps that an operator run writes, and the checks of their persistence guarantees.
+// The maps that are written in a simulation of operator actions, such as stops and restores, and the checks of their
+// persistence guarantees.
 
 import { type Random, randomIndex } from "../../base/core/random.js";
 import { FILE_NAME, JOURNAL_NAME } from "../../maps/map-loader.js";
@@ -11,15 +12,18 @@ import { GuaranteeViolation, type StoreCluster } from "./store-cluster.js";
 const KEYS = ["lasting", "expiring"].flatMap((map) =>
   Array.from({ length: 6 }, (_, index) => `${map}-${index}`),
 );
-/** A write is on a working disk after this time. */
+/** The time after which a map write is certain to have been saved, provided that the disk works. */
 const SAVED_MS = 1_100;
 /**
- * Damage is not injected into this many last bytes of a file, where it could be mistaken for a write that a crash cut
- * short.
+ * The number of bytes at the end of a map file that the simulation never corrupts. Damage there could be mistaken for a
+ * write that a crash cut short.
  */
 const SPARED_BYTES = 40;
 
-/** The latest write of each key, in a map with a lifetime and in one without. */
+/**
+ * Writes to two maps, one with expiry and one without. It remembers the latest write of each key, and checks that the
+ * members still have those values.
+ */
 export class OperatorMaps {
   readonly #cluster: StoreCluster;
   readonly #random: Random;

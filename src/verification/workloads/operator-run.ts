@@ -1,6 +1,6 @@
-// An operator run takes maps and a store with journals through stops, restores, full disks and wrong clocks. A cluster
-// that keeps running must keep every key's latest value, whatever is on the disk of a member that joins it. After an
-// outage, each lost or outdated key of the store must be reported.
+// A simulation of operator actions (an operator run) takes maps and a store with journals through stops, restores, full
+// disks and wrong clocks. A cluster that keeps running must keep every key's latest value, whatever is on the disk of a
+// member that joins it. After an outage, each lost or outdated key of the store must be reported.
 
 import { randomIndex } from "../../base/core/random.js";
 import { thrownStack } from "../../base/core/thrown.js";
@@ -11,11 +11,14 @@ import { GuaranteeViolation, StoreCluster } from "./store-cluster.js";
 import type { StoreRunResult } from "./store-run.js";
 
 const TASK_COUNT = 4;
-/** A member notices a missing file, and writes it again, within this time. */
+/** A running member notices that a file is missing from its data directory, and rewrites the file, within this time. */
 const REPAIR_MS = 10_000;
 const TASKS = { restartOne, scaleDown, scaleUp, cleanUp, rebootAll, stopInTurn };
 
-/** The seed alone determines the run. */
+/**
+ * Simulates a random series of operator actions on a cluster with a store and maps, and returns the first violated
+ * guarantee, if any. The seed alone determines the simulation.
+ */
 export async function playOperatorRun(seed: number): Promise<StoreRunResult> {
   const random = forkRandom(seed, "operator's shape");
   const cluster = new StoreCluster(seed, {
@@ -91,8 +94,8 @@ async function cleanUp(operator: Operator): Promise<void> {
 }
 
 /**
- * Stops all members together and restarts them. Each key is then on two disks, so the run may tamper with one data
- * directory or one clock.
+ * Stops all members together and restarts them. Each key is on two disks while they are stopped, so the simulation may
+ * also tamper with one member's data directory or clock.
  */
 async function rebootAll(operator: Operator): Promise<void> {
   const { cluster } = operator;
@@ -115,8 +118,8 @@ async function stopInTurn(operator: Operator): Promise<void> {
   const [first, ...others] = cluster.shuffled();
   const stopsBeginAtMs = cluster.sim.nowMs;
   const hasFilledDisk = await stopEach(operator, cluster.shuffled());
-  // Check late writes only for keys that were not deleted, because a delete that a member missed wins even over a later
-  // write.
+  // The check that later writes survive covers only the keys that were not deleted during the stops. If a member missed
+  // a delete, that delete wins even over a later write.
   const undeleted = keys.undeletedSince(stopsBeginAtMs);
   const changed = others.filter(() => cluster.random() < 0.2);
   const changes = changed.map((peer) => operator.changeDirectory(peer, first));
@@ -144,8 +147,8 @@ async function stopInTurn(operator: Operator): Promise<void> {
 }
 
 /**
- * Writes, waits and writes again. The wait is usually long, so that the second writes count as late writes, which must
- * survive.
+ * Writes some keys, waits, and writes again. The wait is usually more than ten minutes. Writes made that long after a
+ * recovery must survive, even if members with other data return afterwards.
  */
 async function writeAroundWait(operator: Operator): Promise<void> {
   await operator.write();

@@ -7,12 +7,12 @@ import { LIFETIME_MS, OperatorKeys } from "./operator-keys.js";
 import { isMapFile, OperatorMaps } from "./operator-maps.js";
 import { StoreCluster } from "./store-cluster.js";
 
-/** A wait that outlasts the tombstone of a deleted key. */
+/** A wait that is longer than a store keeps the tombstone of a deleted key. */
 const LONG_WAIT_MS = 900_000;
 const CHANGES = ["empty", "remove a file", "clone", "restore", "copy a backup over"] as const;
 type DirectoryChange = (typeof CHANGES)[number];
 
-/** The operator of one cluster. */
+/** A simulated human operator, who stops members of one cluster and tampers with their data directories and clocks. */
 export class Operator {
   readonly cluster: StoreCluster;
   readonly keys: OperatorKeys;
@@ -55,7 +55,10 @@ export class Operator {
     await cluster.run(6_000);
   }
 
-  /** Stops or kills the members together. Their disks are backed up before, and again after a planned stop. */
+  /**
+   * Stops the given members together, either gracefully or by killing them. Their disks are backed up beforehand. After
+   * a graceful stop, it backs them up again and checks that they hold at least what a kill would have left.
+   */
   async stop(peers: readonly SimPeer[]): Promise<void> {
     const { cluster } = this;
     const isPlanned = cluster.random() < 0.7;
@@ -72,8 +75,8 @@ export class Operator {
   }
 
   /**
-   * Sometimes sets the clock of a member that is about to start wrong by hours, and corrects it shortly afterwards.
-   * This happens at most once per run.
+   * Sometimes sets the clock of a member several hours wrong just before the member starts, and corrects the clock
+   * shortly afterwards. This happens at most once per simulation.
    */
   perhapsSetClockWrong(peer: SimPeer): void {
     const { cluster } = this;

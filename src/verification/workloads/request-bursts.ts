@@ -10,7 +10,10 @@ const CONCURRENCY = 3;
 const BURST_SIZE = 12;
 const TIMEOUT_MS = 3_000;
 
-/** The handlers and callers of one run. */
+/**
+ * Registers a request handler in each process, sends bursts of requests to those handlers, and checks how the requests
+ * run.
+ */
 export class RequestBursts {
   readonly #work: () => Promise<void>;
   readonly #violate: (message: string, address: string) => void;

@@ -1,4 +1,5 @@
-// The sharded counters and the singleton of a random run. Most processes are candidates; the others send requests.
+// The sharded counters and the singleton of a random simulation. Most processes may hold shards and run the singleton
+// (they are candidates). The other processes only send requests.
 
 import { GossipError } from "../../base/core/errors.js";
 import { randomIndex } from "../../base/core/random.js";
@@ -18,7 +19,9 @@ const NAMES = [...Array.from({ length: COUNT }, (_, shard) => `shard ${shard}`),
 const REQUESTS = 60;
 const STANDBY_SHARE = 0.25;
 const MOST_WORK_MS = 600;
-/** For this long after a member is listed again, its claims may still be in flight. */
+/**
+ * For this long after a failed member is listed again, its claims on shards may not yet have reached the other members.
+ */
 const ACQUAINTED_MS = 2_000;
 const SETTLED_WITHIN_MS = 60_000;
 const LOOK_MS = 500;
@@ -26,19 +29,19 @@ const LOOK_MS = 500;
 interface Application extends ShardMember {
   readonly shards: Shards<Copy>;
   readonly isCandidate: boolean;
-  /** By address: when each member returned after a failure. */
+  /** For each member's address, when this process listed that member again after a failure. */
   readonly metAtMs: Map<string, number>;
   readonly failed: Set<string>;
 }
 
-/** The shards and singletons of all processes. */
+/** Runs sharded counters and a singleton in the processes of a random simulation, and checks their guarantees. */
 export class ShardApplications implements StepObserver {
   readonly #context: ApplicationsContext;
   readonly #account: ShardAccount;
   readonly #applications = new Map<SimPeer, Application>();
   /**
-   * Candidates that stay cordoned until they see a member fail. The placement of shards then changes just when some
-   * shards have no holder.
+   * The peers that could hold shards, but stay cordoned until they see a member fail. When they uncordon, the placement
+   * of shards changes just as some shards have no holder.
    */
   readonly #standbys = new Set<SimPeer["peer"]>();
   readonly #isMerging: boolean;
@@ -117,16 +120,16 @@ export class ShardApplications implements StepObserver {
     if (type === "member-failed") application?.failed.add(member.address);
     if (type === "member-failed" && this.#standbys.delete(observer.peer))
       observer.host.work(0, () => this.#uncordon(observer));
-    // Use the failures that any member has seen, because a member that started after the failure did not know the
-    // returning member either.
+    // Treat the member as returning if any process has seen it fail, not only this observer. An observer that started
+    // after the failure did not know the member's claims either.
     const wasFailed = ({ failed }: Application): boolean => failed.has(member.address);
     if (type === "member-joined" && [...this.#applications.values()].some(wasFailed))
       application?.metAtMs.set(member.address, this.#context.sim.nowMs);
   }
 
   /**
-   * Runs until all leaves have completed. A hand-over depends on promises, which cannot settle during the synchronous
-   * membership checks.
+   * Runs the simulation until every leaving peer has finished leaving. Handing over shards depends on promises, which
+   * cannot settle during the synchronous membership checks that follow.
    */
   async finishLeaves(): Promise<void> {
     const { sim } = this.#context;
@@ -134,8 +137,9 @@ export class ShardApplications implements StepObserver {
   }
 
   /**
-   * Checks that in a settled cluster with a candidate that takes work, each shard is open at exactly one member. Then
-   * all candidates hand over at once, and each hand-over must complete.
+   * Checks that in a settled cluster each shard is open at exactly one member, provided that some member can hold
+   * shards and takes work. Then makes all members hand over their shards at once, and checks that each hand-over
+   * completes.
    */
   async checkAndStop(): Promise<void> {
     const { violate } = this.#context;

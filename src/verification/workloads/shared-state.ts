@@ -11,30 +11,37 @@ const KEYS = 4;
 const AGREED_WITHIN_MS = 30_000;
 const LOOK_MS = 500;
 /**
- * Two maps with expiry. Entries of `LASTING` outlive the run, but a clock jump exceeds their lifetime. Entries of
- * `BRIEF` expire during the run.
+ * The names and options of two maps with expiry. Entries of `LASTING` live longer than the simulation, although a
+ * simulated clock jump exceeds their lifetime. Entries of `BRIEF` expire during the simulation.
  */
 const LASTING = ["lasting", { expireAfterMs: 1_800_000 }] as const;
 const BRIEF = ["brief", { expireAfterMs: 3_000 }] as const;
 const JUMP_MS = 3_600_000;
 const JUMP_LASTS_MS = 2_000;
 const STORM_WRITERS = 3;
-/** Five `BALLAST` values, or 70 keys of the size of `LONG_KEY`, exceed what a member pushes at once. */
+/**
+ * Filler data for making a member write more than it pushes to other members at once. Five `BALLAST` values exceed that
+ * amount, as do 70 keys of the size of `LONG_KEY`.
+ */
 const BALLAST = new Uint8Array(60_000);
 const LONG_KEY = "x".repeat(1_000);
 
-/** The maps and the presence set of all processes. */
+/** Writes to maps and a presence set in the processes of a random simulation, and checks what each process reads. */
 export class SharedState {
   readonly #context: WorkloadContext;
   readonly #account = new MapAccount();
   /** Each process's own presence entries. */
   readonly #entries = new Map<SimPeer["peer"], Map<string, string>>();
-  /** For each process, the contents that its slow watchers have reconstructed from their events. */
+  /**
+   * For each process, the contents of the maps and the presence set as reconstructed from `watch()` events, which the
+   * process sometimes reads slowly.
+   */
   readonly #watched = new Map<SimPeer, Record<"map" | "brief" | "presence", Map<string, string>>>();
   /** The keys written to the `LASTING` map, each with the processes that are known to have had it. */
   readonly #lasting = new Map<string, SimPeer["peer"][]>();
   /**
-   * The machines whose clock has jumped. A machine that was cut off during the jump may have mistaken it for a sleep.
+   * The machines whose wall clock has jumped. If such a machine was cut off during the jump, it may have concluded that
+   * it had been suspended for that long.
    */
   readonly #jumped = new Set<object>();
   #isAtRest = false;
@@ -65,8 +72,8 @@ export class SharedState {
   }
 
   /**
-   * Makes several processes write more than they can push at once, followed by a small change. Readers then need
-   * snapshots, and encounter gaps.
+   * Makes several processes write more data than they can push to other members at once, followed by a small change.
+   * The other members then miss some changes, and have to catch up from snapshots.
    */
   storm(processes: readonly SimPeer[]): void {
     const { random } = this.#context;
@@ -90,8 +97,8 @@ export class SharedState {
   }
 
   /**
-   * Starts the final phase with a storm of writes, and a write while one clock is wrong. {@link checkAtRest} must
-   * follow some seconds later.
+   * Starts the final phase of the simulation with a flood of writes, and with one write while the writer's clock is
+   * wrong. Call {@link checkAtRest} some seconds later.
    */
   beginRest(processes: readonly SimPeer[]): void {
     const { sim, random } = this.#context;

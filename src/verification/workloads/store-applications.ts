@@ -18,15 +18,15 @@ const NAME = "sessions";
 const SHARD_COUNT = 3;
 const KEYS = 5;
 const COUNTER = "counter";
-/** Stamps can order two writes only if they are at least this far apart. */
+/** The store's timestamps can order two writes only if the writes are at least this far apart. */
 const STAMP_MS = 2;
 const CALM_CALLS = 30;
 const BURST_CALLS = 6;
 const BURST_MS = 300;
 const MOST_CALLS = 300;
 /**
- * Within this time after a split heals, the copies are merged. Within this time after a pause, the member is listed
- * again.
+ * The time that recovery may take. Within this time after a split heals, the two sides' copies of each shard are
+ * merged. Within this time after a paused member resumes, the other members list it again.
  */
 const HEALED_MS = 3_000;
 const SETTLED_WITHIN_MS = 60_000;
@@ -44,13 +44,13 @@ interface Application {
    * without that counting as a split.
    */
   stoodStillAtMs: number;
-  /** When this process last knew of no other holder. */
+  /** The latest time at which this process knew of no other holder of the store. */
   aloneAtMs: number;
-  /** When this process last ran with its messages blocked, which isolates it. */
+  /** The latest time at which this process was running but isolated, because its sends and receives were blocked. */
   blockedAtMs: number;
 }
 
-/** The stores of all processes. */
+/** Runs a store in every process of a random simulation, makes calls to it, and checks their results. */
 export class StoreApplications implements StepObserver {
   readonly #context: ApplicationsContext;
   readonly #histories = new Map<string, KeyHistory>();
@@ -58,12 +58,18 @@ export class StoreApplications implements StepObserver {
   readonly #keysByValue = new Map<unknown, string>();
   readonly #applications = new Map<SimPeer, Application>();
   readonly #killed = new WeakSet<Application>();
-  /** The adoption round and the highest stamp of each copy at the previous check. */
+  /**
+   * For each shard copy, its state at the previous fencing check. `round` is the number of the `adopt` frame with which
+   * a holder last took control of the copy, and `stamp` is the copy's highest write timestamp.
+   */
   readonly #stamps = new WeakMap<object, { readonly round: number; readonly stamp: number }>();
   #splitAtMs = Number.NEGATIVE_INFINITY;
   #endedAtMs = Number.NEGATIVE_INFINITY;
   #hasWrongClocks = false;
-  /** Writes that began up to this time may be lost, or may be overridden by older writes. */
+  /**
+   * Writes that began up to this time fall under a data loss that the store's guarantees permit. They may be lost, or
+   * may be overridden by older writes.
+   */
   #excusedUntilMs = Number.NEGATIVE_INFINITY;
   #increments = 0;
   #calls = 0;
@@ -150,8 +156,8 @@ export class StoreApplications implements StepObserver {
       const violation = history.violation();
       if (violation !== undefined) this.#report(`${key} ${violation}`);
     }
-    // Stop the stores, because a leave with a store depends on promises, which cannot settle in the synchronous
-    // epilogue.
+    // Stop the stores before the simulation's final phase, which runs synchronously. A peer with a store needs promises
+    // to settle in order to leave, and they cannot settle in that phase.
     this.#isOver = true;
     for (const { sim } of this.#applications.values()) sim.peer.runtime.features.stores.stop();
     this.#applications.clear();
@@ -197,7 +203,9 @@ export class StoreApplications implements StepObserver {
     }
   }
 
-  /** Increments the counter, and checks that no increment was applied twice. No incident excuses that. */
+  /**
+   * Increments the counter, and checks that no increment was applied twice. That must hold under every kind of fault.
+   */
   async #increment(actor: Application): Promise<void> {
     this.#increments += 1;
     const answer = actor.store.increment(COUNTER).then(({ value }) => value);
@@ -206,7 +214,9 @@ export class StoreApplications implements StepObserver {
       this.#report(`the counter is ${count} after ${this.#increments} increments`);
   }
 
-  /** Reads a key, and checks that its value was actually written to that key. No incident excuses any other value. */
+  /**
+   * Reads a key, and checks that the value was actually written to that key. That must hold under every kind of fault.
+   */
   async #read(reader: Application, key: string): Promise<void> {
     const value = await this.#record(reader, key, model.read("get"), reader.store.get(key));
     if (key !== COUNTER && value !== undefined && this.#keysByValue.get(value) !== key)
@@ -257,7 +267,10 @@ export class StoreApplications implements StepObserver {
       this.#report(`${key} was acknowledged while ${keepers.length} members had it`);
   }
 
-  /** Checks fencing: once a holder has adopted a copy, that copy must accept no write that the holder does not have. */
+  /**
+   * Checks fencing: once a shard's holder has taken control of another member's copy, that copy must accept no write
+   * that the holder does not have.
+   */
   #checkFence({ sim, member }: Application): void {
     for (const [shard, { copy, channel, holderEpoch, round = 0 }] of member.core.copies.all) {
       const before = this.#stamps.get(copy);
@@ -277,7 +290,8 @@ export class StoreApplications implements StepObserver {
   }
 
   /**
-   * Detects a split: a member with copies is running, but another member that has copies or claims does not list it.
+   * Records whether the store is split. It counts as split if a running member has shard copies, but is missing from
+   * the member list of another member that has copies or claims.
    */
   #detectSplit(): void {
     const all = [...this.#applications.values()];

@@ -1,18 +1,21 @@
-// The store calls that a store run makes, each paired with the model of its effect on the key.
+// The calls that the store simulation makes, each paired with a model of its effect on the key.
 
 import type { Store } from "../../store/store.js";
 import { KeyHistory } from "../checkers/key-history.js";
 import type { KeyOperation, KeyValue } from "../checkers/key-model.js";
 import * as model from "../checkers/key-model.js";
 
-/** Longer than any run. */
+/** A TTL that is longer than any simulation, so that a key with this TTL never expires. */
 const YEAR_MS = 365 * 86_400_000;
 const BRIEF_MS = 300;
 
-/** A key, with what its callers know about it. */
+/** A store key under test, with the history of its calls and the value and version that were last read from it. */
 export class CheckedKey {
   readonly name: string;
-  /** If above 0, the key's numbers are stored as strings padded to this length. */
+  /**
+   * If above 0, each number that is written to this key is stored as a string padded to this length, to make the value
+   * large.
+   */
   readonly valueBytes: number;
   readonly history: KeyHistory;
   /** The values that the loaders of `getOrSet` have returned for this key. */
@@ -33,12 +36,15 @@ export class CheckedKey {
   }
 }
 
-/** A call in flight: its model, and the promise of its result. */
+/** A store call in flight: the model of its effect on the key, and the promise of its actual result. */
 export interface MadeCall extends KeyOperation {
   readonly answer: Promise<unknown>;
 }
 
-/** Starts a call. `fresh` is a number that the key has never had as its value. */
+/**
+ * A function that starts one kind of store call on a key. `fresh` is a number that the key has never had as its value,
+ * for the call to write.
+ */
 export type MakeCall = (store: Store, key: CheckedKey, fresh: number) => MadeCall;
 
 export const read: MakeCall = (store, key) => ({
@@ -49,7 +55,7 @@ export const read: MakeCall = (store, key) => ({
   }),
 });
 
-/** Unlike `entry`, `get` may be answered from the near cache. */
+/** Reads a key with `store.get`. Unlike `store.entry`, that call may be answered from the near cache. */
 export const get: MakeCall = (store, { name }) => ({
   ...model.read("get"),
   answer: store.get(name).then(decode),
@@ -96,8 +102,8 @@ const update: MakeCall = (store, { name }, fresh) => ({
 });
 
 /**
- * An update that changes nothing is modelled as a read, because no conditional write validates the value that its
- * function saw.
+ * An `update` whose function changes nothing. It is modelled as a read, because no conditional write validates the
+ * value that its function saw.
  */
 export const emptyUpdate: MakeCall = (store, { name }) => ({
   ...model.read("get"),

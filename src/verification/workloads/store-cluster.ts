@@ -1,4 +1,5 @@
-// The members of a store run: a few processes that hold one store, and spare machines.
+// The cluster of a store simulation: a few processes that hold one store, and spare machines on which further members
+// can start.
 
 import type { GossipError } from "../../base/core/errors.js";
 import { type Random, randomIndex } from "../../base/core/random.js";
@@ -22,9 +23,9 @@ export interface StoreShape {
   readonly shards: number;
   readonly hasDisk: boolean;
   readonly oneWayMs: number;
-  /** The size of the large values. */
+  /** The size, in bytes, of the values that are written to the keys meant to be large. */
   readonly valueBytes: number;
-  /** Set in runs in which the store is nearly full. */
+  /** The store's `maxBytes` option. It is set only in simulations that keep the store nearly full. */
   readonly maxBytes: number | undefined;
 }
 
@@ -44,7 +45,9 @@ export class StoreCluster {
   readonly shape: StoreShape;
   readonly random: Random;
   readonly processes = new Map<SimPeer, StoreProcess>();
-  /** The members with `hold: false`. They are not included in `processes`. */
+  /**
+   * The members that opened the store with `hold: false`, and so hold no shards. They are not included in `processes`.
+   */
   readonly clients = new Map<SimPeer, StoreProcess>();
   readonly story: string[] = [];
   /** How often a member has reported `STATE_LOST`. */
@@ -56,8 +59,9 @@ export class StoreCluster {
     const { minMembers, hasDisk, oneWayMs } = shape;
     this.shape = shape;
     this.random = forkRandom(seed, "store run");
-    // Some runs fill the store on purpose. Pass a copy of `SILENT_LOGGER` there, because a peer without its own logger
-    // would emit a process warning.
+    // Simulations with `maxBytes` fill the store on purpose, which causes warnings. Give their peers a copy of
+    // `SILENT_LOGGER`. With the original, a peer counts as having no logger of its own, and would emit a process
+    // warning.
     const logger = shape.maxBytes === undefined ? SILENT_LOGGER : { ...SILENT_LOGGER };
     this.sim = new Simulator({
       seed,
@@ -164,8 +168,8 @@ export class StoreCluster {
   }
 
   /**
-   * Returns the reason why another crash could lose keys, as an operator would see it, or undefined if the store is
-   * fully replicated.
+   * Returns why another crash could lose keys, judging only by what an operator could see. Returns undefined if the
+   * store is fully replicated.
    */
   whyUnderReplicated(): string | undefined {
     const members = [...this.processes.keys(), ...this.clients.keys()];

@@ -1,4 +1,5 @@
-// The incidents of docs/start/guarantees.md that journals survive.
+// Simulates the incidents in docs/start/guarantees.md that a store with journals must survive, such as crashes of all
+// members, power cuts and full disks.
 
 import { randomIndex } from "../../base/core/random.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
@@ -20,8 +21,8 @@ export const crashSome: Incident = async (cluster, load) => {
 };
 
 /**
- * Crashes all members and loses one disk. They crash at the same moment, because a last survivor would write to only
- * one journal.
+ * Crashes all members and destroys one member's disk. All crash at the same moment, because if one member outlived the
+ * others, its last writes would be in only one journal.
  */
 export const loseDisk: Incident = async (cluster, load) => {
   const peers = cluster.shuffled();
@@ -72,7 +73,8 @@ export const crashInCompaction: Incident = async (cluster, load) => {
 };
 
 /**
- * Fills some disks for a while. No call may fail, and once the journals have been rewritten they must survive a crash.
+ * Makes some members' disks full for a while, during which no store call may fail. After those members have rewritten
+ * their journals, crashes some members to check that the keys survive.
  */
 export const fillDisks: Incident = async (cluster, load) => {
   const peers = cluster
@@ -87,7 +89,10 @@ export const fillDisks: Incident = async (cluster, load) => {
   await crashSome(cluster, load);
 };
 
-/** Slows all disks, and then crashes some members. A slow journal is still written, so it must survive the crash. */
+/**
+ * Slows all disks, and then crashes some members. Journals are still written on a slow disk, so the keys must survive
+ * the crash.
+ */
 export const slowDisks: Incident = async (cluster, load) => {
   const { sim, random } = cluster;
   for (const peer of sim.running) sim.slowDisk(peer, random() * 6_000);
@@ -136,7 +141,8 @@ async function blackOut(
   for (const peer of peers) cluster.sim.cutPower(peer);
   await load.drain();
   load.onPowerCut(cutAtMs - UNSYNCED_MS);
-  // The other members may have lost their record of the newcomer. Its copies are then merged as after a split.
+  // If a member joined just before the power cut, the other members may have lost their record of it. Its shard copies
+  // are then merged as after a split, so allow the same stale results.
   if (hasNewcomer) load.excuses = { isSplit: true };
   await bringBack(cluster, load, peers);
 }

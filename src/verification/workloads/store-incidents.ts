@@ -1,4 +1,5 @@
-// The incidents of docs/start/guarantees.md that need no disk. Each starts from a settled store.
+// Simulates the store incidents in docs/start/guarantees.md that involve no disk, such as crashes, deployments and
+// splits. Each incident starts from a settled store.
 
 import { randomIndex } from "../../base/core/random.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
@@ -8,8 +9,8 @@ import type { StoreLoad } from "./store-load.js";
 
 export const HOUR_MS = 3_600_000;
 /**
- * The longest single pause. After a day without contact a member drops its member list, which would briefly split the
- * cluster.
+ * The longest time for which the simulation pauses all members at once. After a day without contact a member drops its
+ * member list, which would briefly split the cluster.
  */
 const LONGEST_PAUSE_MS = 18 * HOUR_MS;
 const OUTAGE_MS = 25_000;
@@ -22,7 +23,7 @@ export const DEAF_MS = 1_450;
  * A failed holder returns at a random time within this period, which may be before, during or after its replacement.
  */
 const TAKE_OVER_MS = 4_000;
-/** A delay that is longer than a lease, but too short for a member to be declared failed. */
+/** A network delay that is longer than a read lease, but too short for a member to be declared failed. */
 const LATE_ANSWER_MS = 600;
 
 export type Incident = (cluster: StoreCluster, load: StoreLoad) => Promise<void>;
@@ -93,8 +94,8 @@ export const deafReader: Incident = async (cluster, load) => {
 };
 
 /**
- * A member starts a second update while the answer to its first update is delayed, and another member writes the key in
- * between.
+ * A member starts a second `update` of a key while the answer to its first `update` is delayed. Another member writes
+ * the same key between the two updates.
  */
 export const busyUpdater: Incident = async (cluster, load) => {
   const { sim, shape } = cluster;
@@ -113,8 +114,8 @@ export const busyUpdater: Incident = async (cluster, load) => {
 };
 
 /**
- * A holder crashes while it is cut off from one of its readers, so that reader learns of the crash only from other
- * members.
+ * A holder crashes while it is cut off from a member that has cached its keys. That member therefore learns of the
+ * crash only from other members.
  */
 export const unseenCrash: Incident = async (cluster, load) => {
   const { sim } = cluster;
@@ -129,7 +130,10 @@ export const unseenCrash: Incident = async (cluster, load) => {
   cluster.start(holder.peer);
 };
 
-/** A holder hands its shards over, but keeps renewing the lease of a reader that has cached their keys. */
+/**
+ * A holder hands its shards over to other members, while it keeps renewing the read lease of a member that has cached
+ * keys of those shards.
+ */
 export const moveUnderReader: Incident = async (cluster, load) => {
   const [reader, writer, holder = writer] = processesOf(cluster);
   await load.cacheAt(reader);
@@ -200,7 +204,9 @@ export const pauseThroughDeploy: Incident = async (cluster, load) => {
   await dismiss(cluster, client.peer);
 };
 
-/** Isolates one member. The results of the other members' calls must stay exact. */
+/**
+ * Cuts one member off from all others. The store calls of the other members must still return correct, current results.
+ */
 export const cutOff: Incident = async (cluster, load) => {
   const [idle, ...others] = cluster.shuffled();
   // With only two members, the other member is isolated too, so its calls may time out.
@@ -215,7 +221,10 @@ export const split: Incident = async (cluster, load) => {
   await separate(cluster, load, peers.slice(0, count), peers.slice(count));
 };
 
-/** New members repeatedly crash 1 to 60 s after they start, at about the same time as each other. */
+/**
+ * Starts two or three new members and crashes them, three times over. They crash 1 to 60 s after they start, at about
+ * the same time as each other.
+ */
 export const crashLoop: Incident = async (cluster, load) => {
   await age(cluster, load, 5_000 + cluster.drawMs(HOUR_MS));
   const newcomers = Array.from({ length: cluster.pick([2, 3]) }, () => cluster.takeSpare());
@@ -231,7 +240,10 @@ export const crashLoop: Incident = async (cluster, load) => {
   }
 };
 
-/** A holder fails while all members, including one with `hold: false`, cache and call the shared keys. */
+/**
+ * Makes a holder fail while all members, including one with `hold: false`, cache and write the same few keys. The
+ * holder returns later, when its shards may or may not have been taken over.
+ */
 async function takeOver(
   cluster: StoreCluster,
   load: StoreLoad,

@@ -1,6 +1,6 @@
-// The calls that a store run makes. All members call a few shared keys concurrently. The other keys form groups, and
-// only one member at a time pipelines calls to a group, so the order of its writes is known even during a split. The
-// load also writes keys with a short TTL.
+// Generates the calls (the load) of a store simulation. All members call a few shared keys concurrently. The other keys
+// form groups. Only one member at a time pipelines calls to a group, so the order of its writes is known even during a
+// split. The load also writes keys with a short TTL.
 
 import { GossipError } from "../../base/core/errors.js";
 import { randomIndex } from "../../base/core/random.js";
@@ -23,20 +23,23 @@ import { GuaranteeViolation, type StoreCluster, type StoreProcess } from "./stor
 
 /** The number of key groups. Each group has one key with a small value and one key with a large value. */
 export const GROUPS = 20;
-/** The first groups get most of the calls. The remaining groups are seldom called, so that their records grow old. */
+/**
+ * The number of key groups that get most of the calls. The remaining groups are seldom called, so that their records
+ * grow old.
+ */
 const HOT_GROUPS = 8;
 const MOST_PIPELINED = 5;
 const SHARED_KEYS = 3;
 /**
  * These two limits keep the linearizability search small. A key with more than `MOST_FAILED` failed calls is only read
- * until the store is idle again.
+ * until the store is idle again. The second limit bounds one member's pending calls to the keys that all members share.
  */
 const MOST_FAILED = 4;
 const MOST_SHARED_CALLS_OF_MEMBER = 4;
 const BURST_BATCHES = 4;
 /**
- * The delay between two batches starts at `leastMs` with each burst, and then grows. Timestamps can only order writes
- * that are at least `leastMs` apart.
+ * The delay between two batches of store calls. It starts at `leastMs` with each burst, and grows by the factor
+ * `growth` up to `mostMs`. The store's timestamps can only order writes that are at least `leastMs` apart.
  */
 const GAP = { leastMs: 2, mostMs: 700, growth: 1.5 };
 const SHORT_LIFE_MS = 1_000;
@@ -51,11 +54,14 @@ type Batch = (readonly [CheckedKey, MadeCall])[];
 
 /** The relaxations of the store's guarantees that the manual allows during the current incident. */
 interface Excuses {
-  /** Results may be stale, but the later write must win. */
+  /**
+   * Whether the incident is a network split. Results may then be stale, but of two conflicting writes the later must
+   * win.
+   */
   readonly isSplit?: boolean;
   /** The members whose calls may time out. */
   readonly timingOut?: readonly SimPeer[];
-  /** A member that the load makes no calls from, because that member could return stale results. */
+  /** A member from which no store calls are made during the incident, because it could return stale results. */
   readonly idle?: SimPeer;
 }
 
@@ -90,7 +96,10 @@ export class StoreLoad {
     this.#keys = [...this.#sharedKeys, ...this.#groups.flatMap(({ keys }) => keys)];
   }
 
-  /** Starts the load, and returns at a random moment while calls are in flight. */
+  /**
+   * Starts a burst of store calls, which continue at growing intervals. Resolves at a random moment while calls are in
+   * flight.
+   */
   async burst(): Promise<void> {
     const cluster = this.#cluster;
     this.#burstId += 1;
@@ -100,7 +109,7 @@ export class StoreLoad {
     await cluster.run(cluster.random() * 6 * (cluster.shape.oneWayMs + 1));
   }
 
-  /** Stops the load, and waits for the pending calls to complete. */
+  /** Stops making store calls, and waits for the pending calls to complete. */
   async drain(lookMs?: number): Promise<void> {
     this.#burstId += 1;
     const isBusy = ({ freeAtMs }: Group): boolean => freeAtMs > this.#cluster.sim.nowMs;
@@ -112,7 +121,7 @@ export class StoreLoad {
     return this.#callAll(set);
   }
 
-  /** Waits until the store is idle, and then reads every key. These reads must be neither stale nor fail. */
+  /** Waits until the store is idle, and then reads every key. These reads must succeed and must not be stale. */
   async check(): Promise<void> {
     const cluster = this.#cluster;
     await cluster.runWhile(() => cluster.whyUnderReplicated());
@@ -137,7 +146,7 @@ export class StoreLoad {
       for (const key of keys) this.#callShared(caller, key, this.#cluster.pick(calls));
   }
 
-  /** Makes `reader` read the hot keys often enough that they enter its near cache. */
+  /** Makes `reader` read the most frequently used keys often enough that they enter its near cache. */
   async cacheAt(reader: StoreProcess): Promise<void> {
     await this.drain();
     this.callHotKeys([
@@ -148,7 +157,10 @@ export class StoreLoad {
     await this.drain(10);
   }
 
-  /** Writes the hot keys, and has the reader read each as soon as its write is acknowledged. */
+  /**
+   * Makes `writer` write each of the most frequently used keys, and makes `reader` read each key as soon as its write
+   * is acknowledged.
+   */
   writeAndRead(writer: StoreProcess, reader: StoreProcess): void {
     this.callHotKeys([
       [writer, set],
@@ -156,7 +168,10 @@ export class StoreLoad {
     ]);
   }
 
-  /** Runs `steps` on the small key of each hot group. Each call starts after the previous call has completed. */
+  /**
+   * Makes the calls in `steps`, each from its given process, on the small-valued key of every frequently used key
+   * group. On each key, a call starts only after the previous call has completed.
+   */
   callHotKeys(steps: readonly (readonly [StoreProcess, MakeCall])[]): void {
     const callSequentially = async (group: Group): Promise<void> => {
       const key = group.keys[0] as CheckedKey;
@@ -259,8 +274,8 @@ export class StoreLoad {
   }
 
   /**
-   * Classifies a call's error as a refusal or a failure. Throws if the manual does not allow the error in this
-   * incident.
+   * Classifies a store call's error as `refused` (the call had no effect) or `failed` (it may still take effect).
+   * Throws if the documented guarantees do not allow this error during the current incident.
    */
   #endingOf(error: unknown, caller: SimPeer, callText: string): Ending {
     if (!(error instanceof GossipError)) throw error;

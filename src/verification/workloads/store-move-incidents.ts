@@ -6,14 +6,17 @@ import { PROBATION_MS } from "../../store/core/placement/sites.js";
 import type { StoreCluster } from "./store-cluster.js";
 import { age, dismiss, type Incident } from "./store-incidents.js";
 
-/** The approximate number of times that one move changes a shard's claims, copies and successor. */
+/**
+ * The approximate number of registry changes that moving one shard causes: changes to its claims, its copies, and the
+ * member chosen to take it over.
+ */
 const STEPS = 16;
 const LONGEST_STEP_MS = 1_500;
 const OUTAGE_MS = 8_000;
 
 /**
- * One member joins, and usually another member is cordoned or leaves. After a random number of steps of the resulting
- * moves, a random member crashes, loses its host, is paused or is cut off.
+ * Injects a fault in the middle of planned shard moves. One member joins, and usually another member is cordoned or
+ * leaves. At a random point in the resulting moves, a random member crashes, loses its host, is paused or is cut off.
  */
 export const faultInMove: Incident = async (cluster, load) => {
   const { sim, random } = cluster;
@@ -23,7 +26,8 @@ export const faultInMove: Incident = async (cluster, load) => {
   const fault = cluster.pick(["crash", "killHost", "pause", "cut"] as const);
   const [victim, ...others] = cluster.shuffled();
   load.excuses = fault === "cut" ? { idle: victim } : { timingOut: [victim] };
-  // In the remaining cases no member departs, and only the new member's share of the shards moves.
+  // In 70 % of the cases, an existing member also leaves or is cordoned. Otherwise only the shards that the new member
+  // takes over are moved.
   if (random() < 0.7) {
     await cluster.runWhile(() => cluster.whyUnderReplicated());
     await load.burst();
@@ -45,8 +49,8 @@ export const faultInMove: Incident = async (cluster, load) => {
 };
 
 /**
- * Checks that, after every probation has expired, the members' copy counts differ by at most one. A member that is full
- * may have fewer copies.
+ * Checks that the members' numbers of shard copies differ by at most one, once every holder has run for `PROBATION_MS`
+ * and so has stopped counting as new. A member that is full may have fewer copies.
  */
 export const balance: Incident = async (cluster, load) => {
   if (imbalance(cluster) === undefined) return;
@@ -68,7 +72,10 @@ function imbalance({ processes }: StoreCluster): string | undefined {
     : `the members have ${members.map(({ count }) => count).join(", ")} copies`;
 }
 
-/** Runs the simulation until a member changes its claim, copy or successor entry for a shard, or until a time limit. */
+/**
+ * Runs the simulation until a shard move makes progress, or until a time limit. Progress means that a member changes
+ * its claim on a shard, its copy of a shard, or its choice of the shard's next holder.
+ */
 async function nextStep(cluster: StoreCluster): Promise<void> {
   const { sim } = cluster;
   const before = ownEntries(cluster);
