@@ -8,7 +8,7 @@ import { withDeprecatedFlags } from "./deprecated.js";
 export function rootCommand(commands: readonly Command[]): Command {
   const root = new Command("gossip")
     .description(
-      "Cluster membership for Node.js over gRPC, with shared sessions, rate limits, caches, messages and singleton jobs, and no server to run.",
+      "Shared sessions, rate limits, caches, messages and singleton jobs for Node.js processes, with no server to run.",
     )
     .version(VERSION)
     .exitOverride()
