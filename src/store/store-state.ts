@@ -27,14 +27,14 @@ export interface StoreState {
   readonly stage: "running" | "flushing" | "stopped";
   /** True while this member is reading its disk. It starts to hold shards afterwards. */
   readonly isLoading: boolean;
-  readonly opening: /** The store serves once its peer has joined the cluster, or has stopped waiting for its seeds and runs alone. */
-    | "with-peer"
-    /**
-     * This member was the store's last holder, so it waits `recoveryMs` for its seeds. `aloneAfterMs` must not shorten
-     * that wait.
-     */
-    | "awaits-seeds"
-    /** The store serves although its peer has not joined the cluster. */
-    | "alone";
+  /**
+   * When the store begins to serve:
+   *
+   * - `with-peer`: once its peer has joined the cluster, or has stopped waiting for its seeds and runs alone.
+   * - `awaits-seeds`: this member was the store's last holder, so it waits `recoveryMs` for its seeds. `aloneAfterMs`
+   *   must not shorten that wait.
+   * - `alone`: it serves already, although its peer has not joined the cluster.
+   */
+  readonly opening: "with-peer" | "awaits-seeds" | "alone";
   readonly awaitedJournals: number;
 }

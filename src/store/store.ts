@@ -322,11 +322,12 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   /** Deletes all keys, or all keys with a prefix. It is not atomic: each shard is cleared separately. */
   clear(options: KeyFilter = {}): Promise<void> {
     const clear = async (): Promise<void> => {
-      const prefix = this.#prefixOf("clear", options);
       // Reject unknown options. If a misspelt `prefix` option were ignored, the call would delete every key.
-      const [other] = Object.keys(options).filter((name) => name !== "prefix");
+      const names = typeof options === "object" && options !== null ? Object.keys(options) : [];
+      const other = names.find((name) => name !== "prefix");
       if (other !== undefined)
         throw invalidOption(`store.clear has no option ${other}: give prefix`);
+      const prefix = this.#prefixOf("clear", options);
       if (prefix === undefined) return;
       for (const shards of this.#shardGroups())
         await Promise.all(shards.map((shard) => this.#scan("clear", shard, prefix)));

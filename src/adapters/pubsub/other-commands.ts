@@ -5,7 +5,8 @@ import { GossipError } from "../../base/core/errors.js";
 const COMMANDS_BY_COUNTERPART: Readonly<Record<string, string>> = {
   "peer.store(name).get": "get getBuffer getex mget exists strlen type ttl pttl",
   "peer.store(name).set": "set setex psetex mset",
-  "peer.store(name).set with ifVersion": "setnx msetnx getset append watch unwatch multi exec",
+  "peer.store(name).set with ifVersion": "setnx msetnx",
+  "peer.store(name).update": "getset append watch unwatch multi exec",
   "peer.store(name).delete": "del unlink",
   "peer.store(name).take": "getdel",
   "peer.store(name).increment": "incr incrby incrbyfloat decr decrby hincrby",

@@ -154,7 +154,8 @@ export interface PeerOptions extends DeprecatedOptions {
   readonly leaveTimeoutMs?: number | undefined;
   /**
    * A directory in which the peer saves the known members, its cordon, its maps and its stores.
-   * Default none. A restarted peer dials those members besides its seeds. Each peer needs its own directory.
+   * Default none. A restarted peer dials those members besides its seeds. Each peer needs its own directory,
+   * except with `dev`, where the processes of a project share one.
    * Read and write errors are logged, and do not stop the peer.
    */
   readonly dataDir?: string | undefined;

@@ -204,6 +204,14 @@ test("a member that opens a store with `hold: false` can write to it, and keeps 
   ]);
 });
 
+test("clear rejects a misspelt prefix, and does not also warn that it ignores the option", async () => {
+  const warnings = [];
+  const logger = { ...SILENT_LOGGER, warn: (_, message) => warnings.push(message) };
+  const { peer } = new Simulator({ seed: 1, peers: 1, options: { logger } }).peer(0);
+  await expect(peer.store("s").clear({ prefx: "a" })).rejects.toThrow(/no option prefx/);
+  expect(warnings.join()).not.toContain("ignores");
+});
+
 test("opening a store again without `hold: false` logs one warning that the member becomes a holder", () => {
   const warnings = [];
   const logger = { ...SILENT_LOGGER, warn: (_, message) => warnings.push(message) };
