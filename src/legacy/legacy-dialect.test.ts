@@ -91,8 +91,14 @@ describe("every record survives a round trip", () => {
 
 describe("an unknown field is passed on unchanged", () => {
   test.each([
-    ["a string", "2a03 616263"],
-    ["a number", "2801"],
+    [
+      "an unknown string field in a legacy record is preserved when the record is re-encoded",
+      "2a03 616263",
+    ],
+    [
+      "an unknown varint field in a legacy record is preserved when the record is re-encoded",
+      "2801",
+    ],
     [
       "an unknown fixed 32-bit field in a legacy record is preserved when the record is re-encoded",
       "2d 01020304",
@@ -101,7 +107,10 @@ describe("an unknown field is passed on unchanged", () => {
       "an unknown fixed 64-bit field in a legacy record is preserved when the record is re-encoded",
       "29 0102030405060708",
     ],
-    ["a group", "2b 0801 2c"],
+    [
+      "an unknown group field in a legacy record is preserved when the record is re-encoded",
+      "2b 0801 2c",
+    ],
     [
       "an unknown field with a very high field number in a legacy record is preserved when the record is re-encoded",
       "f2ffffff0f 01 00",
@@ -145,31 +154,61 @@ describe("an unknown field is passed on unchanged", () => {
 describe("an invalid record is dropped, with a rejection reason", () => {
   const long = "a".repeat(maxAddressLength);
   const bad: readonly (readonly [RejectionReason, string, Uint8Array, string])[] = [
-    ["address-empty", "nothing at all", EMPTY_MESSAGE, ""],
+    ["address-empty", "no fields", EMPTY_MESSAGE, ""],
     ["address-empty", "no address", message({ addr: "", version: 3, name: "me" }), ""],
-    ["address-malformed", "no port", message({ addr: "10.0.0.1" }), "10.0.0.1"],
+    ["address-malformed", "an address without a port", message({ addr: "10.0.0.1" }), "10.0.0.1"],
     ["address-malformed", "port 0", message({ addr: "10.0.0.1:0" }), "10.0.0.1:0"],
-    ["address-malformed", "no host:port", message({ addr: "hello world" }), "hello world"],
-    ["address-malformed", "a script", message({ addr: "<b>:1" }), "<b>:1"],
-    ["address-malformed", "as long as may be", message({ addr: long }), long.slice(0, 80)],
-    ["address-too-long", "a character too long", message({ addr: `${long}a` }), long.slice(0, 80)],
-    ["address-too-long", "a megabyte", message({ addr: "a".repeat(2 ** 20) }), "a".repeat(80)],
-    ["version-negative", "-1", message({ version: -1 }), ADDRESS],
-    ["version-negative", "the least of int32", message({ version: -(2 ** 31) }), ADDRESS],
+    [
+      "address-malformed",
+      "an address that is not host:port",
+      message({ addr: "hello world" }),
+      "hello world",
+    ],
+    ["address-malformed", "HTML in its address", message({ addr: "<b>:1" }), "<b>:1"],
+    [
+      "address-malformed",
+      "a malformed address of the maximum length",
+      message({ addr: long }),
+      long.slice(0, 80),
+    ],
+    [
+      "address-too-long",
+      "an address one character too long",
+      message({ addr: `${long}a` }),
+      long.slice(0, 80),
+    ],
+    [
+      "address-too-long",
+      "an address of 1 MiB",
+      message({ addr: "a".repeat(2 ** 20) }),
+      "a".repeat(80),
+    ],
+    ["version-negative", "version -1", message({ version: -1 }), ADDRESS],
+    [
+      "version-negative",
+      "the int32 minimum as its version",
+      message({ version: -(2 ** 31) }),
+      ADDRESS,
+    ],
     // 2^31 does not fit into an int32: its bits are those of a negative number.
-    ["version-negative", "2^31", hex(`${WHOLE} 10 8080808008`), ADDRESS],
-    ["name-too-long", "a byte too long", message({ name: "a".repeat(maxNameBytes + 1) }), ADDRESS],
+    ["version-negative", "version 2^31", hex(`${WHOLE} 10 8080808008`), ADDRESS],
     [
       "name-too-long",
-      "few characters of many bytes",
+      "a name one byte too long",
+      message({ name: "a".repeat(maxNameBytes + 1) }),
+      ADDRESS,
+    ],
+    [
+      "name-too-long",
+      "a multi-byte name over the byte limit",
       message({ name: "é".repeat(maxNameBytes / 2 + 1) }),
       ADDRESS,
     ],
-    ["name-too-long", "a megabyte", message({ name: "a".repeat(2 ** 20) }), ADDRESS],
+    ["name-too-long", "a name of 1 MiB", message({ name: "a".repeat(2 ** 20) }), ADDRESS],
   ];
 
   test.each(bad)(
-    "an invalid legacy record is dropped with the rejection reason %s (case: %s)",
+    "a legacy record is dropped with the rejection reason %s if it has %s",
     (reason, _, bytes, example) => {
       expect(decode(bytes)).toEqual({
         record: undefined,
@@ -189,7 +228,7 @@ describe("an invalid record is dropped, with a rejection reason", () => {
 
 describe("invalid protobuf is dropped", () => {
   test.each([
-    ["an unterminated tag", "ff"],
+    ["a legacy record is rejected as undecodable if it has an unterminated tag", "ff"],
     ["a legacy record is rejected as undecodable if a tag has field number 0", "00"],
     ["a legacy record is rejected as undecodable if a field has an invalid wire type", "0f"],
     [
@@ -200,9 +239,12 @@ describe("invalid protobuf is dropped", () => {
       "a legacy record is rejected as undecodable if a field declares a length of 4 GiB",
       "0a ffffffff0f 61",
     ],
-    ["an unterminated varint", "10 ffffffffffffffffffffff"],
+    [
+      "a legacy record is rejected as undecodable if it has an unterminated varint",
+      "10 ffffffffffffffffffffff",
+    ],
     ["a legacy record is rejected as undecodable if a fixed-width number is truncated", "2d 0102"],
-    ["an unterminated group", "2b 0801"],
+    ["a legacy record is rejected as undecodable if it has an unterminated group", "2b 0801"],
     [
       "a legacy record is rejected as undecodable if it has an end-group tag without a start-group tag",
       "2c",
@@ -220,7 +262,10 @@ describe("invalid protobuf is dropped", () => {
       "a legacy record is rejected as undecodable if its name contains a lone surrogate",
       "0a0d 31302e302e302e313a37393436 2203 eda080",
     ],
-    ["an HTTP/1.1 request", "474554202f20485454502f312e310d0a0d0a"],
+    [
+      "an HTTP/1.1 request in place of a legacy record is rejected as undecodable",
+      "474554202f20485454502f312e310d0a0d0a",
+    ],
   ])("%s", (_, bytes) => {
     const { record, rejections } = decode(hex(bytes));
     expect(record).toBeUndefined();

@@ -58,7 +58,7 @@ describe("a member filter given as text", () => {
     ["zone", ["1", "2"]],
     ["toString", []],
     ['"odd key" = x', ["1"]],
-  ])("%s", (where, expected) => {
+  ])("the text filter '%s' selects exactly the expected members", (where, expected) => {
     expect(picked(where)).toEqual(expected);
   });
 

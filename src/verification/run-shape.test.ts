@@ -19,29 +19,44 @@ describe("the random configurations (shapes) of simulations", () => {
   });
 
   test.each<{ what: string; isSo: (shape: RunShape) => boolean; least: number; most: number }>([
-    { what: "few peers", isSo: ({ peers }) => peers <= 8, least: 0.8, most: 0.92 },
+    { what: "at most 8 peers", isSo: ({ peers }) => peers <= 8, least: 0.8, most: 0.92 },
     {
-      what: "more than any has as a neighbour",
+      what: "9 to 60 peers",
       isSo: ({ peers }) => peers > 8 && peers <= 60,
       least: 0.08,
       most: 0.18,
     },
     {
-      what: "many peers",
+      what: "61 to 200 peers",
       isSo: ({ peers }) => peers > 60 && peers <= 200,
       least: 0.0005,
       most: 0.004,
     },
-    { what: "very many peers", isSo: ({ peers }) => peers > 200, least: 1 / SEEDS, most: 0.001 },
     {
-      what: "the legacy rule",
+      what: "more than 200 peers",
+      isSo: ({ peers }) => peers > 200,
+      least: 1 / SEEDS,
+      most: 0.001,
+    },
+    {
+      what: "immediate failure detection",
       isSo: ({ failureDetection }) => failureDetection === "immediate",
       least: 0.1,
       most: 0.15,
     },
-    { what: "originals", isSo: ({ originals }) => originals > 0, least: 0.25, most: 0.4 },
-    { what: "another cluster", isSo: ({ strangers }) => strangers > 0, least: 0.02, most: 0.1 },
-    { what: "a twin", isSo: ({ hasTwin }) => hasTwin, least: 0.02, most: 0.08 },
+    { what: "legacy peers", isSo: ({ originals }) => originals > 0, least: 0.25, most: 0.4 },
+    {
+      what: "a second, unrelated cluster",
+      isSo: ({ strangers }) => strangers > 0,
+      least: 0.02,
+      most: 0.1,
+    },
+    {
+      what: "two peers at the same address",
+      isSo: ({ hasTwin }) => hasTwin,
+      least: 0.02,
+      most: 0.08,
+    },
     {
       what: "days of virtual time",
       isSo: ({ pingPeriodMs }) => pingPeriodMs > 1_000,
@@ -50,13 +65,13 @@ describe("the random configurations (shapes) of simulations", () => {
     },
     { what: "encryption", isSo: ({ network }) => network.tls === true, least: 0.1, most: 0.15 },
     {
-      what: "loss",
+      what: "packet loss",
       isSo: ({ network }) => (network.lossRate ?? 0) > 0,
       least: 0.06,
       most: 0.11,
     },
     {
-      what: "a narrow network",
+      what: "limited bandwidth",
       isSo: ({ network }) => network.bytesPerMs !== undefined,
       least: 0.06,
       most: 0.11,
@@ -67,16 +82,16 @@ describe("the random configurations (shapes) of simulations", () => {
       least: 0.22,
       most: 0.28,
     },
-    { what: "a disk", isSo: ({ hasDisk }) => hasDisk, least: 0.45, most: 0.55 },
-    { what: "seeds by name", isSo: ({ usesDns }) => usesDns, least: 0.06, most: 0.15 },
+    { what: "a data directory", isSo: ({ hasDisk }) => hasDisk, least: 0.45, most: 0.55 },
+    { what: "seeds given by a DNS name", isSo: ({ usesDns }) => usesDns, least: 0.06, most: 0.15 },
     {
-      what: "a start one after the other",
+      what: "staggered starts",
       isSo: ({ startOverMs }) => startOverMs > 0,
       least: 0.2,
       most: 0.3,
     },
   ])(
-    "the fraction of random simulation configurations with the property $what lies within its expected range",
+    "the fraction of random simulation configurations with $what lies within its expected range",
     ({ isSo, least, most }) => {
       expect(shareOf(isSo)).toBeGreaterThanOrEqual(least);
       expect(shareOf(isSo)).toBeLessThanOrEqual(most);
@@ -104,16 +119,16 @@ describe("the random configurations (shapes) of simulations", () => {
 describe("incompatible settings in random simulation configurations", () => {
   const NEVER: readonly { what: string; isSo: (shape: RunShape) => boolean }[] = [
     {
-      what: "originals beside another cluster, a twin, or very many",
+      what: "legacy peers in an unsupported cluster",
       isSo: ({ originals, strangers, hasTwin, peers }) =>
         originals > 0 && (strangers > 0 || hasTwin || peers > 24),
     },
     {
-      what: "another cluster and a twin",
+      what: "two clusters and a duplicate address",
       isSo: ({ strangers, hasTwin }) => strangers > 0 && hasTwin,
     },
     {
-      what: "another cluster or a twin by the legacy rule",
+      what: "an unsupported use of immediate mode",
       isSo: ({ failureDetection, strangers, hasTwin }) =>
         failureDetection === "immediate" && (strangers > 0 || hasTwin),
     },
@@ -122,21 +137,18 @@ describe("incompatible settings in random simulation configurations", () => {
       isSo: ({ strangers, peers }) => peers - strangers < 2,
     },
     {
-      what: "seeds by a name that the originals or the other cluster do not know",
+      what: "DNS seeds that some peers cannot use",
       isSo: ({ usesDns, originals, strangers }) => usesDns && originals + strangers > 0,
     },
     {
-      what: "starts after its faults",
+      what: "peers that start after the faults end",
       isSo: ({ startOverMs, faultsEndMs }) => startOverMs >= faultsEndMs,
     },
   ];
 
-  test.each(NEVER)(
-    "none of 20,000 random simulation configurations has the invalid combination $what",
-    ({ isSo }) => {
-      expect(SHAPES.filter(isSo)).toEqual([]);
-    },
-  );
+  test.each(NEVER)("none of 20,000 random simulation configurations has $what", ({ isSo }) => {
+    expect(SHAPES.filter(isSo)).toEqual([]);
+  });
 });
 
 test("random simulations that cover days of virtual time have at most five peers, use suspicion-based failure detection, and have a deadRetentionMs shorter than their fault phase", () => {

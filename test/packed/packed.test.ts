@@ -76,7 +76,7 @@ describe.concurrent("the installed packages", () => {
   const shipped = (...folders: string[]) =>
     folders.flatMap((name) => filesIn(ROOT + name).map((path) => join(name, path)));
 
-  test("are at most 8, with 14 MB as the limit of their total size: installing gossip adds no more packages and bytes than that to node_modules", () => {
+  test("installing gossip adds at most 8 packages and less than 14 MB to node_modules", () => {
     const { packages } = JSON.parse(readFileSync(join(BARE, "package-lock.json"), "utf8"));
     expect(Object.keys(packages).length - 1).toBeLessThanOrEqual(8);
     const modules = join(BARE, "node_modules");
@@ -84,20 +84,20 @@ describe.concurrent("the installed packages", () => {
     expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(14e6);
   });
 
-  test("have the contracts and licences (proto files, schemas and licence texts), and no source map or test: this holds for the files of the installed gossip package", () => {
+  test("the installed gossip package contains the proto files, schemas and licence texts, and no source map or test", () => {
     const files = filesIn(join(BARE, "node_modules/gossip"));
     const wanted = ["LICENSE", "dist/THIRD-PARTY-LICENSES.txt", ...shipped("proto", "schemas")];
     expect(files).toEqual(expect.arrayContaining(wanted));
     expect(files.filter((path) => /\.map$|\.test\./.test(path))).toEqual([]);
   });
 
-  test("have the manual, and every file that it links to: no documentation file is missing from the installed gossip package", () => {
+  test("the installed gossip package contains the manual, and every file that the manual links to", () => {
     const wanted = [...DOCUMENTS, ...DOCUMENTS.flatMap(linksOf).map(({ file }) => file)];
     const installed = join(BARE, "node_modules/gossip");
     expect(wanted.filter((path) => !existsSync(join(installed, path)))).toEqual([]);
   });
 
-  test("gossip-agent keeps its files and its command: it ships the dashboard, protos, schemas and deploy files, and its CLI runs", async () => {
+  test("the installed gossip-agent package contains the dashboard, proto files, schemas and deploy files, and its CLI runs", async () => {
     const agent = join(FULL, "node_modules/gossip-agent");
     const wanted = ["dist/dashboard/index.html", ...shipped("proto", "schemas", "deploy")];
     expect(filesIn(agent)).toEqual(expect.arrayContaining(wanted));
@@ -109,7 +109,7 @@ describe.concurrent("the installed packages", () => {
     ["simulate --list", "churn"],
     ["simulate --runs 1 --coverage", "src/membership/core/"],
   ])(
-    "run gossip %s, whose code loads lazily: the command works from the installed package",
+    "`gossip %s`, whose code loads lazily, runs from the installed package",
     async (command, expected) => {
       const argv = ["node_modules/.bin/gossip", ...command.split(" ")];
       expect(await node(BARE, ...argv)).toContain(expected);
@@ -133,7 +133,7 @@ test.concurrent.each([
   ["Bun", "@oven", "bin/bun", ["pair.js"]],
   ["Deno", "@deno", "deno", ["run", "-A", "pair.js"]],
 ])(
-  "%s runs a cluster of two, and names why keys fail: it has no TLS pre-shared keys, which the `keys` option needs",
+  "%s runs a cluster of two peers, and reports that it lacks the TLS pre-shared keys that the `keys` option needs",
   async (name, scope, file, argv) => {
     const builds = join(FULL, "node_modules", scope);
     const program = join(builds, readdirSync(builds)[0], file);
@@ -167,7 +167,7 @@ describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
     ["nodenext", []],
     ["bundler", ["dom"]],
   ])(
-    "checks an application in %s resolution with the globals of %j, and finds no type error: TypeScript accepts the installed package's declarations",
+    "TypeScript finds no type error in an application that uses the installed package, with %s resolution and the globals of %j",
     async (resolution, globals) => {
       const project = globals.includes("node") ? FULL : BARE;
       expect(await check(project, "typed.ts", resolution, globals)).toBe("");
@@ -176,7 +176,7 @@ describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
 
   // Test the `node10` module resolution only with the oldest TypeScript, because TypeScript 7 has dropped it.
   test.each(age === "oldest" ? ["nodenext", "node10"] : ["nodenext"])(
-    "checks every entry point in %s resolution, and finds no type error: TypeScript accepts the installed packages' declarations",
+    "TypeScript finds no type error in any entry point of the installed packages, with %s resolution",
     async (resolution) => {
       const file = `entries-${age}-${resolution}.ts`;
       const lines = ENTRIES.map((entry, index) => `export * as entry${index} from "${entry}";`);
@@ -194,7 +194,7 @@ describe.concurrent("a bundle of the library and the admin service", () => {
     ["webpack", "cjs"],
     ["ncc", "esm"],
   ])(
-    "by %s as %s runs without node_modules: a bundled application that uses the library and the admin service is self-contained",
+    "an application that uses the library and the admin service runs without node_modules when %s bundles it as %s",
     async (bundler, format) => {
       const bundle = join(FOLDER, bundler, format === "esm" ? "main.mjs" : "main.cjs");
       await node(FULL, "bundle.js", bundler, format, bundle);
@@ -212,10 +212,10 @@ describe.concurrent("an application's test", () => {
       "Jest",
       ["--experimental-vm-modules", "node_modules/jest/bin/jest.js", "--transform={}", "--json"],
     ],
-    ["vitest's processes", [...vitest, "--pool=forks"]],
-    ["vitest's contexts of node:vm", [...vitest, "--pool=vmThreads"]],
+    ["Vitest's child processes", [...vitest, "--pool=forks"]],
+    ["Vitest's node:vm contexts", [...vitest, "--pool=vmThreads"]],
   ])(
-    "passes in %s: an application's own test can start peers from the installed package under this test runner",
+    "an application's test that starts peers from the installed package passes in %s",
     async (_, argv) => {
       expect(JSON.parse(await node(FULL, ...argv, "application.spec"))).toMatchObject({
         numPassedTests: 1,

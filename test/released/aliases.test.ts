@@ -47,7 +47,7 @@ describe("options", () => {
   );
 });
 
-test("statistics, steps, metrics and simulator hooks have their old names as deprecated aliases (steps are the entries that `explain()` returns)", async () => {
+test("statistics, explain() steps, metrics and simulator hooks keep their old names as deprecated aliases", async () => {
   const { portProbeMs: knockMs, ...costs } = MEASURED_COSTS;
   const sim = new Simulator({ seed: 1, peers: 5, costs: { ...costs, knockMs } });
   sim.expectAgreement({ withinMs: 60_000 });
@@ -82,7 +82,7 @@ test("statistics, steps, metrics and simulator hooks have their old names as dep
 });
 
 describe("the command", () => {
-  test("prefers a deprecated flag to a variable, and the current variable to the deprecated one: `gossip agent` ranks --gone-retention above GOSSIP_DEAD_RETENTION above GOSSIP_GONE_RETENTION", async () => {
+  test("`gossip agent` prefers the deprecated --gone-retention to GOSSIP_DEAD_RETENTION, and that variable to the deprecated GOSSIP_GONE_RETENTION", async () => {
     const check = async (argv: string[], env: Record<string, string>) => {
       const { stdout, stderr } = await gossip(["agent", "--check", "--json", ...argv], { env });
       expect(stderr).toBe("");
@@ -93,7 +93,7 @@ describe("the command", () => {
     expect(await check([], env)).toBe(2_000);
   });
 
-  test("reads a large config file from a pipe, with a deprecated key: `readConfigFile` accepts a named pipe and maps goneRetention to deadRetention", async () => {
+  test("readConfigFile reads a large config file from a named pipe, and maps the deprecated goneRetention to deadRetention", async () => {
     const path = join(testFolder(), "pipe");
     makePipe(path);
     const text = `goneRetention: 1s\nallowedAddresses:\n${"  - 10.0.0.1\n".repeat(20_000)}`;
@@ -102,7 +102,7 @@ describe("the command", () => {
     expect(settings.allowedAddresses).toHaveLength(20_000);
   });
 
-  test("refuses a pipe that holds too much data (more than 1 MiB): `readText`, which reads the CLI's files, rejects such a named pipe", async () => {
+  test("readText rejects a named pipe that holds more than 1 MiB", async () => {
     const path = join(testFolder(), "pipe");
     makePipe(path);
     writeFile(path, "x".repeat(2_000_000)).catch(() => {});
@@ -111,7 +111,7 @@ describe("the command", () => {
 });
 
 describe("the admin service", () => {
-  test("ignores unknown JSON fields only in the methods of the first release: the admin service accepts them in GetStats, and rejects them in the newer ListTopics", async () => {
+  test("the admin service ignores unknown JSON fields in GetStats, a method of the first release, but rejects them in the newer ListTopics", async () => {
     const admin = await serve(await startPeer());
     const statusOf = async (method: string) => {
       const url = new URL(`gossip.admin.v1.AdminService/${method}`, admin.url);
@@ -121,7 +121,7 @@ describe("the admin service", () => {
     expect([await statusOf("GetStats"), await statusOf("ListTopics")]).toEqual([200, 400]);
   });
 
-  test("divides a long member list only for gRPC clients, which receive it in pages: the admin service sends a Connect client the whole list at once", async () => {
+  test("the admin service sends a long member list to a gRPC client in pages, and to a Connect client in one response", async () => {
     const limits = { maxMetadataBytes: 1_048_576, maxMessageBytes: 8 * 1_048_576 };
     const sim = new Simulator({ seed: 1, peers: 4, options: { limits } });
     for (const { peer } of sim.peers) peer.update({ metadata: { blob: "x".repeat(1_000_000) } });

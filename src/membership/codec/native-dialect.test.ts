@@ -101,41 +101,49 @@ describe("an invalid record is dropped with a rejection reason, and the rest of 
   const bad: readonly BadInput<TheirRecord>[] = [
     ["address-empty", "no address", { address: "" }, ""],
     ["address-malformed", "port 0", { address: "10.0.0.1:0" }, "10.0.0.1:0"],
-    ["address-too-long", "a character too long", { address: long }, long.slice(0, 80)],
-    ["generation-out-of-range", "2^53", { generation: 2n ** 53n }],
-    ["generation-out-of-range", "the end of uint64", { generation: 2n ** 64n - 1n }],
-    ["version-out-of-range", "a version", { version: maxVersion + 1 }],
-    ["version-out-of-range", "an incarnation", { incarnation: maxVersion + 1 }],
-    ["version-out-of-range", "a change since later", { sinceVersion: 8 }],
-    ["version-out-of-range", "a key written later", { metadata: [entry("a", "b", 8)] }],
-    ["status-unknown", "none", status(0)],
-    ["status-unknown", "one of a later version", status(5)],
-    ["status-unknown", "below 0", status(-1)],
-    ["name-too-long", "a byte too long", { name: "a".repeat(1_025) }],
-    ["name-too-long", "few characters of many bytes", { name: "é".repeat(513) }],
-    ["key-malformed", "an empty key", { metadata: [entry("", "b")] }],
-    ["key-malformed", "a long key", { metadata: [entry("a".repeat(257), "b")] }],
-    ["key-malformed", "a key of many bytes", { metadata: [entry("é".repeat(129), "b")] }],
-    ["key-malformed", "a key that comes twice", { metadata: [entry("a", "b"), entry("a", "c")] }],
+    ["address-too-long", "an address one character too long", { address: long }, long.slice(0, 80)],
+    ["generation-out-of-range", "generation 2^53", { generation: 2n ** 53n }],
+    ["generation-out-of-range", "generation 2^64 - 1", { generation: 2n ** 64n - 1n }],
+    ["version-out-of-range", "a version above the maximum", { version: maxVersion + 1 }],
+    ["version-out-of-range", "an incarnation above the maximum", { incarnation: maxVersion + 1 }],
+    ["version-out-of-range", "a sinceVersion above its version", { sinceVersion: 8 }],
+    ["version-out-of-range", "a key newer than its version", { metadata: [entry("a", "b", 8)] }],
+    ["status-unknown", "no status", status(0)],
+    ["status-unknown", "a status from a later release", status(5)],
+    ["status-unknown", "a negative status", status(-1)],
+    ["name-too-long", "a name one byte too long", { name: "a".repeat(1_025) }],
+    ["name-too-long", "a multi-byte name over the byte limit", { name: "é".repeat(513) }],
+    ["key-malformed", "an empty metadata key", { metadata: [entry("", "b")] }],
+    ["key-malformed", "a metadata key of 257 bytes", { metadata: [entry("a".repeat(257), "b")] }],
     [
       "key-malformed",
-      "a key that is there and deleted",
+      "a multi-byte key over the byte limit",
+      { metadata: [entry("é".repeat(129), "b")] },
+    ],
+    ["key-malformed", "a duplicate metadata key", { metadata: [entry("a", "b"), entry("a", "c")] }],
+    [
+      "key-malformed",
+      "a key that is both set and deleted",
       { sinceVersion: 1, metadata: [entry("a", "b"), deletedEntry("a")] },
     ],
-    ["key-malformed", "a key deleted in a whole record", { metadata: [deletedEntry("a")] }],
-    ["too-many-keys", "a key too many", { metadata: manyKeys(maxMetadataKeys + 1) }],
+    ["key-malformed", "a deleted key but no sinceVersion", { metadata: [deletedEntry("a")] }],
+    ["too-many-keys", "one metadata key too many", { metadata: manyKeys(maxMetadataKeys + 1) }],
     [
       "too-many-keys",
-      "a deleted key too many",
+      "one deleted key too many",
       {
         sinceVersion: 1,
         metadata: manyKeys(maxMetadataKeys + 1).map(({ key }) => deletedEntry(key)),
       },
     ],
-    ["metadata-too-large", "a byte", { metadata: [entry("a", "b".repeat(maxMetadataBytes))] }],
     [
       "metadata-too-large",
-      "several keys together",
+      "metadata one byte too large",
+      { metadata: [entry("a", "b".repeat(maxMetadataBytes))] },
+    ],
+    [
+      "metadata-too-large",
+      "values that together exceed the limit",
       { metadata: manyKeys(65).map(({ key }) => entry(key, "b".repeat(1_020))) },
     ],
   ];
@@ -144,7 +152,7 @@ describe("an invalid record is dropped with a rejection reason, and the rest of 
     return { reason, what, fields, example };
   });
   test.each(each)(
-    "an invalid member record ($what) is rejected as $reason, and the other records in its frame are kept",
+    "a member record with $what is rejected as $reason, and the other records in its frame are kept",
     ({ reason, fields, example = ADDRESS }) => {
       expect(decode(rumors({ name: "before" }, fields, { name: "after" }))).toEqual({
         frame: {
@@ -216,44 +224,48 @@ describe("an invalid record is dropped with a rejection reason, and the rest of 
 
 describe("an invalid frame is dropped with a rejection reason", () => {
   const bad: readonly BadInput<Uint8Array>[] = [
-    ["frame-unknown", "nothing at all", hex("")],
-    ["frame-unknown", "a kind of a later version", hex("fa0702 0801")],
-    ["frame-unknown", "a comparison", hex("1a02 1004")],
-    ["frame-unknown", "a result", hex("5202 1004")],
-    ["frame-unknown", "no result", message({ case: "indirectResult", value: {} })],
-    ["address-empty", "a hello of nobody", message({ case: "hello", value: {} }), ""],
+    ["frame-unknown", "no bytes", hex("")],
+    ["frame-unknown", "a type from a later release", hex("fa0702 0801")],
+    ["frame-unknown", "an unknown kind of comparison", hex("1a02 1004")],
+    ["frame-unknown", "an unknown indirect-probe result", hex("5202 1004")],
+    [
+      "frame-unknown",
+      "an unset indirect-probe result",
+      message({ case: "indirectResult", value: {} }),
+    ],
+    ["address-empty", "a hello without an address", message({ case: "hello", value: {} }), ""],
     [
       "address-malformed",
-      "an indirect probe",
+      "an indirect probe of a bad address",
       message({ case: "indirectProbe", value: { address: "me" } }),
       "me",
     ],
     [
       "generation-out-of-range",
-      "a hello",
+      "a hello of generation 2^60",
       message({ case: "hello", value: { address: ADDRESS, generation: 2n ** 60n } }),
       ADDRESS,
     ],
-    ["undecodable", "a tag that does not end", hex("ff")],
-    ["undecodable", "field 0", hex("0001")],
-    ["undecodable", "a group", hex("0b0c")],
-    ["undecodable", "a length beyond the end", hex("12ff01 08")],
-    ["undecodable", "a length beyond all memory", hex("12ffffffffffffffff7f 08")],
-    ["undecodable", "a number that does not end", hex("120c 08ffffffffffffffffffff01")],
-    ["undecodable", "a number above 32 bits", hex("1206 088080808010")],
-    ["undecodable", "a field beyond its frame", hex("1201 08 01")],
-    ["undecodable", "text that is no UTF-8", hex("5a04 0a02 c328")],
-    ["undecodable", "half a fingerprint", hex("120c 120a 0a08 0102030405060708")],
+    ["undecodable", "an unterminated tag", hex("ff")],
+    ["undecodable", "field number 0", hex("0001")],
+    ["undecodable", "a protobuf group", hex("0b0c")],
+    ["undecodable", "a length that exceeds the message", hex("12ff01 08")],
+    ["undecodable", "a length of 2^63 - 1 bytes", hex("12ffffffffffffffff7f 08")],
+    ["undecodable", "an overlong varint", hex("120c 08ffffffffffffffffffff01")],
+    ["undecodable", "an overflowing 32-bit field", hex("1206 088080808010")],
+    ["undecodable", "a field that overruns its message", hex("1201 08 01")],
+    ["undecodable", "text that is not valid UTF-8", hex("5a04 0a02 c328")],
+    ["undecodable", "a truncated fingerprint", hex("120c 120a 0a08 0102030405060708")],
     ["undecodable", "a fingerprint without lanes", hex("1204 1202 1001")],
-    ["undecodable", "half a symbol", hex("2a0a 1a08 0102030405060708")],
-    ["undecodable", "half a hash", hex("3206 1204 01020304")],
-    ["undecodable", "a request of another protocol", hex("474554202f20485454502f312e310d0a")],
-    ["undecodable", "no compression", hex("3a06 1a04 ffffffff")],
+    ["undecodable", "a truncated reconciliation symbol", hex("2a0a 1a08 0102030405060708")],
+    ["undecodable", "a truncated record hash", hex("3206 1204 01020304")],
+    ["undecodable", "an HTTP request as its bytes", hex("474554202f20485454502f312e310d0a")],
+    ["undecodable", "invalid compressed data", hex("3a06 1a04 ffffffff")],
   ];
 
   const each = bad.map(([reason, what, bytes, example]) => ({ reason, what, bytes, example }));
   test.each(each)(
-    "an invalid frame is dropped with the rejection reason $reason (case: $what)",
+    "a frame with $what is dropped with the rejection reason $reason",
     ({ reason, bytes, example }) => {
       const { frame, rejections } = decode(bytes);
       expect(frame).toBeUndefined();

@@ -92,12 +92,18 @@ describe("reading an invalid snapshot", () => {
   });
 
   test.each([
-    ["an empty file", ""],
+    ["readSnapshot reports an empty file as damaged", ""],
     ["readSnapshot reports a file full of zeros as damaged", "\0".repeat(TEXT.length)],
-    ["another program's JSON", '{"name":"other","version":"1.0.0"}'],
-    ["a list", "[]"],
-    ["a string", '"gossip-snapshot"'],
-    ["format version 0", TEXT.replace('"version":1', '"version":0')],
+    [
+      "readSnapshot reports another program's JSON file as damaged",
+      '{"name":"other","version":"1.0.0"}',
+    ],
+    ["readSnapshot reports a file that holds a JSON array as damaged", "[]"],
+    ["readSnapshot reports a file that holds a JSON string as damaged", '"gossip-snapshot"'],
+    [
+      "readSnapshot reports a file with format version 0 as damaged",
+      TEXT.replace('"version":1', '"version":0'),
+    ],
     [
       "readSnapshot reports a file with a fractional format version as damaged",
       TEXT.replace('"version":1', '"version":0.5'),

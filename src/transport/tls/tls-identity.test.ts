@@ -38,7 +38,7 @@ test("a certificate's hosts and peer addresses are read from its subject alterna
 
 describe("a certificate identifies no peer", () => {
   test.each([
-    ["without alternative names", undefined],
+    ["a certificate without alternative names identifies no peer", undefined],
     ["a certificate with an empty list of alternative names identifies no peer", [0x30, 0x00]],
     [
       "a certificate with a truncated list of alternative names identifies no peer",

@@ -72,7 +72,12 @@ test.each<[string, Step[], Step, Step]>([
     reads(1),
     reads(),
   ],
-  ["a key expires", [sets(1, 500), ...Array(5).fill(rest)], reads(), reads(1)],
+  [
+    "the linearizability checker rejects a read that still finds a key long after its TTL has passed",
+    [sets(1, 500), ...Array(5).fill(rest)],
+    reads(),
+    reads(1),
+  ],
   [
     "the linearizability checker rejects a read that finds a key again after it had expired",
     [sets(1, 500), reads()],

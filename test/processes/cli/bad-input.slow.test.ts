@@ -31,15 +31,27 @@ function expectOneLine({ code, stdout, stderr }: Ended, expected: number, text: 
 
 describe("command-line mistakes that cause one error line and exit code 2", () => {
   test.each<[string, readonly string[], RegExp]>([
-    ["an unknown command", ["agnet"], /unknown command 'agnet' \(Did you mean agent\?\)/],
-    ["an unknown flag", ["members", "--stats"], /unknown option '--stats'.*--help/],
+    [
+      "the CLI rejects an unknown command, and suggests a similar command",
+      ["agnet"],
+      /unknown command 'agnet' \(Did you mean agent\?\)/,
+    ],
+    [
+      "the CLI rejects an unknown flag, and points to --help",
+      ["members", "--stats"],
+      /unknown option '--stats'.*--help/,
+    ],
     [
       "the CLI rejects a flag value that is not one of the allowed choices",
       ["members", "--status", "gone"],
       /Allowed choices/,
     ],
-    ["a missing argument", ["forget"], /missing required argument 'member'/],
-    ["too many arguments", ["leave", "now"], /too many arguments/],
+    [
+      "`gossip forget` rejects a command line without the member argument",
+      ["forget"],
+      /missing required argument 'member'/,
+    ],
+    ["`gossip leave` rejects an extra argument", ["leave", "now"], /too many arguments/],
     [
       "the CLI rejects an --admin address that contains a path",
       ["members", "--admin", "localhost/v1"],
@@ -76,7 +88,11 @@ describe("command-line mistakes that cause one error line and exit code 2", () =
       ["info", "set", "zone"],
       /key=value/,
     ],
-    ["an unknown shell", ["completion", "tcsh"], /Allowed choices are zsh, bash, fish/],
+    [
+      "`gossip completion` rejects an unknown shell, and lists the supported shells",
+      ["completion", "tcsh"],
+      /Allowed choices are zsh, bash, fish/,
+    ],
     [
       "`gossip agent` rejects an unknown flag, and suggests a similar flag",
       ["agent", "--lisen", "a:1"],
@@ -97,7 +113,11 @@ describe("command-line mistakes that cause one error line and exit code 2", () =
       ["agent", "--seed", "a:b"],
       /--seed must be a host:port to dial/,
     ],
-    ["an unknown limit", ["agent", "--limit", "maxMembrs=3"], /--limit: limits.maxMembrs is no/],
+    [
+      "`gossip agent` rejects a --limit with an unknown name",
+      ["agent", "--limit", "maxMembrs=3"],
+      /--limit: limits.maxMembrs is no/,
+    ],
     [
       "`gossip agent` rejects a DNS SRV seed if no cluster name is set",
       ["agent", "--seed", "srv://a"],
@@ -109,7 +129,7 @@ describe("command-line mistakes that cause one error line and exit code 2", () =
       /^(?!.*secret).*give GOSSIP_KEYS or --keys-file/,
     ],
     [
-      "two checks",
+      "`gossip agent` rejects --check-command together with --check-http",
       ["agent", "--check-command", "a", "--check-http", "http://a"],
       /--check-command and --check-http cannot both be given/,
     ],
@@ -155,7 +175,11 @@ describe("config files that make the agent exit with one error line", () => {
       "name: a\nname: b",
       /config:2: .*unique/,
     ],
-    ["without keys", "- a\n- b", /config:1: the file must hold keys with values/],
+    [
+      "the agent rejects a config file that holds a list in place of keys with values",
+      "- a\n- b",
+      /config:1: the file must hold keys with values/,
+    ],
     [
       "the agent rejects a config file with an unknown setting",
       "name: a\nnam: b",
@@ -191,7 +215,11 @@ describe("config files that make the agent exit with one error line", () => {
       BOMB,
       /config:2: its aliases cannot be resolved .*write them out/,
     ],
-    ["with 60,000 keys", "k: v\n".repeat(60_000), /config is too large for a config file/],
+    [
+      "the agent rejects a config file with 60,000 keys as too large",
+      "k: v\n".repeat(60_000),
+      /config is too large for a config file/,
+    ],
     [
       "the agent rejects a config file with a pingPeriod above the maximum",
       "\npingPeriod: 9h",

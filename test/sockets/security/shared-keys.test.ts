@@ -81,7 +81,7 @@ test("a peer with a shared key does not log a handshake that the caller abandons
   expect(logger.messages.join()).not.toMatch(/certificate/);
 });
 
-describe("a peer with shared keys refuses links in both directions, with the reason, when the other peer uses", () => {
+describe("a peer with shared keys and a peer without a matching key", () => {
   test.each([
     [
       "a wrong key",
@@ -91,19 +91,22 @@ describe("a peer with shared keys refuses links in both directions, with the rea
     ],
     ["a certificate", async () => ({ tls: await certificate() }), "no-key", /no shared key/],
     ["plain text", async () => ({}), "no-tls", /does not speak TLS|may have no keys/],
-  ] as const)("%s", async (_, optionsOf, cause, reason) => {
-    const logger = new RecordingLogger();
-    const member = await startPeer({ keys: [NEW], logger });
-    const outsider = await startPeer(await optionsOf());
-    await expect(outsider.addSeed(member.address)).rejects.toThrow("did not answer");
-    await eventually(() => expect(member.stats().tlsRefused[cause]).toBeGreaterThan(0));
-    expect(logger.messages.join()).toMatch(reason);
-    await expect(member.addSeed(outsider.address)).rejects.toThrow(reason);
-    for (const peer of [member, outsider]) {
-      expect(peer.details()).toHaveLength(1);
-      expect(peer.stats().framesIn.hello).toBe(0);
-    }
-  });
+  ] as const)(
+    "a peer with shared keys refuses links in both directions, and reports the reason, if the other peer uses %s",
+    async (_, optionsOf, cause, reason) => {
+      const logger = new RecordingLogger();
+      const member = await startPeer({ keys: [NEW], logger });
+      const outsider = await startPeer(await optionsOf());
+      await expect(outsider.addSeed(member.address)).rejects.toThrow("did not answer");
+      await eventually(() => expect(member.stats().tlsRefused[cause]).toBeGreaterThan(0));
+      expect(logger.messages.join()).toMatch(reason);
+      await expect(member.addSeed(outsider.address)).rejects.toThrow(reason);
+      for (const peer of [member, outsider]) {
+        expect(peer.details()).toHaveLength(1);
+        expect(peer.stats().framesIn.hello).toBe(0);
+      }
+    },
+  );
 });
 
 test("a peer with a shared key refuses a caller that offers no key, or that offers the key's ID without the right key", async () => {

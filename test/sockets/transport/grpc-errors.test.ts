@@ -7,7 +7,7 @@ import { STATUS } from "../../../src/transport/grpc-status.js";
 
 test.each([
   [
-    "a refused connection",
+    "the error for a refused IPv4 connection names the address once",
     "127.0.0.1:7946",
     "connect ECONNREFUSED 127.0.0.1:7946",
     "127.0.0.1:7946: connect ECONNREFUSED",
@@ -30,7 +30,12 @@ test.each([
     "getaddrinfo ENOTFOUND peer",
     "peer:7946: getaddrinfo ENOTFOUND peer",
   ],
-  ["a reset", "127.0.0.1:7946", "read ECONNRESET", "127.0.0.1:7946: read ECONNRESET"],
+  [
+    "the error for a connection reset names the address and keeps the socket's message",
+    "127.0.0.1:7946",
+    "read ECONNRESET",
+    "127.0.0.1:7946: read ECONNRESET",
+  ],
   [
     "the error for a failed gRPC call without details shows the status name",
     "127.0.0.1:7946",

@@ -38,70 +38,73 @@ const GOOD: readonly (readonly [string, HostAndPort["hostType"], string, number]
 ];
 
 const BAD: readonly (readonly [string, string])[] = [
-  ["an empty string", ""],
+  ["no characters", ""],
   ["no port", "127.0.0.1"],
-  ["a name alone", "localhost"],
+  ["a host name but no port", "localhost"],
   ["an empty port", "127.0.0.1:"],
   ["no host", ":7946"],
   ["a port out of range", "127.0.0.1:65536"],
   ["a port of six digits", "127.0.0.1:007946"],
   ["a negative port", "127.0.0.1:-1"],
   ["a port with a sign", "127.0.0.1:+1"],
-  ["a port in words", "127.0.0.1:http"],
+  ["a service name as its port", "127.0.0.1:http"],
   ["a port in hexadecimal", "127.0.0.1:0x50"],
-  ["digits that are not ASCII", "127.0.0.1:٧٩٤٦"],
-  ["a part of an IPv4 address out of range", "256.0.0.1:7946"],
-  ["three parts of an IPv4 address", "10.0.1:7946"],
-  ["five parts of an IPv4 address", "10.0.0.0.1:7946"],
-  ["an IPv4 address with a leading zero, which some parsers read as octal", "010.0.0.1:7946"],
-  ["a name of digits", "12345:7946"],
+  ["non-ASCII digits in its port", "127.0.0.1:٧٩٤٦"],
+  ["an IPv4 octet above 255", "256.0.0.1:7946"],
+  ["only three IPv4 octets", "10.0.1:7946"],
+  ["five IPv4 octets", "10.0.0.0.1:7946"],
+  ["a leading zero in an IPv4 octet, which some parsers read as octal", "010.0.0.1:7946"],
+  ["a host name of only digits", "12345:7946"],
   ["a leading space", " 127.0.0.1:7946"],
   ["a trailing space", "127.0.0.1:7946 "],
   ["a trailing newline", "127.0.0.1:7946\n"],
   ["an inner space", "my host:7946"],
-  ["a NUL", "host\0:7946"],
-  ["a scheme", "http://host:7946"],
+  ["a NUL character", "host\0:7946"],
+  ["a URL scheme", "http://host:7946"],
   ["a path", "host:7946/path"],
-  ["a user", "user@host:7946"],
-  ["an empty label", "a..b:7946"],
-  ["a label that begins with a hyphen", "-a.b:7946"],
-  ["a label that ends with a hyphen", "a-.b:7946"],
-  ["a label of 64 characters", `${LABEL_63}a:7946`],
-  ["a name of 254 characters", `${NAME_253}b:7946`],
-  ["a dot alone", ".:7946"],
-  ["a name that is not ASCII", "bücher.example:7946"],
-  ["an IPv6 address without brackets", "::1:7946"],
-  ["an IPv6 address without a port", "[::1]"],
+  ["a user name", "user@host:7946"],
+  ["an empty DNS label", "a..b:7946"],
+  ["a DNS label that begins with a hyphen", "-a.b:7946"],
+  ["a DNS label that ends with a hyphen", "a-.b:7946"],
+  ["a DNS label of 64 characters", `${LABEL_63}a:7946`],
+  ["a host name of 254 characters", `${NAME_253}b:7946`],
+  ["only a dot as its host", ".:7946"],
+  ["a non-ASCII host name", "bücher.example:7946"],
+  ["an IPv6 host that is not in brackets", "::1:7946"],
+  ["an IPv6 host but no port", "[::1]"],
   ["a bracket that is not closed", "[::1:7946"],
   ["a bracket that is not opened", "::1]:7946"],
-  ["brackets around an IPv4 address", "[127.0.0.1]:7946"],
-  ["brackets around a name", "[localhost]:7946"],
+  ["brackets around an IPv4 host", "[127.0.0.1]:7946"],
+  ["brackets around a host name", "[localhost]:7946"],
   ["empty brackets", "[]:7946"],
-  ["two brackets", "[[::1]]:7946"],
-  ["three colons", "[:::1]:7946"],
-  ["two gaps", "[1::2::3]:7946"],
-  ["seven groups", "[1:2:3:4:5:6:7]:7946"],
-  ["nine groups", "[1:2:3:4:5:6:7:8:9]:7946"],
-  ["a gap that omits no group", "[1:2:3:4:5:6:7::8]:7946"],
-  ["a group of five digits", "[::12345]:7946"],
-  ["a group that is not hexadecimal", "[::g]:7946"],
-  ["an IPv4 part that is not last", "[::10.0.0.1:1]:7946"],
-  ["an IPv4 part before the gap", "[10.0.0.1::]:7946"],
-  ["an IPv4 part out of range", "[::256.0.0.1]:7946"],
-  ["an empty zone", "[fe80::1%]:7946"],
-  ["two zones", "[fe80::1%eth0%eth1]:7946"],
+  ["nested brackets", "[[::1]]:7946"],
+  ["three consecutive colons", "[:::1]:7946"],
+  ["two '::' in its IPv6 host", "[1::2::3]:7946"],
+  ["only seven IPv6 groups", "[1:2:3:4:5:6:7]:7946"],
+  ["nine IPv6 groups", "[1:2:3:4:5:6:7:8:9]:7946"],
+  ["a '::' that omits no IPv6 group", "[1:2:3:4:5:6:7::8]:7946"],
+  ["an IPv6 group of five digits", "[::12345]:7946"],
+  ["an IPv6 group that is not hexadecimal", "[::g]:7946"],
+  ["an IPv4 part that is not at the end of its IPv6 host", "[::10.0.0.1:1]:7946"],
+  ["an IPv4 part before the '::' of its IPv6 host", "[10.0.0.1::]:7946"],
+  ["an out-of-range IPv4 part in its IPv6 host", "[::256.0.0.1]:7946"],
+  ["an empty IPv6 zone", "[fe80::1%]:7946"],
+  ["two IPv6 zones", "[fe80::1%eth0%eth1]:7946"],
 ];
 
 describe("parsing a valid address for dialling and listening", () => {
-  test.each(GOOD)("%s", (address, hostType, host, port) => {
-    expect(parseAddress(address)).toEqual({ host, port, hostType });
-    expect(parseListenAddress(address)).toEqual({ host, port, hostType });
-    expect(formatAddress(host, port)).toBe(address);
-  });
+  test.each(GOOD)(
+    "parseAddress and parseListenAddress accept %s, and formatAddress restores it",
+    (address, hostType, host, port) => {
+      expect(parseAddress(address)).toEqual({ host, port, hostType });
+      expect(parseListenAddress(address)).toEqual({ host, port, hostType });
+      expect(formatAddress(host, port)).toBe(address);
+    },
+  );
 });
 
 describe("rejecting an invalid address for dialling and listening", () => {
-  test.each(BAD)("%s", (_, address) => {
+  test.each(BAD)("parseAddress and parseListenAddress reject an address with %s", (_, address) => {
     expect(parseAddress(address)).toBeUndefined();
     expect(parseListenAddress(address)).toBeUndefined();
   });

@@ -68,10 +68,13 @@ describe("the fingerprint of a member list detects a difference", () => {
   const record: PeerRecord = { address: "10.0.0.2:7946", version: 1, deleted: false, name: "a" };
 
   test.each([
-    ["in the address", { address: "10.0.0.2:7947" }],
-    ["in the version", { version: 2 }],
+    [
+      "a member list's fingerprint changes when a record's address changes",
+      { address: "10.0.0.2:7947" },
+    ],
+    ["a member list's fingerprint changes when a record's version changes", { version: 2 }],
     ["a member list's fingerprint changes when a record's deleted flag changes", { deleted: true }],
-    ["in the name", { name: "b" }],
+    ["a member list's fingerprint changes when a record's name changes", { name: "b" }],
     [
       "a member list's fingerprint changes when a record's version and name both change",
       { version: 11, name: "" },

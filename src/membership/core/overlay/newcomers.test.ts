@@ -58,7 +58,11 @@ describe("whether a new member that another peer reports is listed immediately o
       { told: CLUSTER, isFirstHand: true },
       "listed",
     ],
-    ["while we join", { told: CLUSTER, isJoining: true }, "listed"],
+    [
+      "a new member is listed immediately while this peer is joining, regardless of the quota on members that one peer may introduce",
+      { told: CLUSTER, isJoining: true },
+      "listed",
+    ],
     [
       "a recently dead member that another peer reports as live must answer a dial before it is listed, even while we are joining",
       { isGivenUp: true, isJoining: true },

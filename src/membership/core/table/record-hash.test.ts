@@ -31,18 +31,30 @@ describe("a member record's hash detects a difference", () => {
   const record = nativeRecord(ADDRESS, { version: 1, name: "a", metadata: { k: "01" } });
 
   test.each<[string, MemberRecord]>([
-    ["in the address", { ...record, address: addressOf(2) }],
-    ["in the generation", { ...record, generation: record.generation + 2 ** 32 }],
-    ["in the incarnation", { ...record, incarnation: 1 }],
-    ["in the version", { ...record, version: 2 }],
-    ["in the declaration", { ...record, status: "failed" }],
-    ["in the name", { ...record, name: "b" }],
+    [
+      "a member record's hash changes when its address changes",
+      { ...record, address: addressOf(2) },
+    ],
+    [
+      "a member record's hash changes when its generation changes",
+      { ...record, generation: record.generation + 2 ** 32 },
+    ],
+    ["a member record's hash changes when its incarnation changes", { ...record, incarnation: 1 }],
+    ["a member record's hash changes when its version changes", { ...record, version: 2 }],
+    ["a member record's hash changes when its status changes", { ...record, status: "failed" }],
+    ["a member record's hash changes when its name changes", { ...record, name: "b" }],
     [
       "a member record's hash changes when its incarnation and version values are swapped",
       { ...record, incarnation: 1, version: 0 },
     ],
-    ["in a value", nativeRecord(ADDRESS, { name: "a", metadata: { k: "02" } })],
-    ["in a key", nativeRecord(ADDRESS, { name: "a", metadata: { l: "01" } })],
+    [
+      "a member record's hash changes when a metadata value changes",
+      nativeRecord(ADDRESS, { name: "a", metadata: { k: "02" } }),
+    ],
+    [
+      "a member record's hash changes when a metadata key changes",
+      nativeRecord(ADDRESS, { name: "a", metadata: { l: "01" } }),
+    ],
     [
       "a member record's hash differs between a text value and a byte value with the same digits",
       nativeRecord(ADDRESS, { name: "a", metadata: { k: Uint8Array.of(1) } }),

@@ -144,7 +144,12 @@ describe("a jump of the system clock", () => {
       false,
       16 * HOUR_MS,
     ],
-    ["backwards is ignored", [-25 * HOUR_MS], false, 0],
+    [
+      "the time of a peer that is not alone ignores a jump of the system clock of more than a day backwards",
+      [-25 * HOUR_MS],
+      false,
+      0,
+    ],
     [
       "the time of a peer that is alone follows a jump of the system clock of more than a day backwards",
       [-25 * HOUR_MS],

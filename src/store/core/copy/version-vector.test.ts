@@ -29,10 +29,10 @@ test("a summary is a snapshot that later changes to the vector do not affect", (
 
 test.each([
   ["at the timestamp of its version vector entry", true, record(5)],
-  ["later than its version vector entry", false, record(6)],
-  ["touched later than its version vector entry", false, record(4, { touched: 6 })],
+  ["that is later than its version vector entry", false, record(6)],
+  ["that was touched later than its version vector entry", false, record(4, { touched: 6 })],
   ["without a version vector entry", false, record(4, { term: 2 })],
-])("a record %s counts as seen, and as dropped if it is absent: %s", (_, isSeen, each) => {
+])("for a record %s, hasSeen() and hasDropped() both return %s", (_, isSeen, each) => {
   const versions = vector({ floor: 9, marks: [mark(1, 5)] });
   expect([versions.hasSeen(each), versions.hasDropped(each)]).toEqual([isSeen, isSeen]);
 });
@@ -56,7 +56,7 @@ test.each([
   ["began earlier", false, { since: 2 }],
   ["belongs to an incomplete copy", false, { isComplete: false }],
   ["comes from version 0.3.0 and has no entries", false, { marks: undefined }],
-])("a version vector includes another vector that %s: %s", (_, isIncluded, fields) => {
+])("if another version vector %s, includes() returns %s for it", (_, isIncluded, fields) => {
   const versions = vector({ since: 3, marks: [mark(1, 5), mark(2, 7)] });
   expect(versions.includes(summary({ since: 3, ...fields }))).toBe(isIncluded);
 });
@@ -101,13 +101,13 @@ describe("the latest purged delete that another copy has missed", () => {
 
   test.each([
     [20, "has seen nothing", {}],
-    [20, "stopped just before it", { marks: [mark(1, 19)], foldedUntil: 50 }],
-    [10, "has seen only the later one", { marks: [mark(1, 20)] }],
-    [0, "has forgotten both too", { marks: [mark(1, 0, 20), mark(2, 0, 10)] }],
-    [0, "may have folded their terms", { foldedUntil: 20 }],
-    [20, "was never whole", { isComplete: false }],
+    [20, "stopped just before the later delete", { marks: [mark(1, 19)], foldedUntil: 50 }],
+    [10, "has seen only the later delete", { marks: [mark(1, 20)] }],
+    [0, "has purged both deletes too", { marks: [mark(1, 0, 20), mark(2, 0, 10)] }],
+    [0, "may have pruned the entries of their terms", { foldedUntil: 20 }],
+    [20, "was never complete", { isComplete: false }],
     [0, "began later, as a cluster of its own", { since: 2 }],
-    [20, "began later, after a loss", { since: 2, wasLost: true }],
+    [20, "began later, after a data loss", { since: 2, wasLost: true }],
   ])(
     "latestDeleteMissedBy() returns timestamp %i for two purged deletes, at 10 and 20, if the other copy %s",
     (stamp, _, other) => {

@@ -233,7 +233,13 @@ test.each([
     {},
     "0 of 01, 0 of 01",
   ],
-  ["holders even out", [{}, {}], "01 01 01", HOLDERS, "1 of 01, 0 of 01, 0 of 01"],
+  [
+    "rebalancing distributes the holder role evenly among the members",
+    [{}, {}],
+    "01 01 01",
+    HOLDERS,
+    "1 of 01, 0 of 01, 0 of 01",
+  ],
   [
     "rebalancing does not make a member with a partial copy the holder",
     [{}, {}],
