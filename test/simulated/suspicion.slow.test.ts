@@ -40,7 +40,7 @@ function suspected({ stage, subject, forger }: Scene, finds?: ForgedLink["finds"
   return links;
 }
 
-/** Sends the peer under test a rumor over each of `links`. The rumor declares that same peer failed. */
+/** Sends the peer under test a rumor of its own failure over each of `links`. */
 function declareSubjectFailed({ stage, subject }: Scene, links: readonly ForgedLink[]): void {
   const { incarnation = 0 } = subject.native?.own ?? {};
   const status = forged(subject.address, {
@@ -66,7 +66,7 @@ alone(
 );
 
 alone(
-  "a peer asks all of a suspected member's watchers to probe it before reporting a failure that only one watcher has confirmed",
+  "a peer asks all watchers to probe a suspected member before it reports the failure, if only one watcher has confirmed the suspicion",
   (scene) => {
     const { stage, subject } = scene;
     const links = suspected(scene);
@@ -143,7 +143,7 @@ alone(
 );
 
 scenario(
-  "a peer does not declare a suspected member failed while the watchers that confirmed the suspicion have stopped answering too",
+  "a peer does not declare a suspected member failed while all its other neighbours are silent too, even if they had confirmed the suspicion",
   {
     peers: 2,
     start: "seeded",
@@ -194,7 +194,7 @@ scenario(
 );
 
 alone(
-  "a late probe answer from a healthy member delays a peer's removal of a suspected member, because the peer's own network may be at fault",
+  "a peer delays removing a suspected member after a healthy member answers a probe late, because the peer's own network may be at fault",
   (scene) => {
     const { stage, subject } = scene;
     const links = suspected(scene);
@@ -280,7 +280,7 @@ alone(
 );
 
 alone(
-  "a peer that has just seen one member leave waits briefly for a leave announcement before it removes the last other member, which has crashed",
+  "a peer delays briefly before it removes its last fellow member as crashed if another member has just left, in case a second leave announcement is in flight",
   ({ stage, subject, forger }) => {
     const leaver = nth(forger.members(subject, 1), 0);
     const { address } = forger.peer;

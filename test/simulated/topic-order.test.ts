@@ -43,13 +43,13 @@ async function burst(count, limits) {
 }
 
 test("a pattern subscription receives a burst in order across topics, even if the link breaks during the burst", async () => {
-  // If each message were sent in its own batch, the burst would not fit in this queue.
+  // This queue is too small for the burst unless several messages share a batch.
   const { sim, got, sent } = await burst(20_000, { maxPublishQueueBytes: 1_048_576 });
   await sim.runForAsync(100);
   sim.resetConnections(sim.peer(0));
   await sim.runForAsync(3_000);
-  // The subscriptions need more microtask ticks than the simulator runs to deliver all messages, so wait for the next
-  // event-loop iteration.
+  // Wait for the next event-loop iteration, because delivering all messages to the subscriptions takes more microtask
+  // ticks than the simulator runs.
   await nextTurn();
   expect(got.map((values) => values.join() === sent.join())).toEqual([true, true]);
 });
@@ -60,7 +60,7 @@ test("a pattern subscription whose queue overflows reports gaps, and keeps the l
   expect(got[1]).toEqual([...Array(50).fill("gap of 2"), ...sent.slice(100)]);
 });
 
-test("members can reply on a topic that a sender subscribed to just before it published or called ask(), and the sender receives every reply", async () => {
+test("a peer receives every reply on a reply topic, even if it subscribes to that topic just before it publishes or calls ask()", async () => {
   const sim = new Simulator({ seed: 1, peers: 24, start: "converged" });
   const [asker, ...others] = sim.peers;
   for (const other of others) {
@@ -78,7 +78,7 @@ test("members can reply on a topic that a sender subscribed to just before it pu
   expect(got.map(({ length }) => length)).toEqual([23, 23]);
 });
 
-test("a subscription that is announced ahead of its owner's ordered registry changes survives the arrival of older changes, and is overridden by later changes", () => {
+test("the registry keeps a subscription that was announced early when older changes from the same member arrive, but lets later changes override it", () => {
   const net = new MessagesNet(2);
   const [{ address: owner, generation }, { core }] = net.nodes;
   const deliver = (type, seq, value, key = "a") => {
@@ -101,7 +101,7 @@ test.each([
   [1, "a current member", OWN_CAPABILITIES],
   [0, "an older release", OWN_CAPABILITIES & ~CAPABILITIES.topicOrder],
 ])(
-  "a peer sends %i early announcement(s) of a subscription, ahead of its ordered registry changes, to %s",
+  "a peer sends %i early (out-of-order) announcement(s) of a new subscription to %s",
   (count, _, capabilities) => {
     const net = new MessagesNet(1);
     net.link(0, net.add(), capabilities);

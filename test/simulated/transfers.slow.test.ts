@@ -57,7 +57,7 @@ test.for([1, 10_000])(
   },
 );
 
-test("a newly joined member catches up with presence although megabytes of entries change while the initial snapshot is transferred to it", async () => {
+test("a newly joined member catches up with presence even if megabytes of entries change during the transfer of its initial snapshot", async () => {
   const { sim, old, join, until } = await pair();
   const online = old.peer.presence("online");
   const value = Buffer.alloc(10_000);

@@ -84,7 +84,7 @@ function tombstones(count: number, from = 1_000) {
 }
 
 alone(
-  "a peer starts an anti-entropy comparison to get a member's full record when it receives a delta against a version that it has missed",
+  "a peer starts anti-entropy to fetch a member's full record when it receives a delta whose base version it lacks",
   ({ stage, subject, forger }) => {
     const member = nth(forger.members(subject, 2), 0);
     stage.pass(3_000);
@@ -102,7 +102,7 @@ alone(
 );
 
 alone(
-  "a peer relays a rumor of unknown age without adding an age, forwards a member's leave, and answers an indirect probe of that member with the leave",
+  "a peer forwards rumors without inventing an age for them, and answers an indirect probe of a departed member with that member's leave record",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 3);
     const [reporter, listener, third] = [nth(links, 0), nth(links, 1), nth(links, 2)];
@@ -137,7 +137,7 @@ alone(
 );
 
 alone(
-  "when a pause delays a peer's announcement of its own name change, the rumor states how long it was delayed",
+  "a peer that is paused before it can announce its new name includes the delay in the rumor's age",
   ({ stage, subject, forger }) => {
     const link = nth(forger.members(subject, 1), 0);
     stage.pass(LINKED_MS);
@@ -227,7 +227,7 @@ for (const [peers, mostCopies] of [
   [48, 7.5],
 ] as const) {
   scenario(
-    `a change to one key of a member's large metadata reaches ${peers} peers within 30 ms, at no more than 1,000 bytes sent per peer`,
+    `${peers} peers receive a change to one key of a member's large metadata within 30 ms, and each sends at most 1,000 bytes on average`,
     { peers },
     (stage) => {
       const { peer } = stage.sim.peer(7);

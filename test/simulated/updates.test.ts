@@ -65,7 +65,7 @@ test("the propagation delay that peers report for a member's info update is clos
   expect(reportedMs).toBeLessThan(1.3 * trueMs);
 });
 
-test("not every peer records a propagation delay for a member's info update while the links' round-trip times are still unknown", () => {
+test("some peers record no propagation delay for an info update while their links' round-trip times are still unknown", () => {
   const sim = new Simulator({ seed: 1, peers: 12, start: "converged" });
   // No probe has been answered yet, so no round-trip time is known.
   sim.peer(0).peer.updateInfo({ name: "news" });

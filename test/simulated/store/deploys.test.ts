@@ -14,8 +14,7 @@ import { range, SHARDS } from "./cluster.js";
 const MIB = 2 ** 20;
 
 /**
- * Starts `size` old replicas, and fills their store with so much data that it is not rebalanced immediately when new
- * replicas join.
+ * Starts `size` old replicas and fills their store. The data is large enough that moving it to new replicas takes time.
  */
 async function platform(size, keyCount = 128) {
   const keys = range(keyCount).map(String);
@@ -68,7 +67,7 @@ test.each([
   },
 );
 
-test("a store loses no key in a second deploy that starts right after the first, while the first deploy's replicas still count as recently joined", async () => {
+test("a store loses no key when a second deploy starts right after the first and the first deploy's replicas are then killed", async () => {
   const { releases, start, keysLostByKilling } = await platform(3);
   await start(releases[1], 12_000);
   await keysLostByKilling(releases[0]);
@@ -76,7 +75,7 @@ test("a store loses no key in a second deploy that starts right after the first,
   expect(await keysLostByKilling(releases[1])).toEqual([]);
 });
 
-test("after a rolling deploy, a new replica that was started early still holds part of the store's data", async () => {
+test("a new replica that was started early in a rolling deploy still holds part of the store's data when the deploy has finished", async () => {
   const { sim, releases, start } = await platform(4);
   for (const [index, replica] of releases[1].entries()) {
     await start([replica], 11_000);
@@ -131,7 +130,7 @@ test("store.ready() at a new replica waits until its timeout, then warns and res
   expect(warnings[0]).toMatch(/16 of 16 shards would have copies only at older replicas/);
 });
 
-test("store.ready() at new replicas waits for the shard copies even if the old holders consider the new replicas unresponsive for three seconds", async () => {
+test("store.ready() at a deploy's new replicas waits for the shard copies, even if the old holders see those replicas as unresponsive for three seconds", async () => {
   const { sim, releases, warnings, start, keysLostByKilling } = await platform(2);
   const newAddresses = releases[1].map(({ address }) => address);
   const endMs = sim.nowMs + 3_000;
@@ -145,7 +144,7 @@ test("store.ready() at new replicas waits for the shard copies even if the old h
   expect(warnings).toEqual([]);
 });
 
-test("a store uses all its protocol features except deploy protection when a holder has only the capabilities of release 0.6.0", () => {
+test("a store turns off only deploy protection when one of its holders has just the capabilities of release 0.6.0", () => {
   const capabilities = Object.values(CAPABILITIES).filter((bit) => bit <= 131_072);
   const dialect = dialectOf(capabilities.reduce((sum, bit) => sum | bit));
   expect(dialect).toEqual({ ...OWN_DIALECT, protectsDeploys: false });

@@ -56,7 +56,7 @@ async function afterCrashes(peers = 3) {
   return world;
 }
 
-test("a member that restarts with its clock two hours ahead does not make store keys expire early at a later restart with a correct clock", async () => {
+test("store keys do not expire early after a member has run briefly with its clock two hours ahead and has then restarted with a correct clock", async () => {
   const { sim, stores, run, start, crashAll, read } = await cluster(3);
   await run(Promise.all(KEYS.map((key) => stores[0].touch(key, 3_600_000))));
   crashAll();
@@ -69,7 +69,7 @@ test("a member that restarts with its clock two hours ahead does not make store 
   expect(await run(read(0))).toEqual([1]);
 });
 
-test("an unacknowledged write in the journal of a member that returns late does not overwrite a later write", async () => {
+test("a restarted member does not overwrite a newer store value with an unacknowledged write from its journal", async () => {
   const { sim, stores, run, start, crashAll, write, read } = await cluster(3);
   const writeUntilCrash = (key, index) =>
     stores[index % 3].set(key, 2).then(
@@ -121,7 +121,7 @@ describe("a store's journal", () => {
   );
 
   test.each([1, 2])(
-    "an increment that is retried after all holders of a store crash and restart from their journals is applied only once (holders: %i)",
+    "a store applies a retried increment only once, even if all holders crash and restart from their journals before the retry (holders: %i)",
     async (running) => {
       const { sim, run, start, read } = await cluster(3, { running });
       const [caller, holders] = [start(2, { hold: false }), sim.peers.slice(0, running)];
@@ -208,7 +208,7 @@ describe("a store's journal", () => {
   });
 
   test.each(["crash", "leave"])(
-    "a store's journal that has filled its disk frees space, so that the latest write survives the member's %s",
+    "a store frees disk space when its own journal has filled the disk, so that the latest write survives the member's %s",
     async (end) => {
       const { sim, run, stores, start, write, shareOf } = await cluster(1);
       const { files, peer } = sim.peer(0);
@@ -236,7 +236,7 @@ describe("a store's journal", () => {
     expect(await run(read(0))).toEqual([2]);
   });
 
-  test("while a full disk prevents journal writes, a store keeps the snapshot file from its last stop and restores from it after a crash", async () => {
+  test("a store recovers from the snapshot of its last clean stop if a full disk has prevented all journal writes before a crash", async () => {
     const { sim, run, start, write, read, crashAll, errors } = await cluster(1, { journal: false });
     await run(sim.peer(0).peer.leave());
     sim.fillDisk(sim.peer(0));
@@ -296,7 +296,7 @@ describe("a store's journal", () => {
 });
 
 describe("a stale copy of a shard on disk", () => {
-  test("a member that left a store early can serve from the stale copy on its disk, and its new writes lose to the changes it missed once a member with those changes returns", async () => {
+  test("a store discards writes made to a stale shard copy in favour of the changes that the copy missed, when a member with those changes returns", async () => {
     const { sim, run, stores, start, errors } = await cluster(3, { running: 2, shards: 2 });
     await run(sim.peer(0).peer.leave());
     await run(
@@ -316,7 +316,7 @@ describe("a stale copy of a shard on disk", () => {
     expect(errors.join()).toMatch(/may be missing or old.*lost their latest writes/);
   });
 
-  test("writes to a stale shard copy lose to the changes that it missed only if they are made within ten minutes after it first serves, even across a move and a restart", async () => {
+  test("a write to a stale shard copy wins over a conflicting change that the copy missed only if the copy first served at least ten minutes earlier", async () => {
     const { sim, run, stores, start, write } = await cluster(3, { running: 2, shards: 1 });
     await run(sim.peer(0).peer.leave());
     await write(1, "missed");
@@ -333,7 +333,7 @@ describe("a stale copy of a shard on disk", () => {
     expect(values).toEqual(["missed", "late"]);
   });
 
-  test("a store that has opened empty reports the keys that a returning member later adds from its stale copy", async () => {
+  test("a store that opened empty reports an error when a returning member adds keys from its stale copy", async () => {
     const { sim, run, start, errors } = await cluster(3, { running: 2, shards: 1 });
     for (const index of [0, 1]) await run(sim.peer(index).peer.leave());
     await run(start(2).ready());
@@ -343,7 +343,7 @@ describe("a stale copy of a shard on disk", () => {
     expect(errors).toEqual([expect.stringMatching(/60 keys were added from an old copy/)]);
   });
 
-  test("a stale shard copy survives a restart without being saved in a .bin file, which an earlier release would load", async () => {
+  test("a member keeps a stale shard copy across a restart, but does not save it in a .bin file, because an earlier release would load that file", async () => {
     const { sim, run, start, read } = await cluster(2, { shards: 2 });
     for (const { peer } of sim.peers) await run(peer.leave());
     start(0);
@@ -458,7 +458,7 @@ describe("a wrong clock", () => {
     },
   );
 
-  test("old writes from a member whose clock was ahead do not overwrite later writes to a shard that reopened empty while that member was down", async () => {
+  test("a store keeps the writes made after a shard reopened empty, even when a member returns with older writes whose timestamps are two hours ahead", async () => {
     const { sim, run, start, write, read } = await cluster(3, { running: 2 });
     sim.jumpClock(sim.peer(2), 7_200_000);
     start(2);
@@ -507,7 +507,7 @@ describe("a store's wait for other members' journals after a crash", () => {
     expect([new Set(values), errors]).toEqual([new Set([1]), []]);
   });
 
-  test("a store's surviving holder counts its wait for journals from the first restart of a crashed member, even if that member has lost its disk", async () => {
+  test("a store's wait for journals starts when the first crashed member restarts, even if that member has lost its disk", async () => {
     const { sim, run, start, read } = await cluster(3, { shards: 24 });
     for (const peer of sim.peers.slice(1)) sim.crash(peer);
     await sim.runForAsync(6_000);
@@ -536,7 +536,7 @@ describe("a store's wait for other members' journals after a crash", () => {
     expect(await run(read(0))).toContain(1);
   });
 
-  test("a store does not cut short its wait for journals because of calls that used up most of their timeout during the outage", async () => {
+  test("a store waits its full time for journals after an outage, even if calls from during the outage are about to time out", async () => {
     const { sim, run, start, read } = await afterCrashes(4);
     start(3, { hold: false });
     read(3).catch(() => {});
@@ -554,7 +554,7 @@ describe("a store's wait for other members' journals after a crash", () => {
     await expect(run(read(0))).rejects.toThrow(/waits for members to return/);
   });
 
-  test("after all members leave, the member that left last reopens a store without waiting for others, and a member that left earlier waits for it", async () => {
+  test("a restarted member waits for other members before it reopens a store, unless it was the last member to leave", async () => {
     const { sim, run, start, write, read, errors } = await cluster(2);
     await run(sim.peer(0).peer.leave());
     await write(1, 2);
@@ -569,9 +569,9 @@ describe("a store's wait for other members' journals after a crash", () => {
   });
 
   test.each([
-    ["becomes ready if its holder was the last", 0, [1]],
-    ["fails with NOT_READY if its holder was not the last", 1, "NOT_READY"],
-  ])("after a restart at which no seed answers, a store %s to crash", async (_, index, result) => {
+    ["becomes ready if its member was the last to crash", 0, [1]],
+    ["fails with NOT_READY if its member was not the last to crash", 1, "NOT_READY"],
+  ])("a store that restarts while no seed answers %s", async (_, index, result) => {
     const { sim, run, open, read } = await cluster(2, { shards: 2 });
     for (const peer of sim.peers.toReversed()) {
       sim.crash(peer);
@@ -584,7 +584,7 @@ describe("a store's wait for other members' journals after a crash", () => {
     expect(await run(outcome.catch(({ code }) => code))).toEqual(result);
   });
 
-  test("a store recovers its keys after a crash from the journal of a non-holder that received them when the last holder left", async () => {
+  test("a non-holder journals the keys that it receives from a store's last leaving holder, and recovers them after a crash", async () => {
     const { sim, run, boot, start, read, crashAll } = await cluster(2, { running: 1, shards: 64 });
     boot(1);
     await sim.runForAsync(3_000);
@@ -647,7 +647,7 @@ describe("a store without a data directory", () => {
     expect(await run(read(0))).toEqual([1]);
   });
 
-  test("a member that only inspected a store for an operator does not list that store in storeStats() after the store's holder has crashed", async () => {
+  test("an operator's inspection of a store leaves no entry in the inspecting member's storeStats() after the store's holder crashes", async () => {
     const { sim, run, boot } = await cluster(2, { running: 1, dataDir: "" });
     boot(1);
     await sim.runForAsync(3_000);
@@ -658,7 +658,7 @@ describe("a store without a data directory", () => {
     expect(peer.storeStats()).toEqual([]);
   });
 
-  test("when its last holder leaves, an in-memory store's data is passed from member to member, without making them holders, until a new holder opens the store", async () => {
+  test("non-holders keep an in-memory store's data after its last holder leaves, and pass the data on until a new holder opens the store", async () => {
     const { sim, run, boot, start, read, shareOf, errors } = await cluster(4, {
       running: 1,
       dataDir: "",
@@ -674,7 +674,7 @@ describe("a store without a data directory", () => {
     expect([await run(read(3)), shareOf(2), errors]).toEqual([[1], undefined, []]);
   });
 
-  test("when its last holder leaves, an in-memory store's data is handed to two other members, and not to a cordoned member", async () => {
+  test("the last holder of an in-memory store hands the data to two uncordoned members when it leaves", async () => {
     const { sim, run, boot, shareOf } = await cluster(5, { running: 1, dataDir: "" });
     for (const index of [1, 2, 3, 4]) boot(index);
     void sim.peer(1).peer.cordon("repairs");
@@ -685,21 +685,22 @@ describe("a store without a data directory", () => {
   });
 
   test.each([
-    ["is cordoned and stays running", "new disks", [expect.stringMatching(/are lost/)]],
-    ["is shutting down too", SHUTDOWN_REASON, []],
-  ])(
-    "an in-memory store reports lost keys when its last holder leaves, unless the whole cluster is shutting down: the only other member %s",
-    async (_, reason, reports) => {
-      const { sim, run, boot, errors } = await cluster(2, { running: 1, dataDir: "" });
-      boot(1);
-      await sim.runForAsync(1_000);
-      await run(sim.peer(1).peer.cordon(reason));
-      await run(sim.peer(0).peer.leave());
-      expect(errors).toEqual(reports);
-    },
-  );
+    [
+      "reports lost keys if the only other member is cordoned for maintenance",
+      "new disks",
+      [expect.stringMatching(/are lost/)],
+    ],
+    ["reports no lost keys if the only other member is shutting down too", SHUTDOWN_REASON, []],
+  ])("the last holder of an in-memory store, when it leaves, %s", async (_, reason, reports) => {
+    const { sim, run, boot, errors } = await cluster(2, { running: 1, dataDir: "" });
+    boot(1);
+    await sim.runForAsync(1_000);
+    await run(sim.peer(1).peer.cordon(reason));
+    await run(sim.peer(0).peer.leave());
+    expect(errors).toEqual(reports);
+  });
 
-  test("when its last holder leaves, an in-memory store's data is not handed to a member with hold: false, and the keys are reported as lost", async () => {
+  test("the last holder of an in-memory store reports its keys as lost when it leaves, if the only other member has hold: false", async () => {
     const { sim, run, start, errors, shareOf } = await cluster(2, { running: 1, dataDir: "" });
     await run(start(1, { hold: false }).ready());
     await run(sim.peer(0).peer.leave());

@@ -42,7 +42,7 @@ test.each([
   ["delete", "k"],
   ["clear", {}],
 ])(
-  "a %s() while a getOrSet loader runs prevents the loaded value from being returned to a later getOrSet call",
+  "getOrSet loads a key again if %s() was called while an earlier loader for that key was running",
   async (name, argument) => {
     const { sim, stores, store, run } = await cluster(2);
     const early = store.getOrSet("k", () => after(sim, 1_000, "old"));
@@ -56,7 +56,8 @@ test.each([
 );
 
 /**
- * Returns a loader that fails after 100 ms, and counters of the current and the highest number of its concurrent calls.
+ * Returns a loader that fails after 100 ms, and two counters: how many calls of the loader are running, and the most
+ * that have run at the same time.
  */
 function failing(sim) {
   const loads = { running: 0, most: 0 };
@@ -115,7 +116,7 @@ test("getOrSet succeeds at a healthy member without waiting for all the queued c
   expect(onFailed).toHaveBeenCalledTimes(2);
 });
 
-test("getOrSet calls that arrive just as a key's value is stored do not wait for a parallel load of that key that hangs", async () => {
+test("a getOrSet call that arrives just as the key's value is stored returns without waiting for another, hanging loader of that key", async () => {
   const { sim, stores } = await cluster(2, { holderCount: 1 });
   const call = (loader) => stores[1].getOrSet("k", loader).catch(() => {});
   const { load } = failing(sim);

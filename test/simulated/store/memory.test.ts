@@ -30,7 +30,7 @@ async function missing({ run, store }, keys) {
 }
 
 describe("near the container's memory limit", () => {
-  test("near the container's memory limit, an evicting store frees memory for a second, non-evicting store, which loses no key even when a member crashes", async () => {
+  test("an evicting store gives up memory to a non-evicting store near the container's limit, so that the non-evicting store loses no key in a crash", async () => {
     const all = await cluster(3);
     const containers = all.sim.peers.map(({ peer }) => limitMemory(peer, 36 * MIB));
     const [cache] = all.sim.peers.map(({ peer }) =>
@@ -112,7 +112,7 @@ test.each([
   expect((await run(Promise.all(range(50).map(write)))).at(-1)).toBe(last);
 });
 
-test("a small store accepts writes and does not report a memory shortage in a large process that is near its memory limits", async () => {
+test("a store with little data accepts writes and reports no memory shortage, even if other allocations have brought its process near the memory limits", async () => {
   const { sim, store, run } = await cluster(2);
   const { peer } = sim.peer(0);
   limitMemory(peer, 4_096 * MIB).otherBytes = 3_900 * MIB;

@@ -19,7 +19,7 @@ const KEYS = ["a1", "a2", "a3", "b1", "b2"];
  */
 const AGE_MS = 3_600_000;
 /**
- * Pads a value so that it fills one frame (a page) of a shard transfer. Five such values fill the transfer's
+ * Padding that makes one value fill a whole frame (a page) of a shard transfer. Five padded values fill the transfer's
  * flow-control window.
  */
 const PADDING = "x".repeat(120_000);
@@ -233,7 +233,10 @@ function stepsOf(names, conditions) {
   return fc.noBias(fc.array(step, { maxLength: 120, size: "max" }));
 }
 
-/** The operations to use with a store that evicts. Their results do not depend on which keys have been evicted. */
+/**
+ * The operations for testing a store that evicts. None of them writes a value that depends on the key's previous value,
+ * which may have been evicted.
+ */
 const PLAIN = ["get", "get", "set", "set", "set", "set", "touch", "delete", "take", "clear"];
 const ALL = [...PLAIN, "increment", "increment", "increment", "deleteIf", "keys"];
 const CONDITIONS = ["none", "none", "absent", "latest"];
@@ -253,7 +256,7 @@ test.each([
   16_000 * RUNS,
 );
 
-test("a store keeps its invariants if a stalled member's copy of a shard is merged late after a take-over, and that member then replaces the shard's backup", () => {
+test("a store keeps its invariants when a stalled member merges its shard copy late, after another holder has taken over, and then becomes the shard's backup", () => {
   const history = new History({ maxBytes: 240_500, whenFull: "evict" }, 821);
   const steps = [
     ["move", 70],

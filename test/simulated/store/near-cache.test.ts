@@ -118,7 +118,7 @@ test.each(WRITES)(
   },
 );
 
-test("an unresponsive member with a near cache delays a write to a key it has cached until its lease expires, even if its link has broken, but does not delay writes to other keys", () => {
+test("an unresponsive member delays only the writes to keys in its near cache, and only until its lease expires, even if its link has broken", () => {
   const { net, reader, deliver, avoidsReader } = cached();
   net.relink(reader);
   const [write, other] = ["k", "other"].map((key) => net.caller.call("set", key, { value: 2 }));
@@ -134,7 +134,7 @@ test.each([
   ["touch without ifVersion", undefined, "touch", false],
   ["delete", undefined, "delete", false],
 ])(
-  "if a key gets a %s while a reader's near cache lease has lapsed, that near cache returns %s for the key after the lease is renewed",
+  "after a %s while a near cache's lease had lapsed, the near cache returns %s for that key once the lease is renewed",
   (_, value, name, isConditional, ttlMs = 60_000) => {
     const { net, reader, hit, deliver } = cached({}, { ttlMs: 60_000 });
     const ifVersion = isConditional ? net.holder.copy.records.get("k").stamp : undefined;
@@ -146,7 +146,7 @@ test.each([
   },
 );
 
-test("a shard's new holder completes a write only after the near cache of a reader that missed the shard's move has stopped serving the old value", () => {
+test("a shard's new holder delays a write until the old value has expired from the near cache of a reader that missed the shard's move", () => {
   const { net, reader, hit, avoidsReader } = cached();
   net.moveTo(net.backup, reader);
   const write = net.caller.call("set", "k", { value: 2 });
@@ -183,7 +183,7 @@ test.each([
   [100, true],
   [500, false],
 ])(
-  "the near cache keeps a key read with an expiryLagMs of 100 only if the reads are frequent enough (read every %i ms, cached: %s)",
+  "the near cache stores a key that is read with expiryLagMs: 100 only if the reads are frequent enough (read every %i ms, cached: %s)",
   (pauseMs, isCached) => {
     const { net, reader, deliver } = cached();
     const read = () => reader.call("get", "other", { expiryLagMs: 100 });

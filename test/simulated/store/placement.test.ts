@@ -36,8 +36,8 @@ test("a new member gets its share of a large store only after a minute without m
 
 test("a store's holder reuses its plan for placing shard copies if the plan's inputs have not changed", async () => {
   const { sim, join } = await clusterWithLaterMembers(2, 1);
-  // Slow this member's network. A holder keeps listing a copy that it has told a member to drop until that member's
-  // answer arrives.
+  // Slow this member's network, so that its answers are delayed. A holder that has asked the member to drop a copy
+  // keeps listing that copy until the answer arrives.
   sim.narrow(sim.peer(1), 2);
   const { planning } = memberOf(sim.peer(0)).core.holder.mover;
   const planAt = planning.planAt.bind(planning);
@@ -85,7 +85,7 @@ test("when a store's holder leaves, its data is transferred about once, and each
   expect(sent / 3e6).toBeCloseTo(1, 0);
 });
 
-test("when all old members of a store are cordoned, a holder starts handing over its shards only after each of them has a complete copy at a new member", async () => {
+test("a cordoned store holder starts handing over its shards only after every shard has a complete copy at a new member, if all old members are cordoned", async () => {
   const { sim, store, run, join } = await clusterWithLaterMembers(2, 2);
   await run(fill(store, 300));
   await run(Promise.all([join(2).ready(), join(3).ready()]));
@@ -149,7 +149,7 @@ test("a store's holder that leaves over a slow network does not mark any of the 
   }
 });
 
-test("if stop() interrupts a leave, the member reports how many store shards had their only complete copy at that member", async () => {
+test("a member whose leave is interrupted by stop() reports the number of store shards for which it had the last copy", async () => {
   const { sim, store, run, join, errors } = await clusterWithLaterMembers(1, 1);
   await run(fill(store, 300));
   const { peer } = sim.peer(0);

@@ -5,7 +5,7 @@ import { SILENT_LOGGER } from "../../../src/base/logger.js";
 import { peerMetrics } from "../../../src/metrics/index.js";
 import { cluster, range, SHARDS } from "./cluster.js";
 
-/** Returns an idle cluster of three holders, and an array that collects their log entries about shard moves. */
+/** Returns an idle cluster of three holders. Its `moves` array collects the holders' log entries about shard moves. */
 async function clusterWithMoveLog(peerOptions = {}) {
   const moves = [];
   const info = (fields, message) => fields.store && moves.push({ ...fields, message });
@@ -48,7 +48,7 @@ test("the crash of a store's holder is logged as a failover even if the member r
   expect(moves.map(({ kind }) => kind)).toEqual(["failover", "failover"]);
 });
 
-test("a member that opened a store with hold: false logs a single failover when the only holder crashes and a new holder appears ten seconds later", async () => {
+test("a non-holder logs a single failover when a store's only holder crashes and is replaced ten seconds later", async () => {
   const { sim, open, moves } = await clusterWithMoveLog();
   const [holder, caller, successor] = sim.peers;
   for (const peer of [caller, successor]) {
@@ -64,7 +64,7 @@ test("a member that opened a store with hold: false logs a single failover when 
   expect(moves).toMatchObject([{ kind: "failover", shards: SHARDS }]);
 });
 
-test("the stale registry entries of a member that resumes from a pause are not counted as moved shards", async () => {
+test("a store does not count shards as moved merely because a member resumes from a pause with stale claims on them", async () => {
   const { sim, moves, sum } = await clusterWithMoveLog();
   const paused = sim.peer(2);
   sim.pause(paused);
@@ -84,7 +84,7 @@ test("the stale registry entries of a member that resumes from a pause are not c
   expect(seen.at(-1)).toEqual([heldShards(), heldShards()]);
 });
 
-test("after all members of a store crash, the longest logged recovery time lasts until the last member with a journal has returned", async () => {
+test("a store's logged recovery time after a crash of all members includes the wait for the last member's journal", async () => {
   const { sim, open, moves } = await clusterWithMoveLog({ dataDir: "disk" });
   for (const peer of sim.peers) sim.crash(peer);
   for (const peer of sim.peers) {

@@ -101,7 +101,7 @@ class Pair {
   }
 }
 
-test("when a holder resyncs a backup, only the last frame carries the version vector's entries for the shard's earlier holders", () => {
+test("a holder that resyncs a backup sends the version vector entries of the shard's earlier holders only in the last frame", () => {
   const pair = new Pair(["a"]);
   pair.holder.commit(pair.next("b"));
   pair.resync();
@@ -109,7 +109,7 @@ test("when a holder resyncs a backup, only the last frame carries the version ve
   expect(terms).toEqual([[OPEN_TERM], undefined, [1, OPEN_TERM]]);
 });
 
-test("when a holder resyncs a returning backup, it sends only the records that the backup missed, and the backup drops the records that the holder has dropped", () => {
+test("a resync sends a returning backup only the records that it missed, and removes the backup's records that the holder does not have", () => {
   const pair = new Pair(Array.from({ length: MAX_NAMES + 10 }, (_, index) => `${index}`));
   const { holder, backup } = pair;
   holder.commit(pair.next("new"));
@@ -122,7 +122,7 @@ test("when a holder resyncs a returning backup, it sends only the records that t
   expect(pair.sentRecords).toBe(3);
 });
 
-test("when a holder resyncs a backup, it does not resend or restore a record that a newer, unacknowledged write has replaced at the backup", () => {
+test("a resync does not overwrite a backup's newer, unacknowledged write with the holder's older record", () => {
   const pair = new Pair(["a", "b"]);
   const pending = pair.next("a");
   pair.feed.onWrite(pending, 0);
@@ -157,7 +157,7 @@ test("if a value has expired at the backup but not at the holder, a resync sends
 });
 
 test.each(["onLoaded", "onClockStepped"])(
-  "after the event %s, a backup takes over the holder's expiry times in a resync and writes them to its journal",
+  "a backup adopts the holder's expiry times in a resync and writes them to its journal, after %s() was called on the backup's copy",
   (event) => {
     const pair = new Pair(["named"]);
     const journaled = [];

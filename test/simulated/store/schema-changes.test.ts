@@ -22,7 +22,7 @@ async function cacheWithOldEntry() {
   return { ...made, newer, slowly };
 }
 
-test("concurrent getOrSet calls on all members reload an entry that fails their schema only once, even if their near caches hold that entry", async () => {
+test("getOrSet runs its loader only once when all members concurrently request an entry that fails their schema, even if the entry is in their near caches", async () => {
   const { stores, newer, slowly, run } = await cacheWithOldEntry();
   for (const _ of range(3)) await run(Promise.all(stores.map((store) => store.get("k"))));
   const load = slowly(NEW);
@@ -35,7 +35,7 @@ test("concurrent getOrSet calls on all members reload an entry that fails their 
   });
 });
 
-test("a member reports only the first schema-violating entry that getOrSet replaces, and get rejects such an entry with INVALID_VALUE", async () => {
+test("get() rejects an entry that fails the schema with INVALID_VALUE, whereas getOrSet replaces the entry and reports only the first replacement", async () => {
   const { store, newer, errors, run } = await cacheWithOldEntry();
   await run(store.set("other", OLD));
   await expect(run(newer[1].get("k"))).rejects.toMatchObject({ code: "INVALID_VALUE" });
@@ -49,7 +49,7 @@ test.each([
   ["set", { name: "coffee" }],
   ["delete", undefined],
 ])(
-  "a %s() while getOrSet reloads an entry that fails its schema is not overwritten by the loaded value",
+  "getOrSet does not overwrite a %s() that happens while it reloads an entry that failed the schema",
   async (method, value) => {
     const { sim, store, newer, slowly, run } = await cacheWithOldEntry();
     const load = slowly(NEW);

@@ -10,7 +10,7 @@ import { settle } from "../support/settle.js";
 const MINUTE_MS = 60_000;
 const dataOf = (maxAge: number | null) => ({ cookie: new session.Cookie({ maxAge }) });
 
-/** Returns the session stores of two application replicas, which contain sessions that were saved `idleMs` ago. */
+/** Returns the session stores of two application replicas. The sessions in them were saved `idleMs` ago. */
 async function replicas({
   maxAge = 2 * MINUTE_MS,
   idleMs = 20_000,
@@ -56,7 +56,7 @@ function end(loaded): "at once" | "waits" {
 }
 
 test.each([2 * MINUTE_MS, null])(
-  "touches of a session with a maxAge of %s that is far from expiry do not delay responses, and are batched into one later write",
+  "the session store batches the touches of a session that is far from expiry into one later write, without delaying responses (maxAge: %s)",
   async (maxAge) => {
     const { here, load, secondsLeft } = await replicas({ maxAge });
     const touch = vi.fn(here.store.touch);
@@ -100,7 +100,7 @@ test.each([
   ["there", 2_000, 120],
   ["there", 101_000, 20],
 ])(
-  "saving a previously loaded session keeps the later expiry that another request has set (saving replica: %s, %i ms later)",
+  "the session store does not shorten a session's expiry when a request saves a copy that it loaded before another request's touch (saving replica: %s, %i ms later)",
   async (where, delayMs, seconds) => {
     const all = await replicas();
     const held = await all.load(all[where]);
@@ -113,15 +113,15 @@ test.each([
 );
 
 test.each([
-  ["has been extended by another request", true, (held) => held],
+  ["another request has extended the session", true, (held) => held],
   [
-    "has been extended by another request, and the second save has a new cookie",
+    "another request has extended the session and the second save has a new cookie",
     true,
     () => dataOf(MINUTE_MS),
   ],
-  ["has expired, and the second save has a new cookie", false, () => dataOf(MINUTE_MS)],
+  ["the session has expired and the second save has a new cookie", false, () => dataOf(MINUTE_MS)],
 ])(
-  "a session save with an expired cookie does not override a second save that follows it, when the session %s",
+  "the session store keeps the second of two concurrent saves if the first has an expired cookie, when %s",
   async (_, isUsed, next) => {
     const { sim, here, run, load } = await replicas({ maxAge: 10_000, idleMs: 5_000 });
     const held = await load();
@@ -137,7 +137,7 @@ test.each([
   ["skips a touch that would extend the session by less than touchAfterMs", 30_000, 20_000, 100],
   ["writes a touch that extends the session by more than touchAfterMs", 30_000, 40_000, 120],
   [
-    "writes a touch regardless once half of the session's lifetime has passed",
+    "writes a touch that extends the session by less than touchAfterMs if half of the session's lifetime has passed",
     Infinity,
     70_000,
     120,
@@ -174,7 +174,7 @@ test("saving a session without touching it does not extend the session, and does
   expect(await secondsLeft()).toBeUndefined();
 });
 
-test("a request that saves its session before it ends still extends the session's expiry when it ends", async () => {
+test("the session store extends a session at the end of a request, even if that request has already saved the session", async () => {
   const { run, load, secondsLeft } = await replicas();
   const loaded = await load();
   loaded.save();
@@ -204,7 +204,7 @@ test("peer.leave() flushes the session store's deferred touches, and later touch
   for (const id of ids) expect(await secondsLeft(id)).toBeGreaterThan(100);
 });
 
-test("the session store reports a deferred touch that fails to onError", async () => {
+test("the session store calls onError when a deferred touch fails", async () => {
   const { here, load, secondsLeft, onError } = await replicas();
   here.store.touch = () => Promise.reject(new Error("no answer"));
   end(await load());

@@ -62,7 +62,7 @@ test("a member keeps its near cache after a single 100 ms pause, even if many wr
   expect(await usesCache()).toBe(true);
 });
 
-test("a store's holder that was declared failed but still reaches one member does not return a value that another member has deleted", async () => {
+test("a store holder that was declared failed does not serve a deleted value, even though it can still reach one member", async () => {
   const shards = 5;
   const sim = new Simulator({ seed: 2, peers: 5, start: "converged" });
   const stores = sim.peers.map(({ peer }) => peer.runtime.features.stores.open("s", {}, shards));
@@ -96,7 +96,7 @@ test.each([
   ["crash", false],
   ["killHost", true],
 ] as const)(
-  "a shard's new holder delays writes for the old holder's read lease only if the old holder may still be running (fault: %s, waits: %s)",
+  "a shard's new holder delays writes until the old holder's read lease expires, but only if the old holder may still be running (fault: %s, waits: %s)",
   async (fault, waits) => {
     const { sim, store, run } = await cluster(3);
     await sim.runForAsync(3_000);

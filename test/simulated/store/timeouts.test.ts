@@ -51,7 +51,7 @@ test("a store call's timeout error names minMembers when too few members remain,
   expect(failuresAt(own)).toEqual({ "timeout-members": 1, "timeout-holder": 1 });
 });
 
-test("a store call's timeout error names the member from which the shard's new holder is waiting to receive the shard's copy", async () => {
+test("a store call that times out while its shard is being transferred names the sending member in its error", async () => {
   const { sim, run, store, own, other } = await pair();
   memberOf(other).core.copies.onAdopt = () => {};
   sim.leave(other);

@@ -63,7 +63,7 @@ test.each([
   ["nest", {}],
   ["nest", { blockMs: WINDOW_MS }],
 ])(
-  "the %s rate limiter with a tolerance and the options %o counts a few hits locally, rejects a flood with almost no store writes, and admits hits again after a reset",
+  "the %s rate limiter with a tolerance needs no store write for the first few hits, and almost none to reject a flood of hits (options: %o)",
   async (host, rule) => {
     const { sim, store, here, there, run, admitted, writes } = await limiters(host, rule);
     expect(await admitted(there, 4)).toBe(4);
@@ -107,7 +107,7 @@ test("the Nest rate limiter restarts a client's hit count from zero after a shor
   expect(await admitted(here, LIMIT)).toBe(LIMIT);
 });
 
-test("rate limiters with the same prefix on one member share one allowance of hits that may be counted locally before a store write", async () => {
+test("two rate limiters with the same prefix on one member share one limit on the hits that are not yet written to the store", async () => {
   const { here, twin, admitted, writes } = await limiters();
   await admitted(here, 4);
   await admitted(twin, 1);
@@ -126,7 +126,7 @@ test.each(["resetKey", "resetAll"])(
   },
 );
 
-test("a rate limiter with a tolerance writes hits to the store immediately before its peer has joined and while the peer shuts down", async () => {
+test("a rate limiter ignores its tolerance and writes each hit to the store while its peer is still joining or is shutting down", async () => {
   const { peer, here, run, writes } = await limiters();
   vi.spyOn(peer.runtime.join, "hasJoined").mockReturnValueOnce(false);
   await run(here());

@@ -27,7 +27,7 @@ test.each([0, 1])(
   },
 );
 
-test("store calls for a key run in order after a pending update() of that key, even if the update conflicts with another write and its member is leaving", async () => {
+test("store calls wait in order behind a pending update() of the same key, even if the update is retried after a conflict while its member leaves", async () => {
   const { sim, stores, store, run } = await cluster(2, { holderCount: 1 });
   const [, caller] = stores;
   const conflicting = (count) => {
@@ -154,7 +154,7 @@ test.each([
   ["changes nothing", () => undefined],
   ["throws", (value) => expect(value).toBe("new")],
 ])(
-  "a store.update() whose function %s sees a write that was acknowledged before the update began",
+  "store.update() passes the latest acknowledged value to its function, even if the function %s",
   async (_, change) => {
     const network = { latency: { oneWayMs: 5, jitterMs: 0 } };
     const { sim, stores, store, run } = await cluster(2, { holderCount: 1, network });

@@ -11,8 +11,8 @@ export function cluster(seed: number, peers: number): Simulator {
 }
 
 /**
- * Runs the simulation until each running peer lists as many members as are running. Fails the test if that takes longer
- * than `withinMs`.
+ * Runs the simulation until the size of each running peer's member list equals the number of running peers. Fails the
+ * test if that takes longer than `withinMs`.
  */
 export function expectFullMemberLists(sim: Simulator, withinMs: number): void {
   const isWhole = () => sim.running.every(({ listSize }) => listSize === sim.running.length);

@@ -12,14 +12,17 @@ import { EPOCH_MS, type SimPeer } from "../../../src/simulator/world/sim-peer.js
 import { olderHello } from "../../support/older-hello.js";
 
 /**
- * The generation (process start time) of scripted members. It is the start of virtual time, in milliseconds since the
- * start of 2024.
+ * The generation (process start time) of scripted members: the moment at which virtual time starts, expressed in
+ * milliseconds since the start of 2024.
  */
 export const GENERATION = startGeneration(EPOCH_MS);
 /** `GENERATION` in minutes. */
 const GENERATION_MINUTES = GENERATION / 60_000;
 export const DAY_MINUTES = 1_440;
-/** Longer than any scenario waits for a frame, so the links of scripted members never time out. */
+/**
+ * The timeout for the links that scripted members open. It is longer than any scenario waits for a frame, so these
+ * links never time out.
+ */
 const LINK_TIMEOUT_MS = 100_000;
 
 /**
@@ -61,8 +64,8 @@ export class ForgedLink {
    */
   finds: ProbeResult | undefined;
   /**
-   * The number of late probes that this scripted member reports in its answer to an indirect probe. The asking peer
-   * uses it to judge the probed member's network quality.
+   * The number of late probes that this scripted member reports in its answer to an indirect probe. The peer that
+   * requested the indirect probe judges the probed member's network quality by this number.
    */
   late = 0;
   readonly #send: (frame: Frame) => void;
@@ -77,8 +80,9 @@ export class ForgedLink {
   }
 
   /**
-   * Sends member records in a `rumors` frame. The receiver treats a failure in them as confirmed by a majority of
-   * watchers. With `more.unconfirmed`, it treats the failure as a report that can still be refuted.
+   * Sends member records in a `rumors` frame. The receiver treats a record with the status "failed" as confirmed by a
+   * majority of watchers. If `more.unconfirmed` is true, the receiver treats the record as a failure report that can
+   * still be refuted.
    */
   tells(
     records: readonly MemberRecord[],
@@ -160,10 +164,7 @@ export class Forger {
     this.peer.peer.updateInfo({ name: "forger" });
   }
 
-  /**
-   * Opens one link to the peer `to` for each of `count` scripted members. Each of them then announces its own member
-   * record.
-   */
+  /** Impersonates `count` members. Each member opens a link to the peer `to` and announces its own member record. */
   members(to: SimPeer, count: number, from = 0): ForgedLink[] {
     return Array.from({ length: count }, (_, index) => {
       const link = this.links(to, unusedAddressOf(from + index));

@@ -10,8 +10,8 @@ import { HostileMember } from "../../../src/verification/faults/hostile-member.j
 export const PEERS = 12;
 const WATCHED_MS = 8_000;
 /**
- * A generous deadline. In a cluster where no member lies, spreading an update or detecting a crash takes less than a
- * second.
+ * The deadline for an update to spread or a crash to be detected. It is generous: either takes less than a second in a
+ * cluster where no member lies.
  */
 const WITHIN_MS = 20_000;
 

@@ -42,7 +42,7 @@ export function lists(peer: SimPeer, address: string): boolean {
 }
 
 /**
- * Returns how many hours the wall-clock time that a peer's protocol logic uses differs from the peer's system clock.
+ * Returns the difference, in hours, between a peer's system clock and the wall-clock time that its protocol logic uses.
  */
 export function hoursOff(peer: SimPeer): number {
   const peerTimeMs = peer.native?.wallMs(peer.host.monotonicMs()) ?? Number.NaN;
@@ -50,8 +50,8 @@ export function hoursOff(peer: SimPeer): number {
 }
 
 /**
- * Returns an array that collects the effects of the given type, such as frames to send, that a peer's protocol logic
- * emits after this call.
+ * Starts recording the effects of one type (for example, frames to send) that a peer's protocol logic emits. Returns
+ * the array that collects them.
  */
 export function effectsOf<T extends NodeEffect["type"]>(
   { native }: SimPeer,

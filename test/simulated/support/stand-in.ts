@@ -14,8 +14,8 @@ import type { IncomingCall, Respond } from "../../../src/transport/transport.js"
 
 const CODEC = new LegacyRecordCache(DEFAULT_LIMITS);
 /**
- * A typical version number in the legacy-protocol records of this library's peers. The original Go program uses far
- * lower version numbers.
+ * A typical version number of a record that this library sends over the legacy protocol. The original Go program uses
+ * far lower version numbers.
  */
 export const OUR_VERSION = 63_000_000;
 

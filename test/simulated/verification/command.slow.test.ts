@@ -44,8 +44,8 @@ function simulateBroken(...flags: string[]): Promise<Ended> {
 }
 
 /**
- * Runs the command with a patched simulator that executes the statement `happens` as soon as the run with `seed`
- * starts.
+ * Runs the command with a patched simulator. The patch executes `happens`, a JavaScript statement, when the run with
+ * the given `seed` starts.
  */
 function simulateWithInjectedStatement(
   happens: string,
@@ -207,7 +207,7 @@ describe("the coverage of random runs", () => {
     return coverage;
   }
 
-  test("gossip simulate --coverage identifies uncovered lines by their line number in the TypeScript source, with the same result for one worker and for three", async () => {
+  test("gossip simulate --coverage reports uncovered lines by their TypeScript line numbers, and gives the same result with one worker and with three", async () => {
     const { lines, reached, files } = await coverageBy("1");
     const unreached = files.flatMap((file) => file.unreached.map((line) => ({ ...line, ...file })));
     expect(lines - reached).toBe(unreached.length);

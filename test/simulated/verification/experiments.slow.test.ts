@@ -58,7 +58,7 @@ describe("the statistics of experiments", () => {
     expect(scaleCount(6, 36, 4_320)).toBe(720);
   });
 
-  test("scaleCount() turns a count of zero in a sample of runs into an upper bound by the statistical rule of three, and keeps zero if all runs were done", () => {
+  test("scaleCount() estimates an upper bound (the statistical rule of three) when a sample of runs counted zero events, but returns zero if the sample includes all runs", () => {
     expect(scaleCount(0, 30, 4_320)).toBe(432);
     expect(scaleCount(0, 4_320, 4_320)).toBe(0);
   });
@@ -101,7 +101,7 @@ describe("false positives", () => {
     });
   });
 
-  test("an experiment counts a blocked peer's removals of healthy members as false positives, but not as false positives at healthy observers", () => {
+  test("an experiment counts a blocked peer's removals of healthy members in falsePositives, but not in healthyFalsePositives", () => {
     // Use the legacy failure detection. With the native protocol, a peer that receives nothing from any member suspects
     // its own network first.
     const cluster = converged(12, { failureDetection: "immediate" });
@@ -117,7 +117,7 @@ describe("false positives", () => {
     expect(healthyFalsePositives).toBe(0);
   });
 
-  test("an experiment counts removals across a network partition as false positives at healthy observers", () => {
+  test("an experiment counts the removals that a network partition causes in both falsePositives and healthyFalsePositives", () => {
     const cluster = converged(12);
     const { peers } = cluster.sim;
     cluster.sim.partition(peers.slice(0, 6), peers.slice(6));
@@ -215,7 +215,7 @@ describe("the rows of an experiment's report", () => {
     expect(formatRow({ ...row, ours: 3_201 }).isMet).toBe("no");
   });
 
-  test("a row of an experiment's report marks an unfinished measurement, and counts its goal as missed only if the lower bound already exceeds the goal", () => {
+  test("an experiment's report shows an unfinished measurement as having missed its goal only if the measurement's lower bound already exceeds the goal", () => {
     expect(formatRow({ ...row, ours: undefined })).toMatchObject({
       ours: "not finished",
       ratio: "–",

@@ -11,7 +11,7 @@ import { startCluster } from "../../support/peers.js";
 
 const EACH_SECOND = "* * * * * *";
 
-test("node-cron runs a job only at the member that owns the job's name as a key, and at the new owner after that member is cordoned", async () => {
+test("node-cron runs a job only at the member to which the job's name hashes, and at another member after the first is cordoned", async () => {
   const peers = await startCluster(3);
   const ran: Peer[] = [];
   for (const peer of peers) {

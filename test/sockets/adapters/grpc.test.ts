@@ -89,7 +89,7 @@ test("a gRPC channel with the gossip resolver balances calls across all members,
   expect(await namesBy(clientOf("gossip:///?port=grpc&near=zone"))).toEqual(new Set(["peer0"]));
 });
 
-test("calls on a gRPC channel with the gossip resolver fail with an explanation if no member matches, and do not each re-read the member list", async () => {
+test("a gRPC channel with the gossip resolver fails calls with an explanation if no member matches, without re-reading the member list for each call", async () => {
   const [peer] = await startCluster(2);
   let looks = 0;
   const members = peer.members.bind(peer);

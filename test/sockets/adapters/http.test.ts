@@ -209,7 +209,7 @@ test.each([
   ["ordinary", { code: null, signal: "SIGTERM" }],
   ["first", { code: 143, signal: null }],
 ])(
-  "with shutDownOnSignal, the %s process of a system exits after shutdown, despite another SIGTERM listener and an idle WebSocket",
+  "shutDownOnSignal ends the process after shutdown despite another SIGTERM listener and an idle WebSocket, whether or not the process is PID 1 (%s process)",
   async (kind, end) => {
     needsPosix("signals");
     const argv = ["--no-warnings", "--input-type=module", "--eval", STAYING, kind];
@@ -317,7 +317,7 @@ test("without the servers option, shutDownOnSignal lets a running HTTP request f
   await expect(stream.text()).rejects.toThrow();
 });
 
-test("without the servers option, shutDownOnSignal hands the last holder's store keys to another member even if an HTTP request never ends", async () => {
+test("shutDownOnSignal without the servers option hands a store's keys from its last holder to another member, even if an HTTP request never ends", async () => {
   needsPosix("signals");
   const heir = await startPeer();
   const argv = ["--input-type=module", "--eval", HIDDEN_SERVER, heir.address];
