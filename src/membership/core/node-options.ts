@@ -25,8 +25,8 @@ export interface NodeOptions {
   /** The initial time of day, in milliseconds since 2024. Defaults to `generation`. */
   readonly wallMs?: number | undefined;
   /**
-   * The time on this machine's system clock, in milliseconds since 2024. It differs from `wallMs` if that clock has
-   * been set back, in which case `wallMs` comes from an earlier run of this peer.
+   * The time on this machine's system clock, in milliseconds since 2024. It differs from `wallMs` if the system clock
+   * has been set back, because `wallMs` is then taken from an earlier run of this peer.
    */
   readonly systemMs?: number | undefined;
   /** The initial version of our own member record; see `startVersion`. */

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { forged } from "../../../test/support/lone-node.js";
 import { ALICE, loneParts } from "../../../test/support/lone-parts.js";
 
-test("recordOf returns undefined for a member that this peer cannot reach, and deadVersion returns -1, which is below every real version", () => {
+test("recordOf returns undefined and deadVersion returns -1 for an unreachable member", () => {
   const { table, view } = loneParts();
   table.merge(forged(ALICE));
   expect(view.recordOf(ALICE)).toEqual(forged(ALICE));

@@ -114,8 +114,8 @@ export class NodeView {
   }
 
   /**
-   * The cluster ids to persist. Undefined if the snapshot gave us former members without cluster ids, and we have
-   * obtained no ids since.
+   * The cluster ids to persist. Undefined if this peer started from a snapshot that listed former members but no
+   * cluster ids, and has not obtained any id since.
    */
   get keptClusterIds(): readonly number[] | undefined {
     const { clusterIds, isSnapshotWithoutIds: isMemoryWithoutIds } = this.#parts.identity;

@@ -48,7 +48,7 @@ test("a peer ignores the result of an indirect probe that it sent before its mac
   }
 });
 
-test("links from one IP address get a single vote when a peer estimates the cluster's wall-clock time, whatever addresses they claim", () => {
+test("a peer's estimate of the cluster's time counts all links from one IP address as a single vote", () => {
   const { core, now } = new LoneNode();
   for (const [index, remoteIp] of [
     "10.1.0.1",

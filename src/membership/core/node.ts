@@ -266,7 +266,8 @@ export class Node extends NodeView {
 type Timers = ReturnType<typeof timersOf>;
 
 /**
- * Binds a module's timer methods once. They run after every input, and a method look-up across so many classes is slow.
+ * Binds a module's timer methods in advance. These methods run after every input, and looking them up each time on so
+ * many different module classes would be slow.
  */
 function timersOf(module: Module) {
   const nextAtMs = module.nextAtMs?.bind(module) ?? (() => Number.POSITIVE_INFINITY);

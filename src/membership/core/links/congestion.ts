@@ -1,5 +1,5 @@
-// Detects congestion and throttles dials, so that healthy members do not keep an overloaded machine overloaded. A
-// missed ack triggers dials, and one dial costs its target as much as many frames.
+// Detects congestion and throttles dials. A missed ack triggers dials, and one dial costs its target as much as many
+// frames. Without throttling, the dials of healthy members would therefore keep an overloaded machine from recovering.
 //
 // Only late answers count as evidence, so a member that has crashed, vanished or paused is never mistaken for
 // congestion. After a pause a member answers late once, and its next timely ack clears its slow mark.
@@ -81,8 +81,8 @@ export class Congestion {
 
   get isSeen(): boolean {
     if (this.#slow.size < SLOW_MEMBERS) return false;
-    // If we were declared failed without having stalled, our own network connection is bad. Treating that as congestion
-    // would hide it.
+    // Do not report congestion if other members declared this peer failed although it had not stalled. The cause is
+    // then this peer's own network connection, and a congestion warning would hide that.
     return !this.#context.table.isDeclaredFailed || Number.isFinite(this.#throttleDialsUntilMs);
   }
 
@@ -137,8 +137,8 @@ export class Congestion {
   dialAtMs(address: string, now: number): number {
     const { table, links, timing } = this.#context;
     const againAtMs = now + timing.probeTimeoutMs;
-    // A dial that has been pending for longer than we wait for slow members probably leads to a paused member, and must
-    // not block other dials.
+    // Count only recent dials as in flight. A dial that has been pending for longer than we wait for slow members
+    // probably leads to a paused member, and must not block other dials.
     const sinceMs = now - (this.isSeen ? this.#patienceMs : LATE_ACK_MS);
     const isSparing = this.isSeen || now < this.#throttleDialsUntilMs;
     if (isSparing && this.#dialsSince(sinceMs) > 0) return againAtMs;
@@ -215,7 +215,7 @@ export class Congestion {
   prune(now: number): void {
     for (const [address, { atMs, tookMs }] of this.#slow) {
       const isLinked = this.#context.links.to(address) !== undefined;
-      // Allow for the member's next answer to take as long as its last answer did.
+      // Estimate when the member's next answer is due, assuming that it takes as long as the last answer did.
       const dueAtMs = atMs + Math.min(tookMs, LATE_ACK_MS);
       if (!isLinked || now - dueAtMs > LATE_ACK_MS) this.#slow.delete(address);
     }

@@ -22,10 +22,7 @@ export interface LinkEnded {
   readonly isLast: boolean;
 }
 
-/**
- * The outcome of a dial: the link has served the purpose that we opened it for, such as contacting a seed, or has
- * failed to.
- */
+/** Reports whether a link that this peer dialled has achieved its purpose, such as contacting a seed. */
 export interface DialEnded {
   readonly type: "dial-ended";
   readonly address: string;
@@ -115,7 +112,7 @@ export type Fact =
       readonly address: string;
       readonly outcome: "accepted" | "refused" | "silent";
     }
-  /** Begin an exchange on this link. */
+  /** A command to start an anti-entropy exchange on this link. */
   | { readonly type: "exchange"; readonly link: LinkState; readonly address: string }
   /**
    * A command to gossip a failure report: we have declared a member failed, but a majority of that member's watchers

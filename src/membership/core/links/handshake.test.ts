@@ -6,7 +6,7 @@ import { ALICE, framesOn, loneParts, readyLink } from "../../../../test/support/
 import { olderHello } from "../../../../test/support/older-hello.js";
 import { WARNING_SETTLES_MS } from "../../../base/core/timing/native-timing.js";
 
-test("a peer that dials its own address as a seed answers its own hello before it closes the link, so that it can detect the loop", () => {
+test("a peer that has dialled itself replies to its own hello before closing the link, so that the dialling end detects the loop", () => {
   const parts = loneParts();
   const link = parts.links.addInbound(-1, 0);
   parts.dispatcher.onFrame(link, { ...parts.control.hello(link, 0), isMerging: true }, 0);
@@ -36,7 +36,7 @@ test("a peer that knows no legacy peers sends an empty list of legacy peers in i
   expect(parts.control.hello(readyLink(parts, ALICE), 0).originals).toEqual([]);
 });
 
-test("a peer surrenders its address to another process that claims it only if dialling that address reaches the other process", () => {
+test("a peer gives up its address only if it dials that address and another process answers", () => {
   const parts = loneParts();
   const hello = { ...olderHello(parts.address, GENERATION + 1), process: 2 };
   parts.dispatcher.onFrame(parts.links.addOutbound(ALICE, 0), hello, 0);
@@ -45,7 +45,7 @@ test("a peer surrenders its address to another process that claims it only if di
   expect(parts.state.hasYielded).toBe(true);
 });
 
-test("a peer whose members are all unreachable adopts the clock of the first peer that it dials", () => {
+test("a peer adopts the clock of the peer that it dials if all other members are unreachable", () => {
   const parts = loneParts();
   parts.table.merge(forged(ALICE));
   parts.table.setUnreachable(ALICE, true);

@@ -39,8 +39,8 @@ export class Handshake implements Module {
     if (fault !== undefined) return control.refuse(link, fault);
     const { address, generation } = hello;
     const isOurs = hello.process === identity.process;
-    // The hello that we send to a seed has `isMerging` set, and our reply to a hello never has. So the other end has
-    // only echoed our own hello back to us.
+    // Refuse the link if the other end has merely echoed our own hello. An echo is recognised by `isMerging`: the hello
+    // that we send to a seed sets it, but our reply to a hello never does.
     if (isOurs && link.isOutbound && hello.isMerging) return control.refuse(link, ECHO);
     if (address === this.#context.address) {
       // The hello names our own address. Its sender is either this process, which perhaps dialled itself through a
@@ -78,8 +78,8 @@ export class Handshake implements Module {
     if (originals.length > 0) outbox.emit({ type: "originals", addresses: originals });
     const held = table.get(address);
     if (held !== undefined && held.record.generation !== generation) {
-      // The peer must be informed that we hold a record of another process instance at its address, but it does not
-      // need that record's metadata.
+      // Our table holds a record of another process instance at the remote peer's address. Send that record to the
+      // remote peer, without the metadata, which it does not need.
       control.sendRecord(link, { ...held.record, metadata: new Map() });
     } else if (held !== undefined && held.record.status !== "live") {
       control.sendRecord(link, held.record, held.isDoubted);
@@ -109,7 +109,8 @@ export class Handshake implements Module {
     }
     this.#context.warnings.clear("other-cluster", hello.address);
     if (!ids.merge(clusterIds)) return true;
-    // Our linked peers must receive the new ids before they receive any member of the other cluster.
+    // Our cluster ids have changed, so resend our hello. Linked peers must receive the new ids before they receive any
+    // member record from the other cluster.
     this.#context.control.resendHello(now);
     return true;
   }

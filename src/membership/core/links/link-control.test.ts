@@ -19,7 +19,7 @@ test("a peer opens a second link to a member only after a probe on the first lin
   expect(parts.control.openSecondLink(ALICE, 0)).toBeDefined();
 });
 
-test("a peer holds back probes on a silent link, and when a frame arrives on that link, sends only the probes that have not timed out", () => {
+test("a peer defers probes while a link is silent, and sends only the unexpired probes once the link receives a frame", () => {
   const parts = loneParts();
   const link = linkedMember(parts, BOB);
   link.missed = 1;
@@ -29,7 +29,7 @@ test("a peer holds back probes on a silent link, and when a frame arrives on tha
   expect(framesOn(parts, link)).toMatchObject([{ type: "probe", seq: 3 }]);
 });
 
-test("a watcher that is asked to probe a member does not report it as silent if dial throttling prevented the probe from being sent", () => {
+test("a watcher does not answer an indirect probe request if dial throttling kept it from probing the target", () => {
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   parts.table.merge(forged(BOB));
@@ -74,7 +74,7 @@ test("during congestion, a peer waits longer for the answer of a member that has
   expect(congestion.extraWaitMsFor(BOB)).toBe(18_000);
 });
 
-test("when a member fails, a peer closes the link to it that missed a probe, so that the frames queued on that link never arrive", () => {
+test("a peer closes its link to a failed member if that link has missed a probe", () => {
   const parts = loneParts();
   linkedMember(parts, BOB);
   const [sound, stalled] = [parts.links.addInbound(-1, 0), parts.links.addInbound(-2, 0)];

@@ -17,10 +17,7 @@ import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./modul
 import type { LinkEndType } from "./node-io.js";
 import { RequestRates } from "./request-rates.js";
 
-/**
- * The reason that this peer gives for refusing or closing links after it has found another process at its own address
- * and has gone silent.
- */
+/** The reason sent when this peer refuses or closes a link because another process is using this peer's address. */
 export const YIELDED_REASON = "another process uses this peer's address, so this peer stays silent";
 
 export type LinkControlContext = ModuleContext<
@@ -83,8 +80,8 @@ export class LinkControl implements Module {
     counters.linksOpened += 1;
     const timeoutMs = purpose.type === "seed" ? timing.seedTimeoutMs : timing.linkTimeoutMs;
     const foundBy = purpose.type === "seed" ? parseAddress(purpose.seed)?.host : undefined;
-    // Only these two kinds of dial keep waiting for a late hello after the timeout. The other kinds get no grace
-    // period, because a caller is waiting for their outcome.
+    // Only dials with the purpose `other` or `dial` keep waiting for a late hello after the timeout. The remaining
+    // kinds get no grace period, because a caller is waiting for their outcome.
     const graceMs =
       purpose.type === "other" || purpose.type === "dial" ? HELLO_GRACE_MS : undefined;
     this.congestion.onDial(link);

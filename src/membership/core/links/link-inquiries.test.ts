@@ -41,7 +41,7 @@ function answersTo(peer: ForgedPeer | undefined) {
 }
 
 describe("a peer that is asked for a list of its links", () => {
-  test("a peer answers a request for the list of its links at most once per LINKS_ANSWER_INTERVAL_MS on each link", () => {
+  test("a peer answers links-request frames at most once per LINKS_ANSWER_INTERVAL_MS on each link", () => {
     const { lone, peers } = linkedTo(2);
     const [one, other] = peers;
     one?.sends({ type: "links-request", seq: 7 });
@@ -61,7 +61,7 @@ describe("a peer that is asked for a list of its links", () => {
     expect(answersTo(one).map(({ seq }) => seq)).toEqual([7, 11]);
   });
 
-  test("a peer with more links than fit in one answer truncates the list of its links, and puts the links to neighbours first", () => {
+  test("a peer truncates its reported list of links to MAX_LINKS_REPORTED, and puts the links to neighbours first", () => {
     const { lone, peers } = linkedTo(MAX_LINKS_REPORTED + 50);
     peers[0]?.sends({ type: "links-request", seq: 7 });
     const told = answersTo(peers[0])[0]?.links ?? [];

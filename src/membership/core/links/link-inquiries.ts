@@ -1,5 +1,5 @@
-// Asks other peers for their links, and reports ours. Inquiries run only on demand, a few at a time; a link
-// that was opened only for an inquiry is closed afterwards.
+// Implements link inquiries: asks other peers for a list of their open links, and answers the same request from them.
+// Inquiries run only on demand, a few at a time. A link that was opened only for an inquiry is closed afterwards.
 
 import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
 import {

@@ -66,7 +66,7 @@ describe("among several links to one member", () => {
     expect(links.readyBefore(BOB, 2)).toEqual([former]);
   });
 
-  test("among several links to one member, a ready link is preferred, and then the link opened by the peer with the smaller address", () => {
+  test("the link table prefers a ready link to a member, and among ready links the link opened by the peer with the smaller address", () => {
     const links = new LinkTable(OWN, 16);
     const opened = links.addOutbound(BOB, 5);
     const accepted = links.addInbound(-1, 6);
@@ -80,7 +80,7 @@ describe("among several links to one member", () => {
     expect([links.isSuperfluous(opened), links.isSuperfluous(accepted)]).toEqual([false, true]);
   });
 
-  test("among several links that the same side opened to one member, the newest is used, because older links may be dead", () => {
+  test("the link table prefers the newest link to a member when the same side opened all of them", () => {
     const links = new LinkTable(OWN, 16);
     for (const openedAtMs of [5, 9, 7]) links.setReady(links.addOutbound(BOB, openedAtMs), BOB, 1);
     expect(links.to(BOB)?.openedAtMs).toBe(9);
@@ -110,7 +110,7 @@ test("a link that missed two probes in a row counts as hung, and another link is
   expect([links.isSuperfluous(opened), links.isSuperfluous(accepted)]).toEqual([false, false]);
 });
 
-test("of two links to a member, a link that missed a probe is used only if the other link missed a probe too", () => {
+test("the link table avoids a link that missed a probe, unless the other link to that member missed a probe too", () => {
   const links = new LinkTable(OWN, 16);
   const [opened, accepted] = [links.addOutbound(BOB, 5), links.addInbound(-1, 6)];
   links.setReady(opened, BOB, 1);

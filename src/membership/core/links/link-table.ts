@@ -52,10 +52,7 @@ export interface LinkState {
   bulkAtMs: number;
   /** Consecutive probes that went unanswered, with nothing received since they were sent. */
   missed: number;
-  /**
-   * When this link was bypassed: a new link to the same process became ready while probes on this link were going
-   * unanswered.
-   */
+  /** When a new link to the same process last became ready while probes on this link were going unanswered. */
   bypassedAtMs: number;
   /** When we last answered a request for our list of links on this link. */
   linksReportedAtMs: number;
@@ -144,8 +141,8 @@ export class LinkTable {
   }
 
   /**
-   * Updates the generation on all links to a remote peer that has raised its generation without restarting, which it
-   * does to refute a newer record of its address.
+   * Updates the generation on all links to a remote peer that has raised its generation without restarting. A peer does
+   * this to override a record that lists its address with a later generation.
    */
   noteGeneration({ address = "", generation: former }: LinkState, generation: number): void {
     if (generation <= former) return;

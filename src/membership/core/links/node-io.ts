@@ -14,8 +14,8 @@ export type LinkEndType = "closed" | "refused" | "unserved" | "broken" | "timed-
 
 /**
  * Which protocol is spoken at an address. `native` is this library's protocol. `seed` means that the address does not
- * serve the native protocol, and so is left to the legacy protocol. `unreachable` means that the address could not be
- * contacted.
+ * serve the native protocol, so this peer tries the legacy protocol there instead. `unreachable` means that the address
+ * could not be contacted.
  */
 export type Dialect = "native" | "seed" | "unreachable";
 

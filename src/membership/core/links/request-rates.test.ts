@@ -23,7 +23,7 @@ test("a request that scans more member records uses more of its link's rate limi
   expect(taken(new RequestRates(50), 1, 1_000, NOW)).toBe(5);
 });
 
-test("a new link that reuses a deleted link's id starts with an unused request rate limit", () => {
+test("the request rate limit of a link id is reset when the link is deleted", () => {
   const rates = new RequestRates(50);
   taken(rates, 1, 0, NOW);
   rates.delete(1);

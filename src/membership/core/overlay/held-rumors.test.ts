@@ -22,7 +22,7 @@ function silentNeighbour() {
 }
 
 test.each([true, false])(
-  "a failure rumor that was held back for a silent neighbour is sent exactly once when the neighbour answers again, with its flags unchanged (unconfirmed: %s)",
+  "a failure rumor that was held back for a silent neighbour is sent once, unchanged, when the neighbour answers again (unconfirmed: %s)",
   (unconfirmed) => {
     const { link, hold, take } = silentNeighbour();
     expect(hold({ status: "failed" }, { unconfirmed })).toBe(true);
@@ -33,7 +33,7 @@ test.each([true, false])(
   },
 );
 
-test("a member's refutation replaces the rumor of its failure that is held back for a silent neighbour", () => {
+test("a member's refutation replaces the failure rumor about that member in the queue of rumors held for a silent neighbour", () => {
   const { link, hold, take } = silentNeighbour();
   hold({ status: "failed" });
   hold({ incarnation: 1 });

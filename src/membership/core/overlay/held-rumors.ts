@@ -65,9 +65,9 @@ function isAnswering({ isReady, missed }: LinkState): boolean {
 }
 
 /**
- * Whether a rumor may be held back for a slow neighbour. Joins and leaves may not, because they are urgent. Metadata
- * deltas may not, because only the newest rumor about a member is kept, and a newer delta cannot replace an older
- * delta.
+ * Whether a rumor may be held back for a slow neighbour. Only failures and refutations may wait. Joins and leaves are
+ * urgent. Metadata deltas cannot wait either, because the queue keeps only the newest rumor about a member, and a newer
+ * delta does not contain the older delta's changes.
  */
 function mayWait({ status, incarnation, sinceVersion }: SentRecord): boolean {
   return status === "failed" || (status === "live" && incarnation > 0 && sinceVersion === 0);

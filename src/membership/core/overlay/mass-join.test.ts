@@ -25,19 +25,25 @@ function told(young: number, old = 0, now = 0) {
 }
 
 test.each([
-  ["8 of 9 members have just started (a full mesh)", 8, 0, RUMOR_FLUSH_MS, undefined],
-  ["49 of 100 members have just started", 49, 50, RUMOR_FLUSH_MS, undefined],
-  ["50 of 100 members have just started", 50, 49, 250, 750],
-  ["999 of 1,000 members have just started", 999, 0, 500, 1_500],
+  [
+    "not when 8 of 9 members have just started, because they form a full mesh",
+    8,
+    0,
+    RUMOR_FLUSH_MS,
+    undefined,
+  ],
+  ["not when 49 of 100 members have just started", 49, 50, RUMOR_FLUSH_MS, undefined],
+  ["it does when 50 of 100 members have just started", 50, 49, 250, 750],
+  ["it does when 999 of 1,000 members have just started", 999, 0, 500, 1_500],
 ])(
-  "a peer batches rumors for longer and postpones its neighbour links only if at least half of a cluster larger than a full mesh is starting: %s",
+  "a peer slows its rumor flushes and postpones dialling neighbours only during a mass join: %s",
   (_, young, old, pauseMs, untilMs) => {
     const { massJoin } = told(young, old);
     expect([massJoin.pauseMs(0), massJoin.postponedUntilMs(0)]).toEqual([pauseMs, untilMs]);
   },
 );
 
-test("when many members start at once, a peer stops postponing its neighbour links if it loses the link to its seed or has run for MASS_JOIN_MS", () => {
+test("during a mass join, a peer stops postponing dials to its neighbours if it loses its seed link or has run for MASS_JOIN_MS", () => {
   const { massJoin, links, link } = told(99);
   links.delete(link.id);
   expect(massJoin.postponedUntilMs(0)).toBeUndefined();
@@ -45,7 +51,7 @@ test("when many members start at once, a peer stops postponing its neighbour lin
   expect(told(99, 0, now).massJoin.postponedUntilMs(now)).toBe(MASS_JOIN_MS);
 });
 
-test("when many members start at once, a peer leaves it to about half of the other members to dial it, for a limited time", () => {
+test("during a mass join, a peer waits a limited time for about half of the members to dial it, instead of dialling them", () => {
   const { massJoin, table } = told(999);
   const awaited = (now: number) =>
     table.records().filter(({ address }) => massJoin.awaitsDial(address, now)).length;
@@ -61,7 +67,7 @@ test("when many members start at once, a peer also sends rumors to linked non-ne
   expect(receivers).toEqual([[ALICE], [ALICE], [], [ALICE]]);
 });
 
-test("when many members start at once, a stall makes a peer postpone its neighbour links for longer, but a new member reported by a peer other than the seed does not", () => {
+test("during a mass join, a peer postpones dialling its neighbours further after a stall, but not after a join reported by a non-seed peer", () => {
   const { massJoin } = told(99);
   massJoin.onNewMember(forged(BOB), BOB, 100);
   expect(massJoin.postponedUntilMs(100)).toBe(750);
@@ -77,13 +83,13 @@ test("a seed with hundreds of newly started members keeps forwarding rumors to n
   }
 });
 
-test("a peer that stalls while many members start at once keeps its link to the seed, and postpones its neighbour links for longer", () => {
+test("a peer that stalls during a mass join keeps its link to the seed, and waits longer before dialling its neighbours", () => {
   const { massJoin, link } = told(499);
   massJoin.delayBy(11_000, 11_000);
   expect([link.usedAtMs, massJoin.postponedUntilMs(11_000)]).toEqual([11_000, 17_000]);
 });
 
-test("a steady rate of one join per second in a cluster of a hundred does not make a peer batch rumors as if all members were starting at once", () => {
+test("a peer does not mistake one join per second in a cluster of a hundred for a mass join", () => {
   const { massJoin } = told(0, 99);
   for (let now = 0; now < 200_000; now += 1_000) {
     massJoin.onNewMember(forged(BOB, { generation: GENERATION + now }), ALICE, now);
@@ -96,7 +102,7 @@ test.each([
   [20, true, [ALICE]],
   [99, false, [ALICE]],
 ])(
-  "when %i members start at once, a link kept for application messages also carries rumors only if the cluster is large or a peer joins through the link (used for joining: %s)",
+  "a mass join sends rumors over a non-neighbour's message link only if the cluster is large or a peer joins through that link (%i new members, used for joining: %s)",
   (count, isForJoining, receivers) => {
     const { massJoin, link } = told(count);
     Object.assign(link, { isForMessages: true, isForJoining });

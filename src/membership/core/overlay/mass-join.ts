@@ -20,8 +20,8 @@ import { FULL_MESH_MEMBERS } from "../table/rings.js";
 
 /**
  * The bandwidth limit for the rumors that we send to non-neighbours while many members start at once. When the limit is
- * reached, those peers receive no more new members from us, conclude that the list has stopped growing, and link to
- * their own neighbours.
+ * reached, those peers stop receiving join rumors from us. They then conclude that the member list has stopped growing,
+ * and dial their own neighbours.
  */
 const MASS_JOIN_BYTES_PER_SECOND = 16_777_216;
 /**
@@ -63,7 +63,10 @@ export class MassJoin implements Module {
    * to report the remaining members.
    */
   #source = "";
-  /** When `#source` last reported a new member. Reports from other peers cannot postpone our links to neighbours. */
+  /**
+   * When the peer in `#source` last reported a new member. Only that peer's reports make us postpone dialling our
+   * neighbours.
+   */
   #sourceReportedAtMs = 0;
   /**
    * Whether this process stalled during the join. If so, we wait longer, because members on overloaded machines start
@@ -101,8 +104,8 @@ export class MassJoin implements Module {
   }
 
   /**
-   * Discounts a stall of this process. Receiving no new members during a stall does not mean that the list has stopped
-   * growing.
+   * Shifts the mass-join timestamps forward by the length of a stall of this process. Receiving no new members during a
+   * stall does not mean that the member list has stopped growing.
    */
   delayBy(durationMs: number, now: number): void {
     if (!this.#isLarge(now - durationMs)) return;

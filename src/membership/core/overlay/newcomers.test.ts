@@ -39,17 +39,17 @@ const ANY_INTRODUCTION = fc.record({
 describe("whether a new member that another peer reports is listed immediately or must first answer a dial", () => {
   test.each([
     [
-      "a new member is listed immediately if it is the first that the reporting peer has introduced",
+      "a new member is listed immediately if the peer that reports it has not introduced any other member",
       {},
       "listed",
     ],
     [
-      "a new member is listed immediately if the reporting peer has introduced less than half of the list",
+      "a new member is listed immediately if the peer that reports it has introduced fewer than half of the listed members",
       { told: CLUSTER / 2 - 1 },
       "listed",
     ],
     [
-      "a new member must answer a dial before it is listed, if the reporting peer has already introduced half of the list",
+      "a new member must answer a dial before it is listed, if the peer that reports it has already introduced half of the listed members",
       { told: CLUSTER / 2 },
       "candidate",
     ],
@@ -59,12 +59,12 @@ describe("whether a new member that another peer reports is listed immediately o
       "listed",
     ],
     [
-      "a new member is listed immediately while this peer is joining, regardless of the quota on members that one peer may introduce",
+      "a joining peer lists a new member reported by its seed immediately, even if the seed has exceeded its quota of introductions",
       { told: CLUSTER, isJoining: true },
       "listed",
     ],
     [
-      "a recently dead member that another peer reports as live must answer a dial before it is listed, even while we are joining",
+      "a recently dead member must answer a dial before it is listed again, even if a joining peer's seed reports it as live",
       { isGivenUp: true, isJoining: true },
       "candidate",
     ],
@@ -84,17 +84,17 @@ describe("whether a new member that another peer reports is listed immediately o
       "candidate",
     ],
     [
-      "a reported member is listed immediately while there are fewer than four recently introduced members per established member",
+      "a reported member is listed immediately while newcomers outnumber established members by less than four to one",
       { newcomers: 79, told: 10 },
       "listed",
     ],
     [
-      "a reported member must answer a dial before it is listed, if there are already four recently introduced members per established member",
+      "a reported member must answer a dial before it is listed, if newcomers outnumber established members four to one",
       { newcomers: 80, told: 10 },
       "candidate",
     ],
     [
-      "a new member is listed immediately despite four recently introduced members per established member, if the reporting peer has introduced only a few",
+      "a peer that has introduced few members can still get a member listed without a dial when newcomers outnumber established members four to one",
       { newcomers: 80, told: 1 },
       "listed",
     ],
@@ -104,7 +104,7 @@ describe("whether a new member that another peer reports is listed immediately o
       "candidate",
     ],
     [
-      "a new member is listed immediately although many recently introduced members never answered, if the reporting peer has introduced only a few",
+      "a peer that has introduced few members can still get a member listed without a dial when many other newcomers never answered",
       { silent: CLUSTER / 4, told: 1 },
       "listed",
     ],
@@ -117,7 +117,7 @@ describe("whether a new member that another peer reports is listed immediately o
     expect(admissionOf(introduction(what))).toBe(place);
   });
 
-  test("a new member that is listed immediately would also be listed if the reporting peer had introduced fewer members, or if fewer introduced members had stayed silent", () => {
+  test("admission of a new member never becomes more lenient as the counts of the reporter's introductions and of silent newcomers grow", () => {
     fc.assert(
       fc.property(ANY_INTRODUCTION, fc.nat(100), fc.nat(100), (known, told, silent) => {
         const more = { ...known, told: known.told + told, silent: known.silent + silent };
@@ -158,7 +158,7 @@ function attacked(invented: number) {
 }
 
 describe("a peer that reports members that do not exist", () => {
-  test("of 1,000 nonexistent members that one peer reports, only FEW_NEWCOMERS are listed, and the rest fill at most an eighth of the dial queue", () => {
+  test("a peer lists only FEW_NEWCOMERS of 1,000 invented members from one reporter, and lets the rest fill at most an eighth of its dial queue", () => {
     const { lone, honest } = attacked(1_000);
     expect(lone.core.liveCount).toBe(2 + honest.length + FEW_NEWCOMERS);
     expect(lone.core.sizes.candidates).toBeLessThanOrEqual(DEFAULT_LIMITS.maxCandidates / 8);
@@ -191,7 +191,7 @@ describe("a peer that reports members that do not exist", () => {
   });
 });
 
-test("while a peer is joining, a member other than its seed can fill only about half of maxMembers with the members that it reports", () => {
+test("a joining peer fills at most about half of maxMembers with members reported by a peer other than its seed", () => {
   const lone = new LoneNode({ limits: { maxMembers: 100 } });
   const first = lone.joins("10.0.2.1:7946");
   first.tells(forged(first.address));
@@ -208,7 +208,7 @@ test("while a peer is joining, a member other than its seed can fill only about 
   expect(lone.core.lists("10.2.0.1:7946")).toBe(true);
 });
 
-test("a joining peer that another member contacts first still asks its busy seed for the member list again, and then lists all the seed's members", () => {
+test("a joining peer retries fetching the member list from a busy seed, even if another member contacted the peer first", () => {
   const lone = new LoneNode({ limits: { maxMembers: 100 } });
   const others = Array.from({ length: 98 }, (_, index) => forged(`10.1.0.${index}:7946`));
   const early = lone.meets("10.1.0.0:7946");
@@ -241,7 +241,7 @@ describe("a member that left and whose tombstone has been evicted", () => {
     return { lone, reporter, dead };
   }
 
-  test("a member that left and whose tombstone was evicted is not listed again by a stale rumor, until some time has passed", () => {
+  test("a stale rumor cannot re-add a member that left recently, even if the member's tombstone was evicted", () => {
     const { lone, reporter, dead } = withoutTombstone();
     reporter.tells(dead);
     expect(lone.core.lists(dead.address)).toBe(false);
@@ -250,7 +250,7 @@ describe("a member that left and whose tombstone has been evicted", () => {
     expect(lone.core.lists(dead.address)).toBe(true);
   });
 
-  test("when another member reports a departed member as live, a peer replies that the member has left, even if its tombstone was evicted", () => {
+  test("a peer corrects a stale report that a departed member is live, even after evicting that member's tombstone", () => {
     const { reporter, dead } = withoutTombstone();
     reporter.tells(forged(dead.address));
     expect(reporter.heardOf(dead.address)?.status).toBe("left");
@@ -264,7 +264,7 @@ describe("a member that left and whose tombstone has been evicted", () => {
   });
 });
 
-test("joiningThrough returns the first member that a peer reached, until the peer's member list matches another peer's or a timeout passes", () => {
+test("joiningThrough returns the first member that a joining peer reached, and undefined after the member lists match or the join times out", () => {
   const parts = loneParts();
   const { newcomers } = parts;
   newcomers.onLinked(readyLink(parts, ALICE), ALICE, 0);
@@ -278,7 +278,7 @@ test.each([
   [30, true],
   [50, false],
 ])(
-  "with maxMembers 100, after another peer has introduced %i members while we joined, the next member that it introduces is listed without a dial: %s",
+  "after joining, a peer lists a reported member without a dial only if unverified members fill less than half of maxMembers (%i of 100, listed: %s)",
   (count, isBelieved) => {
     const parts = loneParts({ maxMembers: 100 });
     const { newcomers, table } = parts;

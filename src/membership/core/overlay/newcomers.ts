@@ -32,8 +32,8 @@ const MOST_OF_OTHERS = 4;
  */
 const SILENT_OF_LIST = 1 / 8;
 /**
- * Stands in for the reporting peer's address for members that were reported while we were joining. After our join,
- * these members count against no real peer's quota of new members.
+ * A placeholder reporter to which we attribute the members that were reported while we were joining. After our join,
+ * these members therefore do not count against any real peer's quota of new members.
  */
 const JOINED_WITH_US = "joined with us";
 /**
@@ -142,9 +142,9 @@ export class Newcomers implements Module {
   }
 
   /**
-   * Called when our member list matches another peer's, after which further changes arrive one by one. We still count
-   * as joining for a minimum time, because a few peers that start together soon have matching lists although they know
-   * nobody else.
+   * Called when our member list matches another peer's. Ends this peer's joining phase, after which changes arrive one
+   * by one. The phase lasts a minimum time, however, because a few peers that start together soon have matching lists
+   * although they know nobody else.
    */
   onAgreed(now: number): void {
     this.#hasAgreed = true;
@@ -169,7 +169,8 @@ export class Newcomers implements Module {
   admits(record: MemberRecord, from: string, now: number): boolean {
     const { table, links } = this.#context;
     const { address } = record;
-    // A record from before a member's death does not revive it, so no dial is needed.
+    // Accept the record without a dial if its incarnation is no later than that of the record we hold. Such a record
+    // cannot revive a dead member.
     const held = table.get(address)?.record;
     if (held !== undefined && !isLaterIncarnation(record, held)) return true;
     this.#sendLeaveRecord(record, from);
@@ -325,12 +326,15 @@ export class Newcomers implements Module {
     return this.#isJoiningBy(this.#joinedBy, now) && this.#hasFewUnproven;
   }
 
-  /** True while members known only from third parties fill less than half the table. Beyond that, some may be invented. */
+  /**
+   * True while the listed members that were introduced recently, and that we have not reached by a dial, fill less than
+   * half of `maxMembers`. Beyond that, some of them may be invented.
+   */
   get #hasFewUnproven(): boolean {
     return this.#listed.size < this.#context.limits.maxMembers / 2;
   }
 
-  /** True while we are joining through that member. */
+  /** True while we are joining the cluster through the member `from`. */
   #isJoiningBy(from: string, now: number): boolean {
     const { provingMs } = this.#context.timing;
     if (this.#joiningSinceMs === undefined || from !== this.#joinedBy) return false;

@@ -38,8 +38,8 @@ export function* frameBatches(
 }
 
 /**
- * Upper bounds on the encoding overhead in bytes: of a member record, of its note on who declared it failed, and of
- * each metadata key.
+ * Upper bounds on the encoding overhead in bytes. `RECORD_BYTES` is per member record, `NOTE_BYTES` per note of who
+ * declared the member failed, and `KEY_BYTES` per metadata key.
  */
 const RECORD_BYTES = 64;
 const NOTE_BYTES = 8;

@@ -40,7 +40,7 @@ test("a single forwarded rumor is first sent to two neighbours, and later only t
   expect(Object.keys(take(queue, neighbours))).toEqual(["erin"]);
 });
 
-test("a rumor is not sent early to two neighbours if it originates at this peer, is queued with other rumors, or closely follows a flush", () => {
+test("the rumor queue skips its early send to two neighbours for a local rumor, for several queued rumors, and just after a flush", () => {
   const queue = new RumorQueue(10);
   queue.add(rumor(1), undefined, false, NOW);
   expect(queue.isLone(NOW)).toBe(false);

@@ -71,7 +71,8 @@ export class RumorQueue {
     now: number,
     pauseMs = RUMOR_FLUSH_MS,
   ): void {
-    // This replaces the member's queued rumor. Deltas build on each other, so the caller must then pass the whole record.
+    // The new rumor replaces any queued rumor about the same member. If one is queued, the caller must pass the whole
+    // record and not a delta, because the replaced changes would otherwise be lost.
     const first = from === undefined;
     const knownBy = new Set(first ? [] : [from]);
     const ageMs = first ? 0 : undefined;
@@ -97,7 +98,10 @@ export class RumorQueue {
     if (rumor !== undefined) rumor.ageMs = ageMs;
   }
 
-  /** Records that neighbour `by` already has the queued rumor about `address`, so that we do not send it there. */
+  /**
+   * Records that neighbour `by` already has the queued rumor about `address`, so that we do not send the rumor to that
+   * neighbour.
+   */
   noteKnown(address: string, by: string): void {
     this.#rumors.get(address)?.knownBy.add(by);
   }

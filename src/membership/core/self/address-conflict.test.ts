@@ -64,7 +64,7 @@ test("a peer goes silent if another process answers at its address, and reports 
   expect(happened.filter((what) => what.startsWith("rise"))).toEqual(["rise 5"]);
 });
 
-test("a peer that is dialled by another process claiming the same address reports the conflict and keeps the address", () => {
+test("a peer keeps its address and reports a conflict when an inbound link claims the same address", () => {
   own.onAnswer(OTHER, false, 0);
   expect(happened).toHaveLength(1);
   expect(happened[0]).toContain("conflict");
@@ -105,7 +105,7 @@ describe("a peer that has gone silent because another process answers at its add
   );
 });
 
-test("if two processes share an address and each reaches itself there, a process overrides the other's record at most twice a second, and reports the conflict", () => {
+test("a peer refutes a rival process's records of its address at most twice a second, and reports the conflict, if dialling the address reaches the peer itself", () => {
   const risesMs: number[] = [];
   let now = 0;
   for (let generation = 2; risesMs.length < 8; generation += 2) {
@@ -121,7 +121,7 @@ test("if two processes share an address and each reaches itself there, a process
   expect(happened.some((what) => what.startsWith("conflict"))).toBe(true);
 });
 
-test("the report of an address conflict clamps the other process's start time if it is beyond the range of Date", () => {
+test("an address conflict message clamps the rival process's start time to the range of Date", () => {
   own.onAnswer({ isOurs: false, generation: Number.MAX_SAFE_INTEGER }, false, 0);
   expect(happened[0]).toContain("it was started at +275760-09-13T00:00:00.000Z by its clock");
 });

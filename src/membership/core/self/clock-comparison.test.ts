@@ -106,7 +106,7 @@ test("when a peer compares clocks, host names that resolve to the same IP addres
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("when a peer compares clocks, other hosts outvote the members on its own host, which share its clock", () => {
+test("in a clock comparison, remote hosts outvote any number of members on the peer's own host", () => {
   for (let port = 1; port <= 9; port += 1) tellsFrom(`10.0.0.1:${port}`, 0);
   for (const index of [2, 3]) {
     for (const port of [1, 2]) tellsFrom(`10.0.0.${index}:${port}`, 3 * DAY_MS);
@@ -114,7 +114,7 @@ test("when a peer compares clocks, other hosts outvote the members on its own ho
   expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
 });
 
-test("when a peer compares clocks and all members are on one host, each address has its own vote", () => {
+test("in a clock comparison, each address has its own vote if all members run on the peer's own host", () => {
   for (const port of [1, 2, 3]) tellsFrom(`127.0.0.1:${port}`, 3 * DAY_MS);
   expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
 });
@@ -127,7 +127,7 @@ test("a peer does not change its wall-clock time for a member whose hello carrie
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("after a clock jump that may have been a sleep, a peer trusts the time that a link reported earlier only after the link receives a frame again", () => {
+test("after a clock jump, a peer ignores the time that a link reported earlier until that link receives another frame", () => {
   for (const index of [2, 3, 4]) tells(index, 0, true, 0);
   care.onStep(2 * DAY_MS, 10_000);
   care.onPeriod(12_000);

@@ -1,7 +1,7 @@
-// Corrects this peer's wall-clock time from the clocks of linked peers. It also follows the system clock after that
-// clock was set or the machine slept. We trust the clocks of peers that we dialled, because we chose those peers. An
-// inbound caller can pose as many peers, so its time counts only if the system clock agrees with it. If the two
-// disagree, we dial more peers to compare clocks.
+// Corrects this peer's wall-clock time from the clocks of linked peers. Also adjusts that time when the system clock is
+// set or the machine sleeps. We trust the clocks of peers that we dialled, because we chose those peers. An inbound
+// caller can pose as many peers, so its time counts only if the system clock agrees with it. If most linked peers'
+// clocks are far from ours, we dial more peers to compare clocks.
 
 import { isOwnHost } from "../../../base/core/members/address.js";
 import { CLOCK_COMPARISON_MS, COMPARED_PERIODS } from "../../../base/core/timing/native-timing.js";

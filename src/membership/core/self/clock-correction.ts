@@ -51,8 +51,8 @@ export class ClockCorrection implements Module, ClockActions {
   onClockChanged(now: number): void {
     this.#warnOfClock(now);
     const reason = "its clock is far ahead";
-    // Drop the records that are invalid by the new time. No peer would accept times that the old clock wrote, such as a
-    // tombstone's expiry.
+    // Drop the member records that are invalid according to the corrected clock. No peer would accept the timestamps
+    // that the wrong clock produced, such as a tombstone's expiry.
     const isRefused = (record: MemberRecord) =>
       this.#context.wallClock.faultOf(record, now) !== undefined;
     const { table, former, timing } = this.#context;
@@ -89,8 +89,8 @@ export class ClockCorrection implements Module, ClockActions {
    * can verify.
    */
   onClocksCompared(leadMs: number | undefined, now: number): void {
-    // If clocks are hours apart, our start time may lie far in the future by the median of the peers' clocks. In that
-    // case, start a new generation.
+    // Start a new generation if our start time lies far in the future, measured against the median of the peers'
+    // clocks. This can happen when clocks are hours apart.
     this.#beginInPresent(now);
     if (leadMs === undefined) return this.#context.warnings.clear("clock-wrong", "doubted");
     const hours = Math.abs(leadMs / 3_600_000).toFixed(1);

@@ -63,7 +63,7 @@ describe("a leave", () => {
     expect(ends).toHaveLength(1);
   });
 
-  test("a leaving peer notifies a member again if the link to it is lost, and stops waiting for it if the second link is lost too", () => {
+  test("a leaving peer resends its leave to a member once after losing the link, and stops waiting for that member after a second loss", () => {
     const { leaving, ends, toldLate } = newLeave();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onLost(ONE);
@@ -88,7 +88,7 @@ describe("a leave", () => {
 });
 
 describe("a leave whose notified members all leave too", () => {
-  test("if all members that a leaving peer notified leave too, it notifies further members, until a member that stays acknowledges the leave", () => {
+  test("a leaving peer notifies further members if every member that it has notified is leaving too", () => {
     const { leaving, ends, toldLate } = newLeave([ONE, TWO, THREE]);
     leaving.begin([ONE], 7, 5_000);
     leaving.onAnswered(ONE, 8);
@@ -101,7 +101,7 @@ describe("a leave whose notified members all leave too", () => {
     expect(ends).toEqual([{ told: 2, untold: 1 }]);
   });
 
-  test("a leaving peer without linked members notifies at most MAX_EXTRA_NOTIFIED listed members, and completes its leave when all these links are lost", () => {
+  test("a leaving peer without links dials at most MAX_EXTRA_NOTIFIED members, and completes its leave when all those dials fail", () => {
     const many = Array.from(
       { length: MAX_EXTRA_NOTIFIED + 5 },
       (_, index) => `10.0.1.${index}:7946`,
@@ -117,7 +117,7 @@ describe("a leave whose notified members all leave too", () => {
   });
 });
 
-test("a leaving peer selects the members that left most recently, up to a limit, to announce their leaves along with its own", () => {
+test("leftLately returns at most MOST_LEFT_LATELY members that left in the last five seconds, preferring the most recent", () => {
   const live = nativeRecord(addressOf(900));
   const failed = deadRecord(nativeRecord(addressOf(901)), "failed", 100);
   const left = Array.from({ length: MOST_LEFT_LATELY + 2 }, (_, index) =>

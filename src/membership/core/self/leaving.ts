@@ -77,8 +77,8 @@ export class Leaving {
   }
 
   /**
-   * Stops waiting for a member that has left or failed to acknowledge our leave. Discards any earlier acknowledgement
-   * from it, because it cannot forward our leave to other members.
+   * Called when a member has left or has been declared failed. Stops waiting for that member's acknowledgement of our
+   * leave, and discards any earlier acknowledgement, because a dead member cannot forward our leave to other members.
    */
   onDead(address: string): void {
     this.#unacknowledged.delete(address);

@@ -88,7 +88,7 @@ test("a peer that receives an unconfirmed report of its own failure refutes it a
 });
 
 test.each(["passed", "exchanged"] as const)(
-  "a peer that misses acks and is declared failed by two watchers (first claim: %s) rejoins at once the first time, after 10 s the second time, and after 20 s the third time",
+  "a peer that keeps missing acks rejoins at once after its first confirmed failure, 10 s after its second, and 20 s after its third (first claim: %s)",
   (claimKind) => {
     const subject = new Subject();
     subject.misses(1, ...WATCHERS);
@@ -106,7 +106,7 @@ test.each(["passed", "exchanged"] as const)(
 test.each([
   ["its own probes were all answered, as after a stall", []],
   [
-    "the members that missed its probes have a new incarnation since, as after a split",
+    "the members that missed its probes have since raised their incarnations, as happens after a split",
     WATCHERS.slice(1),
   ],
 ] as const)(
@@ -142,7 +142,7 @@ test.each([
   },
 );
 
-test("if most members missed a peer's probes, a report of its failure lengthens its next rejoin back-off, even without a second watcher's confirmation", () => {
+test("an unconfirmed failure report lengthens the accused peer's next rejoin back-off if most members missed that peer's probes", () => {
   const subject = new Subject();
   subject.misses(2, ...WATCHERS);
   subject.hears("reported", FIRST);
@@ -153,11 +153,11 @@ test("if most members missed a peer's probes, a report of its failure lengthens 
 });
 
 test.each([
-  ["three of four members miss its probes, so it counts", 3, 3, 11],
-  ["two of four members miss its probes, so it does not count", 2, 3, 1],
-  ["one of four members misses 32 probes, so it does not count", 1, 32, 1],
+  ["three of four miss them: lengthened", 3, 3, 11],
+  ["two of four miss them: not lengthened", 2, 3, 1],
+  ["one of four misses 32 probes: not lengthened", 1, 32, 1],
 ] as const)(
-  "an unconfirmed report of a peer's failure counts towards the peer's rejoin back-off only if most members miss its probes: %s",
+  "an unconfirmed failure report lengthens the accused peer's rejoin back-off only if most members miss that peer's probes (%s)",
   (_, silent, times, periods) => {
     const subject = new Subject();
     subject.misses(times, ...WATCHERS.slice(0, silent));
@@ -167,7 +167,7 @@ test.each([
   },
 );
 
-test("when a peer checks whether its own network caused its failure, a member counts as silent if it missed most of the peer's probes", () => {
+test("the rejoin back-off counts a member as silent only if that member missed more than half of the peer's probes", () => {
   for (const [missed, periods] of [
     [4, 11],
     [3, 1],
@@ -181,7 +181,7 @@ test("when a peer checks whether its own network caused its failure, a member co
   }
 });
 
-test("only a peer's latest 32 probes decide whether an unconfirmed report of its failure counts towards its rejoin back-off", () => {
+test("a peer considers only its latest 32 probes when it decides whether a failure report lengthens its rejoin back-off", () => {
   for (const [answered, periods] of [
     [5, 1],
     [3, 11],
@@ -216,7 +216,7 @@ test.each([
   expect(subject.periodsOut()).toBe(periods);
 });
 
-test("a failed peer rejoins only after most of the watchers that it probed have answered, and other members' acks do not count", () => {
+test("a peer that was declared failed needs acks from most of its watchers to rejoin, and acks from other members do not count", () => {
   const subject = new Subject();
   subject.hears("passed", FIRST, SECOND);
   subject.isAnswered(10, FIRST);

@@ -12,7 +12,10 @@ import { compareLiveness } from "../table/merge.js";
 import { MAX_COUNTER, superseding } from "../table/own-member.js";
 import { RejoinBackoff } from "./rejoin-backoff.js";
 
-/** If this many of our watchers list us as failed, a single malicious peer cannot have invented the failure. */
+/**
+ * How many of our watchers must list us as failed before the failure counts towards our rejoin back-off. With two, a
+ * single malicious peer cannot have invented the failure.
+ */
 const MANY_HOLD = 2;
 const MAX_OUTCOMES = 32;
 /**
@@ -25,8 +28,8 @@ const FEW_SILENT = 3;
  */
 const FEW_RETURNS = 3;
 /**
- * How many other members a peer that was declared failed probes before it rejoins, if most of its neighbours have never
- * answered it.
+ * The maximum number of substitute members to probe before rejoining after a declared failure. They are probed instead
+ * of our neighbours if most of our neighbours have never answered us.
  */
 const FEW_JUDGES = 8;
 
@@ -72,7 +75,10 @@ export class Refutation implements Module {
   readonly #context: RefutationContext;
   readonly #rejoinBackoff = new RejoinBackoff();
   #round: Round = { asked: new Set(), isOpen: false, timely: new Set() };
-  /** The members whose probe in the current round of pre-rejoin probes may still be retried once, if its link ends. */
+  /**
+   * The members whose probe may still be retried if its link ends. Each member gets one retry in each round of probes
+   * that we send before rejoining.
+   */
   #repeatable = new Set<string>();
   /**
    * The latest declaration that this peer has failed. `heldBy` holds the watchers that list us as failed. `mayCount` is
@@ -190,8 +196,9 @@ export class Refutation implements Module {
     const [firstMs, lastMs] = [misses[0]?.atMs ?? 0, misses.at(-1)?.atMs ?? 0];
     const acks = recent.filter(({ isTimely, atMs }) => isTimely && atMs > firstMs && atMs < lastMs);
     const steady = acks.map(({ address }) => address).filter((address) => !missing.has(address));
-    // If there was also an earlier split, the acks from the healthy time between the two splits outnumber the acks from
-    // our own side of the current split. So a single member that acks steadily is also evidence of a split.
+    // Also treat a single member that acks steadily as evidence of a split. The majority test alone fails after two
+    // splits in a row, because the acks from the healthy time between them outnumber the acks from our side of the
+    // current split.
     const isOften = (one: string) => steady.filter((other) => other === one).length >= FEW_RETURNS;
     return 2 * steady.length > acks.length || steady.some(isOften);
   }
@@ -222,9 +229,9 @@ export class Refutation implements Module {
   }
 
   /**
-   * True if acks from most members are intermittent, which indicates that our own network connection is bad. By
-   * contrast, a peer that was cut off or stalled first misses all acks and then none. A split also makes acks (from our
-   * side) alternate with misses (from the other side), so `#isOwnNetworkAtFault` is used to exclude a split.
+   * True if acks from most members are intermittent, which indicates that our own network connection is bad. A clean
+   * outage or a stall looks different: all acks stop, and then all resume. A split also makes acks (from our side)
+   * alternate with misses (from the other side), so `#isOwnNetworkAtFault` is used to exclude a split.
    */
   #hasFlakyConnection(now: number): boolean {
     const recent = this.#recentOutcomes(now);
@@ -308,8 +315,9 @@ export class Refutation implements Module {
   #beginRound(now: number): void {
     const neighbours = this.#context.table.neighbours();
     const answered = [...neighbours].filter((address) => this.#hasAnswered(address)).length;
-    // Our neighbours may be dead or may not exist. While we are declared failed we declare nobody else failed, so we
-    // would wait for their acks indefinitely. So if most neighbours have never answered, an ack from any member counts.
+    // If most neighbours have never answered, accept an ack from any member. Those neighbours may be dead or may not
+    // exist. While we are declared failed we declare nobody else failed, so we would otherwise wait for their acks
+    // indefinitely.
     const isOpen = 2 * answered < neighbours.size;
     const others = isOpen ? this.#someThatAnswered() : [];
     const asked = others.length > 0 ? new Set(others) : neighbours;

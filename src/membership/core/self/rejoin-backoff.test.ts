@@ -58,12 +58,12 @@ test("the rejoin back-off is 10 s after a peer's second failure, and doubles wit
 describe("an earlier failure", () => {
   test.each([
     [
-      "a peer's earlier failure does not lengthen its rejoin back-off when that failure is ten minutes old",
+      "a failure that is ten minutes old does not lengthen a peer's next rejoin back-off",
       MEMORY_MS,
       0,
     ],
     [
-      "a peer's earlier failure lengthens its rejoin back-off until just before that failure is ten minutes old",
+      "a failure that is just under ten minutes old lengthens a peer's next rejoin back-off",
       MEMORY_MS - 1,
       10_000,
     ],
@@ -129,7 +129,7 @@ test("after an unconfirmed failure, a peer rejoins at the first successful round
   expect(failAndReturn(rejoinBackoff, START_MS + 20_000)).toBe(10_000);
 });
 
-test("a peer's failure that is confirmed only after it has rejoined counts towards its next rejoin back-off", () => {
+test("a failure counts towards a peer's next rejoin back-off even if it is confirmed only after the peer has rejoined", () => {
   const rejoinBackoff = new RejoinBackoff();
   rejoinBackoff.begin(START_MS);
   expect(rejoinBackoff.onRound(true, START_MS)).toBe(true);

@@ -14,8 +14,8 @@ import {
 } from "../../../base/core/timing/native-timing.js";
 
 /**
- * A round of probes that most watchers fail to ack cancels as much progress towards a rejoin as this many successful
- * rounds make.
+ * The penalty for a round of probes that most watchers fail to ack: it cancels this many successful rounds of progress
+ * towards a rejoin.
  */
 const UNSOUND_COST = 2;
 

@@ -10,7 +10,7 @@ test("a peer that resumes after an address conflict uses a later generation, eve
   expect(parts.table.own.generation).toBeGreaterThan(GENERATION);
 });
 
-test("the warning about a member whose start time is in the future names the member and says to set the clock", () => {
+test("a peer warns about a member whose start time is in the future, naming the member and advising to set the clock", () => {
   const lone = new LoneNode();
   lone.meets(ALICE).tells(forged(ALICE, { generation: 2 * GENERATION }));
   const warnings = lone.core.warnings(lone.now).join();

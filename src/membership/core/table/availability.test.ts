@@ -31,13 +31,13 @@ test.each<[Availability, Record<string, string>]>([
   },
 );
 
-test("a caller's reports of which members' calls succeed or fail survive encoding as metadata and decoding", () => {
+test("a member's reports of which call targets succeed or fail round-trip through its metadata", () => {
   const reports = { "a:1": "failed", "[::1]:2": "ok" } as const;
   expect(read(reportEntries(Object.entries(reports))).reports).toEqual(reports);
   expect(reportEntries([])).toEqual({});
 });
 
-test("a caller's reports of failing members are limited in number and bytes when encoded as metadata, and in number when decoded", () => {
+test("a member's call reports are capped by count and by size when encoded as metadata, and by count when decoded", () => {
   const many = (host: string) =>
     Array.from({ length: 99 }, (_, port) => [`${host}:${port}`, "failed"] as const);
   const textOf = (host: string) =>
