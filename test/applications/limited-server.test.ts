@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { fork } from "../support/child.js";
 
-test("three processes that share a rate limit of 600 admit between 600 and 630 of 1,500 requests, at a tolerance of 5%", async () => {
+test("three processes that share a rate limit of 600 with a 5% tolerance admit between 600 and 630 of 1,500 requests", async () => {
   const servers = [0, 1, 2].map(() => fork(new URL("limited-server.ts", import.meta.url)));
   onTestFinished(() => Promise.all(servers.map((server) => server.stop())));
   const seeds = [];

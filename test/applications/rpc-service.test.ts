@@ -19,7 +19,7 @@ async function stopAll(deployment) {
   return deployment.accounts.flat();
 }
 
-test("an RPC gateway gets answers to all of 5,000 concurrent requests whose handlers make a nested request, and each request runs exactly once", async () => {
+test("an RPC gateway's 5,000 concurrent requests are all answered and run exactly once, even though each handler makes a nested request", async () => {
   const { deployment, gateway } = await deploy();
   const { answered, failed } = await gateway.call("burst", 5_000);
   expect(failed.slice(0, 5)).toEqual([]);
@@ -40,7 +40,7 @@ test("a gateway loses no request in a rolling restart of its workers", async () 
   expect((await stopAll(deployment)).sort()).toEqual(answered.sort());
 }, 60_000);
 
-test("when an RPC worker crashes, at most one request fails for each of the gateway's 20 clients, and no request runs twice", async () => {
+test("the crash of an RPC worker fails at most 20 requests of a gateway with 20 clients, and no request runs twice", async () => {
   const { deployment, workers, gateway } = await deploy();
   await gateway.call("open");
   await untilItHasWork(workers[0]);

@@ -36,7 +36,7 @@ test("no confirmed map write is lost while every process is replaced three times
   for (const keys of await deployment.callAll("keys")) expect(missing(keys)).toEqual([]);
 }, 180_000);
 
-test("the file that persists a peer's maps is complete and consistent after kill -9 during a save", async () => {
+test("a peer's map file stays complete and consistent when the process is killed with SIGKILL during a save", async () => {
   const dataDir = testFolder();
   const child = startNode(
     runnable(`import { Peer } from "gossip";

@@ -10,7 +10,7 @@ import { freePorts } from "../support/hosts.js";
 
 const CUSTOMERS = 30;
 
-test("no customer of the example shop loses a session or a cart item through a crash, a paused process, a rolling restart and a restart of all processes", {
+test("the example shop keeps every session and cart item through a crash, a paused process, a rolling restart and a full restart", {
   timeout: 240_000,
 }, async () => {
   const folder = testFolder();

@@ -1,6 +1,6 @@
-// Bundles the program that runs the honest (non-attacking) peers into plain JavaScript that uses the packages of a
-// given checkout. Under tsx the peers would load a compiler and resolve each stack trace through source maps, which no
-// real agent does.
+// Bundles the program that runs the honest (non-attacking) peers into plain JavaScript. The bundle imports the packages
+// of a given checkout. The program is not run under tsx, because tsx loads a compiler and resolves each stack trace
+// through source maps, and no real agent has that overhead.
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";

@@ -19,8 +19,8 @@ export const SHARE_DATA = "/GossipService/ShareData";
 /** After sending everything, an attacker waits this long for the peer to close the connection. */
 const LINGER_MS = 300;
 /**
- * How long an attacker waits for the peer to close the connection, in attacks that always make the peer close it. Long
- * enough even on a busy machine.
+ * How long an attacker waits for the peer to close the connection. Used only by attacks that always make the peer close
+ * the connection, and long enough even on a busy machine.
  */
 const CUT_OFF_MS = 10_000;
 /** The attacker abandons a write if the peer does not read it within this time. */

@@ -25,7 +25,9 @@ export interface Measured {
   readonly delayMs: number;
   /** The attacked agent's CPU use, as a fraction of one core. */
   readonly cpuShare: number;
-  /** The fraction of samples in which one honest peer had answered another's latest probe in time. */
+  /**
+   * The fraction of samples, over all pairs of honest peers, in which the latest probe between the pair was not late.
+   */
   readonly timelyShare: number;
   /** The fraction of samples in which an honest peer was missing from another honest peer's member list. */
   readonly missingShare: number;
@@ -42,7 +44,8 @@ type Started = Extract<AgentReport, { type: "started" }>;
 const FRIENDS = 4;
 const SAMPLE_INTERVAL_MS = 250;
 /**
- * The timeout for an agent's report. A blocked agent cannot reply, and the sample then counts all its probes as late.
+ * How long to wait for an agent's report. If a blocked agent misses this timeout, the sample counts all of that agent's
+ * probes as late.
  */
 const ANSWERS_WITHIN_MS = 2_000;
 const AGREE_WITHIN_MS = 30_000;

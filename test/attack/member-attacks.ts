@@ -285,8 +285,8 @@ export const MEMBER_ATTACKS = {
 } as const satisfies Readonly<Record<string, Attack>>;
 
 /**
- * Finds loopback addresses that hash next to the victim, before and after it, on each of the hash rings that determine
- * a member's neighbours.
+ * Returns loopback addresses that would become the victim's neighbours. Neighbours are determined by hash rings, so
+ * these are the addresses that hash just before and just after the victim on each ring.
  */
 function neighboursOf(victim: string): string[] {
   const own = ringPositions(victim);

@@ -37,7 +37,7 @@ function repeatConcurrently(
   };
 }
 
-/** Creates an attack that keeps opening connections, writes `first` to each, and leaves them open. */
+/** Creates an attack that keeps opening connections, writes `first` to each connection, and never closes any. */
 function holds(count: number, of: "port" | "adminPort", first = ""): Attack {
   return async (round) => {
     while (!round.isOver()) {

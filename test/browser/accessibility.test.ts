@@ -56,7 +56,7 @@ test.each([
   },
 );
 
-test("on a phone, the default columns of the dashboard's member table fit without scrolling, and a warning banner does not push the graph's legend under the navigation bar", async () => {
+test("on a phone, the dashboard's default member table needs no horizontal scrolling, and the graph's legend stays visible below a warning banner", async () => {
   const { admin, page } = await openMock(1, "members", PHONE);
   await page.getByText("This agent is alone").waitFor();
   const box = page.locator(".table-box");

@@ -54,7 +54,7 @@ test("the dashboard's Stores view shows memory usage, holders and call rates, bu
   await expectUsable(page);
 });
 
-test("with store browsing enabled and the admin token entered, the dashboard's Stores view shows usage by key prefix, paginated keys, and values as plain text", async () => {
+test("the dashboard's Stores view shows usage by key prefix, paginated keys and plain-text values when store browsing is enabled", async () => {
   const [peer] = await startCluster(1);
   const token = "a-token-of-sixteen-letters";
   const admin = await serve(peer, { hasStoreAccess: true, hasStoreBrowsing: true, token });

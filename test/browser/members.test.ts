@@ -19,7 +19,7 @@ async function chooseColumns(page: Page, names: readonly string[]): Promise<void
   await dialog.waitFor({ state: "hidden" });
 }
 
-test("the dashboard remembers member-table columns chosen in its dialog for the next visit, but not columns set by a URL", async () => {
+test("the dashboard remembers the table columns that a user picks in the Columns dialog, but does not remember columns set by a URL", async () => {
   const { admin, page } = await openMock(12, "members");
   const heads = () => page.getByRole("columnheader").allTextContents();
   await chooseColumns(page, ["Phase", "zone"]);

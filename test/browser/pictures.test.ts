@@ -23,7 +23,7 @@ function isWithin({ x, y, width, height }: Mark, room: { width: number; height: 
   return x > 0 && y > 0 && x + width < room.width && y + height < room.height;
 }
 
-test("the dashboard's graph of 60 members initially shows all failed members within the canvas, as squares that match the legend", async () => {
+test("the dashboard's graph of 60 members initially fits all failed members on the canvas, and draws each failed member as the legend's square", async () => {
   const page = await open("graph");
   await page.getByText(/60 members, 1\d\d links|60 members, 2\d\d links/).waitFor();
   const legend = ".legend .is-failed .badge-mark";

@@ -38,7 +38,7 @@ async function startBalancer(target: string) {
   return balancer;
 }
 
-test("with the program of the server-sent events guide, a browser receives each event exactly once through a deploy and a server crash", async () => {
+test("a browser receives each event from the server-sent events guide's program exactly once, through a deploy and a server crash", async () => {
   const replicas = await newReplicas();
   await replicas.startBoth();
   const balancer = await startBalancer(replicas.urls[0]);

@@ -79,7 +79,7 @@ test("`kubernetesPods` honours Retry-After, and one poll of the pod list transfe
   expect(sizes.at(-1)).toBeLessThan(20_000);
 });
 
-test("20 Kubernetes pods that start together form one cluster, which keeps its members while the API server denies access, hangs and restarts", async () => {
+test("20 Kubernetes pods that start together form one cluster, and lose no member when the API server denies access, hangs or restarts", async () => {
   const options = await server.namespace("cold", rules);
   const [port] = await freePorts(1);
   const random = seededRandom(1);

@@ -49,7 +49,7 @@ testLeaseStore(() => ({
   store: { postgres: server.connection() },
 }));
 
-test("a permission error from `postgresLease` lists the SQL statements that fix it, and the singleton starts after the database owner runs them", async () => {
+test("a `postgresLease` permission error lists SQL statements that grant the missing access, and running those statements lets the singleton start", async () => {
   await server.sql("create role app login; create schema jobs; grant usage on schema jobs to app");
   const lease = postgresLease(poolOf({ user: "app" }), { table: "jobs.order", durationMs: 2_000 });
   const { tokens, errors } = await startSingleton(lease);
@@ -111,7 +111,7 @@ test("when the pool is exhausted, `postgresLease` opens one extra connection wit
   await eventually(async () => expect(await sessions("usename = 'guest'")).toHaveLength(1));
 });
 
-test("a `postgresLease` write waits for a busy pool and succeeds, even if the database role may neither open an extra connection nor use PL/pgSQL", async () => {
+test("a `postgresLease` write waits for a busy pool and succeeds, even if the database role is limited to one connection and cannot use PL/pgSQL", async () => {
   await postgresLease(poolOf()).read("limited", signal);
   await server.sql(`create role limited login connection limit 1;
     grant all on gossip_leases to limited; revoke usage on language plpgsql from public`);
@@ -185,7 +185,7 @@ test("behind PgBouncer, `postgresLease` writes leave no changed settings in the 
   expect(changed.rows).toEqual([]);
 });
 
-test("a singleton that occupies the PostgreSQL pool's only connection keeps its lease, and the process exits after pool.end()", async () => {
+test("a singleton keeps its PostgreSQL lease while its job occupies the pool's only connection, and the process exits after pool.end()", async () => {
   const program = `
     import { Peer } from "gossip";
     import { postgresLease } from "gossip/postgres";

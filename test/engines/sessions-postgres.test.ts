@@ -68,7 +68,7 @@ test("with sessions backed by PostgreSQL, killing all application replicas logs 
   expect(platform.stderr).toBe("");
 });
 
-test("while the PostgreSQL database behind the session store is down, logged-in users are still served, and logins and logouts fail with the database's error", async () => {
+test("logged-in users are still served while the session store's PostgreSQL database is down, but logins and logouts fail with the database's error", async () => {
   const showError =
     "app.use((error, request, response, next) => response.status(500).end(error.code));";
   const platform = await startPlatform(
@@ -94,7 +94,7 @@ test("while the PostgreSQL database behind the session store is down, logged-in 
     .toEqual([]);
 });
 
-test("the manual's recipe for logging out everywhere ends all sessions of a user, and they stay ended after all application replicas are killed", async () => {
+test("the manual's \"log out everywhere\" recipe ends all of a user's sessions, and killing all application replicas restores none of those sessions", async () => {
   const recipes = "docs/guides/recipes.md";
   await postgres.sql(blocksOf(recipes, "sql")[0]);
   const recipe = blocksOf(recipes, "js").find((block) => block.includes("login_stamps"));

@@ -113,8 +113,8 @@ test("migrating sessions from Redis and back logs no user out and undoes no logo
   }
 
   /**
-   * Simulates waiting for one session lifetime, by sending one request for each idle user. In that time, every session
-   * that does not expire gets at least one request.
+   * Simulates the manual's wait of one session lifetime. During a real wait, every session either expires or gets a
+   * request, so this sends one request for each idle user.
    */
   const waitOneLifetime = () => expectLogins(platform, idle, [], "the wait");
 

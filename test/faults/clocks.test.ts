@@ -1,5 +1,6 @@
-// Sets a host's wall clock forward and back, both while its peer runs and before it starts. The peer's timers must not
-// jump, and a restarted process must replace its predecessor whatever their clocks show.
+// Sets a host's wall clock forward and back, both while the host's peer runs and before the peer starts. The peer's
+// timers must not jump, and a restarted process must replace its predecessor regardless of the two processes' clock
+// times.
 
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -18,7 +19,7 @@ const FAULT_MS = 10_000;
 for (const hours of [12, -12]) {
   const direction = hours > 0 ? "forward" : "back";
   faultTest(
-    `the clock of h6 set ${direction} by 12 hours, and right again: when the wall clock of host h6 jumps and is later corrected, no running member is removed, and h6 rejoins after each restart`,
+    `the clock of h6 set ${direction} by 12 hours, and right again: a wall-clock jump on host h6 and its correction remove no running member, and h6 rejoins after each restart`,
     {
       env: withClock,
       prepare: async (network, folder) => {

@@ -1,5 +1,5 @@
-// Runs the deploy guide's five-line program on hosts with no configured advertise address, and runs `gossip doctor`
-// behind firewalls.
+// Runs the deploy guide's five-line program on hosts that have no advertise address configured. Also runs
+// `gossip doctor` on a cluster whose members are separated by firewalls.
 
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";

@@ -1,5 +1,5 @@
-// A host runs out of ephemeral ports, so it cannot open connections. It must not blame other members for that, and they
-// must still be able to reach it.
+// A host runs out of ephemeral ports, so its agent cannot open connections. That agent must not declare other members
+// failed, and the other members must still be able to reach it.
 
 import { fileURLToPath } from "node:url";
 import { expect } from "vitest";
@@ -21,7 +21,8 @@ faultTest(
   {},
   async (cluster) => {
     const { victim, others } = cluster.roles;
-    // A peer opens one link per second, so the member lists agree before all links exist.
+    // Wait for the victim's links. A peer opens only one link per second, so some links are still missing when the
+    // member lists first agree.
     await cluster.until(async () =>
       expect((await linksOf(victim)).length).toBeGreaterThanOrEqual(5),
     );

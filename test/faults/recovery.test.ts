@@ -15,8 +15,8 @@ import { runCommand } from "./support/run-command.js";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 /**
- * The time limit for a member to rejoin. It is far longer than a rejoin takes, but shorter than the backoff that
- * applies to a member that has failed four times, so the test fails if that backoff delays the rejoin.
+ * The time limit for a member to rejoin. A normal rejoin is far quicker. The backoff for a member that has failed four
+ * times is longer, so the test fails if that backoff delays the rejoin.
  */
 const RETURN_BOUND_MS = 30_000;
 const PODS = 40;
@@ -47,7 +47,7 @@ const SOLE_REPLICA = `
   console.log("found the other");`;
 
 faultTest(
-  "the path to h4 drops packets above 1,400 bytes: an agent warns about the packet size, and no member except the one on host h4 is removed",
+  "the path to h4 drops packets above 1,400 bytes: an agent warns about the packet size, and no member other than h4 is removed",
   { hosts: 4 },
   async (cluster) => {
     const { victim, others } = cluster.roles;
@@ -79,12 +79,12 @@ faultTest(
 );
 
 faultTest(
-  `a split among ${PODS} dead pods: two live members whose lists are full of dead members find each other again after a network split between the two heals`,
+  `a split among ${PODS} dead pods: two live members find each other again after a network split heals, even though their member lists are full of dead members`,
   { hosts: 4 },
   async (cluster) => {
     const [one, other] = [cluster.host(3), cluster.host(4)];
-    // Do not call `sightings.begin` here. The pods cause hundreds of events, which stay out of the printed report only
-    // while they count as part of the cluster's start.
+    // Do not call `sightings.begin` here. The pods cause hundreds of events. Without that call, these events count as
+    // part of the cluster's start, which the printed report omits.
     await using pods = run(cluster.host(1), SHORT_LIVED_PODS, cluster.host(1).ip, `${one.ip}:7946`);
     expect(await pods.ended).toMatchObject({ code: 0 });
     for (const seed of cluster.hosts.slice(0, 2)) await cluster.kill(seed);
@@ -96,7 +96,7 @@ faultTest(
 );
 
 faultTest(
-  "h5 stalls four times, then h4 and h5 have long turns of a blocked event loop: these two hosts, which are suspended with SIGSTOP, rejoin within 30 s, and no other member is removed",
+  "h5 stalls four times, then h4 and h5 have long turns (repeated SIGSTOP pauses): the paused members rejoin within 30 s, and no other member is removed",
   { hosts: 5 },
   async (cluster) => {
     const { victim, others } = cluster.roles;
@@ -125,7 +125,7 @@ faultTest(
 );
 
 faultTest(
-  "a firewall forgets connections, then cuts h3 from h4: when established connections are silently dropped and later two hosts cannot reach each other, every request runs exactly once, and no member is removed",
+  "a firewall forgets connections, then cuts h3 from h4: every request runs exactly once and no member is removed, despite silently dropped connections and two hosts that cannot reach each other",
   { hosts: 4 },
   async (cluster) => {
     const requests = await RequestTracker.open(cluster);

@@ -13,7 +13,8 @@ const KEYS = Array.from({ length: 64 }, (_, index) => `key-${index}`);
 const SHARDS = 16;
 
 /**
- * Waits until each of these members lists exactly `members.length` members, and their open shards add up to `SHARDS`.
+ * Waits until each process in `members` lists exactly `members.length` members, and the open shards of all these
+ * processes add up to `SHARDS`.
  */
 async function settled(members) {
   await eventually(async () => {

@@ -9,8 +9,8 @@ interface Part {}
 export interface Public { part: Part }`;
 
 /**
- * Returns the type declarations that the build would publish for an entry point whose source text is `index`, by file
- * name.
+ * Returns the type declarations that the build would publish, keyed by file name. `index` is the source text of the
+ * entry point.
  */
 function shippedWith(index: string) {
   const files = { index, types: TYPES, secret: "export interface Secret {}" };

@@ -49,11 +49,11 @@ describe("deploy/gossip-agent.service", () => {
     expect(settingIn("ExecStartPre")).toBe("");
   });
 
-  test("the systemd unit restarts an agent that was killed by SIGHUP, as happens if a reload arrives before the agent handles that signal", () => {
+  test("the systemd unit restarts an agent killed by SIGHUP, which happens when a reload arrives before the agent has installed its signal handler", () => {
     expect(settingIn("RestartForceExitStatus")).toBe("SIGHUP");
   });
 
-  test("the systemd unit has the state directory and the credentials that the manual names", () => {
+  test("the systemd unit's state directory and credential names match those in the manual", () => {
     const manual = read("docs/operate/platforms.md");
     expect(manual).toContain(`dataDir: /var/lib/${settingIn("StateDirectory")}\``);
     const names = Array.from(unit.matchAll(/^LoadCredential=(.*)$/gm), ([, name]) => name);
@@ -61,7 +61,7 @@ describe("deploy/gossip-agent.service", () => {
     for (const name of names) expect(manual).toContain(`\`${name}\``);
   });
 
-  test("the systemd unit gives the agent enough time to leave the cluster, reloads it with SIGHUP, and restarts it after failures without a rate limit", () => {
+  test("the systemd unit sets a stop timeout long enough for the agent to leave the cluster, reloads with SIGHUP, and restarts on failure without a rate limit", () => {
     expect(Number.parseInt(settingIn("TimeoutStopSec"), 10) * 1_000).toBeGreaterThan(
       END_MS + STORES_HAND_OVER_MS,
     );
@@ -211,7 +211,7 @@ describe("deploy/kubernetes.yaml", () => {
   });
 });
 
-test("deploy/kubernetes-stores.yaml keeps the example shop's stores on a volume, with a grace period long enough for a stopping agent to hand its shards to other agents", async () => {
+test("deploy/kubernetes-stores.yaml keeps the example shop's stores on a volume, and gives a stopping agent enough time to hand over its shards", async () => {
   // Use forward slashes in a Windows path, because a backslash would be an escape character in YAML.
   const folder = testFolder().replaceAll("\\", "/");
   const text = read("deploy/kubernetes-stores.yaml").replace(/\/etc\/gossip[\w-]*|\/data/g, folder);
@@ -300,7 +300,7 @@ describe("the Kubernetes manifests", () => {
     },
   );
 
-  test("the example shop's Kubernetes manifest has a readiness probe and a preStop delay for the load balancer, and still leaves 30 s for the shutdown", () => {
+  test("the example shop's Kubernetes manifest has a readiness probe, a preStop delay of at least 5 s, and at least 30 s of grace period after that delay", () => {
     const { containers, terminationGracePeriodSeconds } = podOf(SHOP).spec;
     const [{ lifecycle, readinessProbe }] = containers;
     const [command, seconds] = lifecycle.preStop.exec.command;

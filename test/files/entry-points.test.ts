@@ -28,7 +28,7 @@ test.runIf("require_module" in process.features)(
   },
 );
 
-test("a bundler that traces the package's files without the module-sync export condition still finds every ES module that `require` loads", async () => {
+test("a bundler finds every file that `require` loads from the package, even if the bundler ignores the module-sync export condition", async () => {
   const trace = async (conditions: string[]) => {
     const { metafile } = await build({
       stdin: { contents: ENTRIES.map((name) => `require("${name}");`).join(""), resolveDir: ROOT },

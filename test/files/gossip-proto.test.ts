@@ -160,7 +160,7 @@ describe("the wire encoding of gossip.proto", () => {
   ];
 
   test.each(samples)(
-    "the legacy protocol encodes a member record to the expected bytes, and decodes it from them: $what",
+    "the legacy protocol's member record round-trips through the expected wire bytes: $what",
     ({ record, bytes }) => {
       expect(hexOf(encodeRecord(record))).toBe(bytes);
       const { address: addr, ...rest } = record;

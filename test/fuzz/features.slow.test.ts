@@ -1,6 +1,6 @@
 // Fuzzes the frames and files of the registry, maps, shards and stores. The inputs are mutations of frames captured
-// from a working cluster, because purely random frames would never match the IDs by which members identify their
-// current hold on a shard.
+// from a working cluster. Purely random frames would not work: members tag their current hold on a shard with an ID,
+// and a random frame would never match that ID.
 
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
@@ -114,7 +114,7 @@ test("a store or map file with a valid checksum but corrupt content is either re
   });
 });
 
-test("reordered store, map and registry frames with forged numbers crash no member, and the cluster keeps working after the forging member dies", async () => {
+test("forged and reordered frames for stores, maps and the registry crash no member, and the cluster still works after their sender dies", async () => {
   const steps = fc.array(fc.tuple(drawnFrame, drawnNumbers), { minLength: 60, maxLength: 120 });
   await checkPropertyAsync(12, steps, async (drawn) => {
     const { sim, members, use } = await cluster();
@@ -130,8 +130,9 @@ test("reordered store, map and registry frames with forged numbers crash no memb
       await sim.runForAsync(5);
     }
     sim.crash(sim.peer(2));
-    // Wait until the calls that forged frames blocked have timed out. A forged summary of how many writes a member has
-    // made to a map blocks that member's later updates to the map, so the checks below use another map.
+    // Some calls are blocked by the forged frames, so wait until those calls have timed out. The checks below also
+    // switch to a fresh map, because a forged write count for a member blocks that member's later updates to the
+    // original map.
     await sim.runForAsync(MAX_TIMEOUT_MS + 10_000);
     const calls = Promise.all(KEYS.map((key) => first.store.delete(`new ${key}`)));
     await settle(sim, calls).catch(() => sim.runForAsync(MAX_TIMEOUT_MS));
@@ -150,8 +151,8 @@ test("a store's backup member stays within its memory limit when the shard's hol
   const { sim, members } = await cluster();
   for (const { peer } of members) {
     limitMemory(peer, 20_000_000);
-    // Disable the component that moves shard copies, because it would move them away from the backup that is out of
-    // memory.
+    // Disable the component that moves shard copies. Otherwise it would move the copies off the backup member once that
+    // member runs out of memory.
     for (const { core } of peer.runtime.features.stores.members.values())
       core.holder.mover.update = () => {};
   }

@@ -11,7 +11,7 @@ forEachFailureDetection(() => {
     ["localhost", "127.0.0.1:0"],
     ["127.0.0.1", "[::]:0"],
   ])(
-    "a legacy peer that is addressed as %s but listens on %s is listed as one member",
+    "a legacy peer is listed only once when it is dialled as %s but listens on %s",
     async (host, listen) => {
       const cluster = new MixedCluster();
       const original = await cluster.startOriginal({ name: "original", listen });
@@ -68,7 +68,7 @@ forEachFailureDetection(() => {
   });
 });
 
-test("a peer that speaks only the legacy protocol warns once that it cannot send metadata, and clears the warning when the metadata is removed", async () => {
+test("a peer that speaks only the legacy protocol logs one warning when it is given metadata that it cannot send, and clears the warning when the metadata is removed", async () => {
   const warnings: string[] = [];
   const logger = {
     debug: () => {},

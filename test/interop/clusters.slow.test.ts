@@ -20,7 +20,7 @@ function namesListedBy(peer: Peer): string[] {
 }
 
 test.each(["after its removal", "at once"])(
-  "a peer of another cluster that takes over a dead legacy peer's address (%s) stays in its own cluster",
+  "two clusters stay separate when a peer of one takes over the address of the other's dead legacy peer (%s)",
   async (when) => {
     const ours = await startCluster(2);
     const cluster = new MixedCluster();
@@ -39,7 +39,7 @@ test.each(["after its removal", "at once"])(
   },
 );
 
-test("a peer whose saved member list has only legacy peers does not join another cluster that has taken their address", async () => {
+test("a restarted peer does not join another cluster that has taken over the address of the only legacy peer in its saved member list", async () => {
   const cluster = new MixedCluster();
   const original = await cluster.startOriginal({ name: "original" });
   const kept = { name: "ours", dataDir: testFolder() };

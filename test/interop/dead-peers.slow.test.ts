@@ -24,7 +24,7 @@ async function restart(cluster: MixedCluster, peer: Peer, name: string): Promise
 }
 
 forEachFailureDetection((kind) => {
-  test("a non-legacy peer that crashes after a rolling restart is removed from every legacy peer's list within at most ten anti-entropy exchanges", async () => {
+  test("every legacy peer removes a crashed non-legacy peer within ten anti-entropy exchanges, even if the crash follows a rolling restart", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3, pingPeriodMs });
     for (const [index, peer] of [...cluster.ours].entries()) {
       await restart(cluster, peer, `back${index}`);
@@ -62,7 +62,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("a legacy peer that starts at the address of a crashed non-legacy peer keeps its own name, even if other legacy peers hold a tombstone for that address", async () => {
+  test("a legacy peer keeps its own name at the address of a crashed non-legacy peer, even if other legacy peers hold a tombstone for that address", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
     const crashed = cluster.our(1);
     await cluster.kill(crashed);
@@ -79,12 +79,12 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("a restarted non-legacy peer is listed again, even if its initial version is far below the version of its tombstone at the legacy peers", async () => {
+  test("a restarted non-legacy peer is listed again, even if the legacy peers hold a tombstone for it with a far higher version", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
     const before = cluster.our(1);
     const versionOf = (peer: Peer) => peer.members().get(peer.address)?.version ?? 0;
-    // Raise the peer's version by one day in seconds, as if the clock from which it derives its version had been a day
-    // ahead.
+    // Forge a record that raises the peer's version by 86,400. The peer derives its version from the clock in seconds,
+    // so this imitates a clock that was one day ahead.
     const ahead = versionOf(before) + 86_400;
     await cluster
       .original(0)

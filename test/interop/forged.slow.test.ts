@@ -24,7 +24,7 @@ const forgeries = [
 
 forEachFailureDetection(() => {
   test.each(forgeries)(
-    "after a record of a non-legacy peer is forged with version $version, non-legacy peers still see that peer's updates and its restart",
+    "a forged record with version $version does not hide a non-legacy peer's later updates or restart from the other non-legacy peers",
     async ({ version }) => {
       const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
       const victim = cluster.our(0);
@@ -52,13 +52,13 @@ forEachFailureDetection(() => {
   );
 
   /**
-   * Non-legacy peers reject a legacy peer's record with a version above this value if another peer relays it. They
-   * accept a lower forged version until they have asked the member directly.
+   * The highest version that non-legacy peers accept in a legacy peer's record when another peer relays the record. A
+   * forged version up to this limit is accepted until the receiver has asked the legacy peer directly.
    */
   const ABSURD_VERSION = 2 ** 20 + 100;
 
   test.each([...forgeries, { version: 1_000 }])(
-    "after a record of a legacy peer is forged with version $version, non-legacy peers still see that peer's updates",
+    "a forged record with version $version does not hide a legacy peer's later updates from non-legacy peers",
     async ({ version }) => {
       const cluster = await MixedCluster.start({ originals: 1, ours: 3 });
       const victim = cluster.original(0);
@@ -83,7 +83,7 @@ forEachFailureDetection(() => {
   );
 
   test.each([{ ahead: 1 }, { ahead: 50 }])(
-    "a non-legacy peer refutes a forged record that marks it as deleted and is $ahead versions ahead of its own",
+    "a non-legacy peer refutes a forged deletion of itself whose version is $ahead above the peer's real version",
     async ({ ahead }) => {
       const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
       const { address: addr } = cluster.our(0);

@@ -17,8 +17,9 @@ forEachFailureDetection(() => {
   });
 
   test("non-legacy peers do not raise the versions of their own records while they join through a legacy peer", async () => {
-    // A needless version increase is dangerous. If the peer crashes, and a legacy peer receives the higher version only
-    // after deleting the peer, the legacy peer lists the dead peer again.
+    // A needless version increase is dangerous. Suppose that the peer crashes, and a legacy peer deletes it. If the
+    // record with the higher version reaches the legacy peer only afterwards, the legacy peer lists the dead peer
+    // again.
     const cluster = new MixedCluster();
     const original = await cluster.startOriginal({ name: "original" });
     const seeds = [original.addr];
@@ -41,7 +42,7 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("a mixed cluster stays connected when the legacy seed and the non-legacy seed through which it formed both crash", async () => {
+  test("a cluster of legacy and non-legacy peers stays connected after its first legacy seed and its first non-legacy seed both crash", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
 
     await cluster.kill(cluster.original(0));

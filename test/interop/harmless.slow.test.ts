@@ -16,7 +16,7 @@ import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
  */
 const ANSWER_DEADLINE_MS = 2_000;
 forEachFailureDetection((kind) => {
-  test("non-legacy peers neither list nor gossip addresses that a legacy peer reports but at which no peer answers", async () => {
+  test("non-legacy peers do not list or gossip unreachable addresses that a legacy peer reports", async () => {
     const cluster = new MixedCluster();
     const original = await cluster.startOriginal({ name: "original", connectTimeoutMs: 3_000 });
     const impatient = { exchangeTimeoutMs: 1_000, pingTimeoutMs: 1_000, seeds: [original.addr] };
@@ -33,9 +33,9 @@ forEachFailureDetection((kind) => {
     }
     await eventually(() => {
       for (const peer of cluster.ours) {
-        // The exchanges with both fake addresses failed, and the unresponsive address was then also pinged. A peer that
-        // speaks both the native and the legacy protocol skips that ping, because its attempt to open a link has
-        // already failed.
+        // Expect failed exchanges with both fake addresses. With `immediate` (legacy) failure detection, also expect a
+        // failed ping to the unresponsive address. A peer that also speaks the native protocol skips that ping, because
+        // its attempt to open a link has already failed.
         const { exchangesFailed, pingsFailed } = peer.stats();
         expect(exchangesFailed).toBeGreaterThanOrEqual(2);
         expect(pingsFailed).toBeGreaterThanOrEqual(kind === "immediate" ? 1 : 0);
@@ -139,7 +139,7 @@ forEachFailureDetection((kind) => {
     },
   );
 
-  test("a peer answers within 2 s a legacy ShareData call that reports 20 unresponsive addresses, and omits those addresses from its answer", async () => {
+  test("a peer answers a legacy ShareData call within 2 s even if the call reports 20 unresponsive addresses, and omits those addresses from the answer", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 2 });
     const hosts = await Promise.all(Array.from({ length: 20 }, () => startSilentHost()));
 

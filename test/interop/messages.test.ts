@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { MixedCluster } from "./mixed-cluster.js";
 
-test("in a cluster with a legacy peer, non-legacy peers exchange topic messages and answer ask(), which reports the legacy peer as unsupported", async () => {
+test("topics and ask() work between non-legacy peers in a cluster with a legacy peer, and ask() reports the legacy peer as unsupported", async () => {
   const cluster = await MixedCluster.start({ originals: 1, ours: 2 });
   const [asker, other, legacy] = [cluster.our(0), cluster.our(1), cluster.original(0).addr];
   await asker.waitFor(() => asker.members({ where: "dialect=native" }).size === 2);

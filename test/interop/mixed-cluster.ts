@@ -29,8 +29,8 @@ type AnyPeer = Peer | OriginalPeer;
 /** The running peers that a test has started: legacy peers (`originals`) and this library's peers (`ours`). */
 export class MixedCluster {
   /**
-   * Describes each violation so far: a harmful record (see `expectNoHarm`) or an HTTP/2 keepalive ping sent to a legacy
-   * peer, or a legacy peer that deleted a live peer.
+   * One description for each violation so far. There are three kinds: a legacy peer was sent a harmful record (see
+   * `expectNoHarm`), was sent an HTTP/2 keepalive ping, or deleted a live peer.
    */
   readonly #harm: string[] = [];
   readonly #ours = new Map<Peer, EventLog>();
@@ -234,9 +234,9 @@ export class MixedCluster {
   }
 
   /**
-   * Asserts that no peer removed a member that was running, and that no legacy peer was sent a harmful record. A record
-   * is harmful if no peer ever ran at its address, if it is about the receiver but not written by the receiver, or if
-   * it marks a legacy peer as deleted.
+   * Asserts that no peer removed a running member, and that no legacy peer was sent a keepalive ping or a harmful
+   * record. A record is harmful in three cases: no peer ever ran at its address; it describes the receiver, but the
+   * receiver did not write it; or it marks a legacy peer as deleted.
    */
   expectNoHarm(): void {
     const events = [...this.#ours.values()].flatMap((log) => log.events);

@@ -63,7 +63,7 @@ test("a legacy peer keeps and gossips an address that does not answer, but does 
   expect(original.dialled).toEqual([]);
 });
 
-test("when a newly reported address answers its ping, a legacy peer resets that address's record to version 0, and selects the address for anti-entropy exchanges", async () => {
+test("a legacy peer starts anti-entropy exchanges with a newly reported address that answers a ping, and resets that address's record to version 0", async () => {
   const peer = await start({ name: "peer" });
   const original = await start({ pingPeriodMs: 3_600_000 });
   const told = { addr: peer.addr, version: 9, name: "what others say" };
@@ -74,7 +74,7 @@ test("when a newly reported address answers its ping, a legacy peer resets that 
   expect(original.dialled).toEqual([peer.addr]);
 });
 
-test("a legacy peer pings unknown addresses one at a time before it answers the caller that sent them", async () => {
+test("a legacy peer pings each unknown address in an incoming call, one at a time, before it answers the call", async () => {
   const pinged: string[] = [];
   const original = await start({
     connectTimeoutMs: 200,

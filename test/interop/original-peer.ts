@@ -16,8 +16,8 @@ const GRPC_OK = 0;
 const GRPC_UNIMPLEMENTED = 12;
 const GRPC_INTERNAL = 13;
 /**
- * An incoming HTTP/2 keepalive ping that follows the previous ping within this time counts as a violation (a "strike")
- * against its connection, as in a gRPC server.
+ * The minimum interval between two HTTP/2 keepalive pings on a connection. As in a gRPC server, a ping that arrives
+ * sooner counts as a violation (a "strike").
  */
 const KEEPALIVE_MIN_GAP_MS = 5 * 60_000;
 /**

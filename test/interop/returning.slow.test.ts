@@ -17,7 +17,7 @@ const returns = ["at once", "once all have noticed"];
 
 forEachFailureDetection(() => {
   test.each(returns)(
-    "a non-legacy peer that crashes and restarts (%s) is listed again by legacy and non-legacy peers",
+    "a non-legacy peer that crashes and restarts (%s) is listed under its new name by legacy and non-legacy peers",
     async (soon) => {
       const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
       const { address } = cluster.our(1);
@@ -36,7 +36,7 @@ forEachFailureDetection(() => {
   );
 
   test.each(returns)(
-    "a legacy peer that crashes and restarts (%s) is listed under its new name by non-legacy peers",
+    "non-legacy peers list a legacy peer under its new name after it crashes and restarts (%s) at the same address",
     async (soon) => {
       const cluster = await MixedCluster.start({ originals: 1, ours: 3 });
       const before = cluster.original(0);
@@ -58,7 +58,7 @@ forEachFailureDetection(() => {
     },
   );
 
-  test("a restarted legacy peer that the other legacy peers have deleted is listed again by the non-legacy peers, and keeps its name", async () => {
+  test("non-legacy peers list a legacy peer that restarts under a new name, even after the other legacy peers have deleted it", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
     const before = cluster.original(1);
     for (const name of ["second", "third", "fourth"]) before.updateSelfInfo({ name });
@@ -66,8 +66,8 @@ forEachFailureDetection(() => {
     await cluster.kill(before);
     await cluster.untilAllSeeAll();
 
-    // The other legacy peers never dial the restarted peer, and ignore its records while their version is below that of
-    // its tombstone. So check only the lists of the non-legacy peers and of the restarted peer.
+    // The other legacy peers never dial the restarted peer. They also ignore its new records, whose versions are below
+    // the version of its tombstone. So check only the lists of the non-legacy peers and of the restarted peer.
     const after = await restartOriginal(cluster, before.addr);
     await cluster.untilAllSeeAll(() => [...cluster.ours, after], RETURN_BOUND_MS);
     await cluster.untilExchanges(20);
@@ -96,7 +96,7 @@ forEachFailureDetection(() => {
     await cluster.untilAllSeeAll();
   });
 
-  test("a legacy peer lists a non-legacy peer again after a network outage, even if that peer had raised its version with 100 rapid updates", async () => {
+  test("a legacy peer lists a non-legacy peer again after a network outage, even if 100 rapid updates had raised the non-legacy peer's version", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 1 });
     const seeds = [cluster.our(0).address];
     const { peer, road } = await startPeerBehindRoad({ name: "behind the road", seeds });
@@ -111,7 +111,7 @@ forEachFailureDetection(() => {
     await cluster.untilAllSeeAll(undefined, RETURN_BOUND_MS);
   });
 
-  test("a legacy peer that stopped dialling a non-legacy peer during an outage still removes that peer when it leaves", async () => {
+  test("a legacy peer removes a non-legacy peer that leaves, even if an earlier outage made the legacy peer stop dialling it", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 2 });
     const seeds = [cluster.our(0).address];
     const { peer, road } = await startPeerBehindRoad({ name: "behind the road", seeds });

@@ -2,8 +2,8 @@
 //
 // The program must answer `/` with "Hello, visit N", where N is counted per session, and must set the header
 // `ratelimit-remaining`. It must schedule `() => console.log("report")` with the cron expression "0 * * * *". The test
-// adds two routes: `/members` answers with the number of members, and `/slow` runs SLOW_REQUEST, uses a store, and
-// answers "finished".
+// adds two routes. `/members` answers with the number of members. `/slow` runs SLOW_REQUEST, uses a store, and answers
+// "finished".
 
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,8 +17,8 @@ import { ENVIRONMENT, PATIENCE, Replicas } from "./replicas.js";
 const SAVES = 5;
 
 /**
- * Handler code that sends SIGTERM to its own process, and then runs long enough to be cut off by a shutdown that does
- * not wait for requests.
+ * Source code for a slow request handler. It sends SIGTERM to its own process, and then keeps running for three
+ * seconds. A shutdown that does not wait for requests would cut it off.
  */
 export const SLOW_REQUEST = `
   process.kill(process.pid, "SIGTERM");

@@ -29,8 +29,8 @@ const HOSTS = [
 ].flatMap((line) => line.split(" "));
 const KEYS = ["ada", "ada", "ada", "", "\ud800", "k".repeat(2_000), 7, undefined];
 /**
- * The rate limit window and session lifetime. The test's calls are one second apart, and this is not a whole number of
- * seconds, so no call falls near the end of a window.
+ * The rate limit window and session lifetime. It is deliberately not a whole number of seconds: the test's calls are
+ * one second apart, so no call falls near the end of a window.
  */
 const WINDOW_MS = 20_300;
 
@@ -138,8 +138,9 @@ test("@fastify/rate-limit gets the same results from the adapter as from its loc
   );
 });
 
-// The test's rate limit window of one hour never elapses. Otherwise the results would differ: Nest's built-in storage
-// uses a sliding window, while the adapter uses a fixed window like Nest's Redis storage.
+// This test uses a rate limit window of one hour, which never elapses during the test. If the window elapsed, the
+// results would differ: Nest's built-in storage uses a sliding window, while the adapter uses a fixed window like
+// Nest's Redis storage.
 test.each([0, 300, WINDOW_MS])(
   "Nest's throttler with a block of %d ms gets the same results from the adapter as from its built-in storage",
   (blockMs) =>

@@ -41,8 +41,8 @@ test.concurrent.for([
       test: { env: { UNDICI_PATH: ${JSON.stringify(paths["undici"])} }, include: ["test/sockets/adapters/{grpc,socket.io,undici}*.test.ts"], isolate: false, maxWorkers: 1, testTimeout: 60_000 },
     };`,
     );
-    // Run the newest libraries on Node 22. Its global fetch uses undici's older handler interface, which undici 8 has
-    // dropped, so this covers the mismatch.
+    // Run the newest libraries on Node 22, to cover a version mismatch: Node 22's global fetch uses undici's older
+    // handler interface, which undici 8 has dropped.
     const program = age === "newest" ? await install(await findRelease("22")) : process.execPath;
     const output = await run(
       program,

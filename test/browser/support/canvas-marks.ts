@@ -13,16 +13,16 @@ export interface Mark {
 }
 
 /**
- * Finds the areas on the first canvas matching `selector` that have the background colour of the element matching
- * `like`.
+ * Finds the areas of one colour on the first canvas that matches `selector`. The colour is the background colour of the
+ * element that matches `like`.
  */
 export function marksLike(page: Page, selector: string, like: string): Promise<Mark[]> {
   return page.evaluate(findMarks, { selector, like });
 }
 
 /**
- * Finds the connected areas of the canvas `selector` that have the background colour of the element `like`. Runs in the
- * browser, so it must not refer to anything outside its own body.
+ * The browser side of `marksLike`: finds the connected areas of one colour on a canvas. It runs in the page, so it must
+ * not refer to anything outside its own body.
  */
 function findMarks({ selector, like }: { readonly selector: string; readonly like: string }) {
   const canvas = document.querySelector<HTMLCanvasElement>(selector);

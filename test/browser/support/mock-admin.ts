@@ -1,4 +1,5 @@
-// A mock agent that serves the dashboard and the admin service of a mock cluster on its own port.
+// A mock agent for the dashboard tests. It listens on its own port, and serves the dashboard and a mock cluster's admin
+// service.
 
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";

@@ -23,8 +23,8 @@ export async function openPage(url: string, options: BrowserContextOptions = {})
   page.setDefaultTimeout(60_000);
   const faults: string[] = [];
   page.on("console", (message) => {
-    // Ignore the browser's own log entries about failed calls to a stopped or refusing agent, and about a test reading
-    // pixels from a canvas.
+    // Ignore two kinds of log entry that the browser itself writes: errors for calls to an agent that is stopped or
+    // refuses the call, and performance warnings when a test reads canvas pixels.
     const isExpected = /AdminService|net::ERR_|willReadFrequently/.test(
       message.location().url + message.text(),
     );

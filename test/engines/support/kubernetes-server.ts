@@ -131,8 +131,8 @@ export class KubernetesServer {
   }
 
   /**
-   * Starts a proxy for GET requests that runs until the test ends, and returns its URL. It calls `onAnswer` before it
-   * sends each response.
+   * Starts a proxy that forwards GET requests to the API server, and returns the proxy's URL. The proxy calls
+   * `onAnswer` before it sends each response, and stops when the test ends.
    */
   async proxy(onAnswer: (response, bytes: number) => void): Promise<string> {
     const [cert, key] = [this.#certificate(), readFileSync(join(this.#folder, "apiserver.key"))];

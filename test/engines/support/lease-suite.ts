@@ -125,7 +125,7 @@ export function testLeaseStore(engine: () => Engine): void {
   });
 
   test(
-    "a singleton's fencing tokens keep increasing through a network split, a paused holder, a hang and a restart of the lease backend, and a holder crash",
+    "a singleton's fencing tokens keep increasing through a network split, a paused holder, a crashed holder, and a lease backend that hangs and restarts",
     async () => {
       const { server, store } = engine();
       const { roads, accepted, refused, highest, statuses, settled, nextRun } =
@@ -147,8 +147,8 @@ export function testLeaseStore(engine: () => Engine): void {
       }, BOUND_MS);
       for (const road of roads) road.reopen();
 
-      // On a busy machine the singleton's function may be stopped at any time even without a fault. So each fault is
-      // repeated until it hits while the function is running.
+      // Repeat each injected fault until it hits while the singleton's function is running. On a busy machine, the
+      // function may already have been stopped for another reason.
       for (let token = 0; token === 0; ) {
         const paused = await settled();
         const resumed = paused.call("pauseRun");

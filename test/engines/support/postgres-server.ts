@@ -14,8 +14,8 @@ const DEBIAN = "/usr/lib/postgresql";
 const IS_ROOT = process.getuid?.() === 0;
 
 /**
- * Starts a PostgreSQL program. Under root it switches to the user postgres, because PostgreSQL and PgBouncer refuse to
- * run as root.
+ * Starts a PostgreSQL program. If this process runs as root, the program runs as the user `postgres`, because
+ * PostgreSQL and PgBouncer refuse to run as root.
  */
 function run(name: string, args: readonly string[], cwd: string): Child {
   const version = existsSync(DEBIAN) ? readdirSync(DEBIAN).sort().at(-1) : undefined;

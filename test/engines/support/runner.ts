@@ -9,8 +9,8 @@ import pg from "pg";
 import { serve } from "../../support/child.js";
 
 /**
- * The lease's duration. Each call to the lease backend times out after a quarter of it, which must be enough to open a
- * new connection on a busy machine.
+ * The lease's duration. Each call to the lease backend times out after a quarter of this duration. That timeout must be
+ * long enough to open a new connection on a busy machine.
  */
 const durationMs = 4_000;
 const errors: string[] = [];
@@ -48,8 +48,8 @@ serve({
     );
   },
   /**
-   * If the singleton's function is running, prints its fencing token and suspends this process. Both happen
-   * synchronously, so the function cannot stop between the two. Otherwise prints 0.
+   * If the singleton's function is running, prints its fencing token and suspends this process. Both steps are
+   * synchronous, so the function cannot stop between them. If the function is not running, prints 0.
    */
   pauseRun() {
     console.log(String(job.isRunning ? lastToken : 0));

@@ -110,7 +110,10 @@ export class FaultCluster {
     return this.network.hosts;
   }
 
-  /** The last host, as the `victim` into which most tests inject their fault, and all remaining hosts as `others`. */
+  /**
+   * The hosts by role. `victim` is the last host, into which most tests inject their fault. `others` are the remaining
+   * hosts.
+   */
   get roles(): { readonly victim: Host; readonly others: readonly Host[] } {
     return { victim: this.host(this.hosts.length), others: this.hosts.slice(0, -1) };
   }
@@ -177,7 +180,10 @@ export class FaultCluster {
     return said;
   }
 
-  /** Records the `round` metadata value to expect from `host`, for a value that was not set through `update`. */
+  /**
+   * Records that the agents should list `text` as the `round` metadata value of `host`. Use this when the value was not
+   * set through `update`.
+   */
   notes(host: Host, text: string): void {
     this.#latestRounds.set(host, text);
   }

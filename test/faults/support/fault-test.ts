@@ -19,8 +19,8 @@ declare module "vitest" {
 /** The default number of hosts. */
 const HOSTS = 6;
 /**
- * The timeout of a whole fault test; each wait within a test has its own shorter timeout. It allows for the hundreds of
- * restarts in restarts.test.ts on a busy machine.
+ * The timeout of a whole fault test, long enough for the hundreds of restarts in restarts.test.ts on a busy machine.
+ * Each wait within a test has its own shorter timeout.
  */
 const TEST_TIMEOUT_MS = 480_000;
 

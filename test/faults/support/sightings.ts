@@ -72,8 +72,8 @@ export class Sightings {
   }
 
   /**
-   * Returns all removals of members except those during the cluster's start, when a busy machine may starve an agent of
-   * CPU.
+   * Returns all removals of members, except removals during the cluster's start. Those are ignored because a busy
+   * machine may starve a starting agent of CPU.
    */
   removals(): Removal[] {
     return this.#chapters
