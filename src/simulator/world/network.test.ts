@@ -103,7 +103,7 @@ describe("a network counts as healthy", () => {
   });
 });
 
-test("the maximum latency includes ten times the jitter of the slowest path", () => {
+test("the simulated network's maximum latency is the slowest path's minimum delay plus ten times its jitter", () => {
   const longest = (network: NetworkOptions) => new BareWorld({ network }).network.longestOneWayMs;
   const latency = { oneWayMs: 10, jitterMs: 2 };
   const far = { oneWayMs: 40, jitterMs: 1 };
@@ -140,14 +140,14 @@ describe("packet loss", () => {
     expect(world.network.lossRate(a, b)).toBe(0.5);
   });
 
-  test("single-segment messages suffer a tail loss at about the configured packet loss rate", () => {
+  test("the simulated network loses single-segment messages at about the configured packet loss rate", () => {
     const world = new BareWorld({ network: { lossRate: 0.2 } });
     const [a, b] = [world.host(), world.host()];
     const share = shareOf(() => world.network.drawLoss(a, b, 100).atEnd);
     expect(Math.abs(share - 0.2)).toBeLessThan(0.02);
   });
 
-  test("packet loss hits a long message more often than the per-packet rate, and usually before its last segments", () => {
+  test("a long simulated message loses some segment more often than the per-packet loss rate, but usually not one of its last three segments", () => {
     const world = new BareWorld({ network: { lossRate: 0.05 } });
     const [a, b] = [world.host(), world.host()];
     const bytes = 20 * 1_448;

@@ -15,8 +15,8 @@ import { Trace } from "./trace.js";
 /** Callbacks that observe the steps of a simulation, for example to check invariants or count events. */
 export interface StepObserver {
   /**
-   * Called for each step of a peer. For an incoming answer or frame, it is called just before the peer handles the
-   * message, and `other` is the sender.
+   * Called each time a peer sends or receives a message, or one of its calls fails. For an incoming answer or frame, it
+   * is called just before the peer handles the message, and `other` is the sender.
    */
   onStep?(peer: SimPeer, kind: StepKind, other: SimProcess | undefined): void;
   /** Called when `observer`'s record of a member changes. */

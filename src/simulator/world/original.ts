@@ -12,7 +12,10 @@ import { SimTransport, type SimWorld } from "./sim-transport.js";
 
 /** A legacy peer has no deadlines, so its calls use a timeout of about half a year of virtual time. */
 const NEVER_MS = 2 ** 34;
-/** A call that is pending for this long counts as stuck forever, because its target is gone. */
+/**
+ * A call that has been pending for this long is treated as stuck forever, on the assumption that its target has
+ * vanished.
+ */
 const STUCK_MS = 30_000;
 const UNBOUNDED = Number.MAX_SAFE_INTEGER;
 

@@ -12,7 +12,7 @@ interface SimFile {
   syncedChunks: number;
 }
 
-/** The process that uses a disk. */
+/** The disk state of the process that is attached to the disk: its view of the files, and its pending syncs. */
 interface DiskUser {
   files: Map<string, SimFile>;
   /** Callbacks that each complete one pending sync. */
@@ -134,7 +134,9 @@ export class SimDisk {
     });
   }
 
-  /** As on a real disk, a write to a file that has been removed succeeds. */
+  /**
+   * Returns an append-only handle for a file. As on a real disk, an append succeeds even if the file has been removed.
+   */
   #growing(file: () => SimFile | undefined): AppendOnlyFile {
     return {
       append: (bytes) => {

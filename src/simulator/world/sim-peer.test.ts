@@ -72,8 +72,8 @@ describe("a restart", () => {
 
 describe("the disk of a process that restarts without seeds", () => {
   test("a simulated peer that restarts without seeds restores the known members from its disk, unless the disk was lost", () => {
-    // Peer 0 keeps trying to reach the failed peer, so it would rejoin anyway. Check only what the restarted peer
-    // itself remembers.
+    // Peer 0 keeps redialling the crashed peer, so the crashed peer would rejoin even without its disk. The test
+    // therefore checks only which members the restarted peer remembers.
     const knownAfter = (start: ProcessStart) =>
       broughtBack(() => ({ ...start, seeds: [] })).peer(1).native?.sizes.candidates;
     expect(knownAfter({})).toBe(1);
@@ -109,7 +109,7 @@ describe("the disk of a process that restarts without seeds", () => {
     expect(sim.peers.map((peer) => peer.native?.sizes.candidates)).toEqual([0, 0, 0]);
   });
 
-  test("a simulated peer that restarts with an old disk reads the generation that its second-to-last process saved", () => {
+  test("a simulated peer that restarts with disk: 'old' reads the generation saved two processes ago, not the latest one", () => {
     /**
      * Starts the peer three times, the second time with a clock that is far ahead. Compares the third generation with
      * the first two.

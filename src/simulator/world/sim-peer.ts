@@ -89,7 +89,7 @@ export interface ProcessStart {
 export interface SharedBases {
   readonly base?: SharedPeers;
   readonly nativeBase?: SharedMembers;
-  /** Whether the peers are given their seeds even though they already list each other at the start. */
+  /** Whether the peers still get their configured seeds, although every member is already listed at the start. */
   readonly keepsSeeds?: boolean;
 }
 
@@ -104,13 +104,13 @@ export class SimPeer {
   #transport: SimTransport | undefined;
   #name: string;
   /**
-   * The membership snapshot on disk, which is saved at a crash if `dataDir` is set. `#formerSnapshot` is the previous
-   * snapshot.
+   * The membership snapshot on the simulated disk. If `dataDir` is set, it is updated when the process crashes.
+   * `#formerSnapshot` is the snapshot that it replaced.
    */
   #snapshot: Snapshot | undefined;
   #formerSnapshot: Snapshot | undefined;
   /**
-   * The files of its stores and maps.
+   * The simulated disk that holds the files of the peer's stores and maps.
    *
    * @internal
    */
@@ -181,7 +181,7 @@ export class SimPeer {
   }
 
   /**
-   * Its machine's time of day, in milliseconds since 2024.
+   * The wall-clock time of the peer's machine, in milliseconds since 2024.
    *
    * @internal
    */
@@ -268,7 +268,7 @@ export class SimPeer {
   }
 
   /**
-   * The handler of its inbound calls.
+   * The handler of the peer's inbound calls.
    *
    * @internal
    */
@@ -277,7 +277,7 @@ export class SimPeer {
   }
 
   /**
-   * The service for its inbound links.
+   * The service that accepts the peer's inbound links.
    *
    * @internal
    */
@@ -362,8 +362,8 @@ export class SimPeer {
   }
 
   /**
-   * Reports a table change to observers. If another member is or was listed, also reports the change as a legacy-style
-   * record change.
+   * Reports a change of the membership table to observers. If the change concerns another member that is listed before
+   * or after it, also reports it through `onRecordChange`, in the legacy protocol's form.
    */
   #onTableChange(change: TableChange): void {
     const { tellEach } = this.#context;

@@ -357,7 +357,7 @@ describe("a call with a deadline", () => {
     expect(server.counters.cpuMs).toBe(3 + 2 * 4);
   });
 
-  test("a simulated call that times out before its connection is ready adds no bytes and no CPU time", () => {
+  test("a simulated call is charged no bytes and no CPU time if it times out before its connection is ready", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const host = world.host();

@@ -169,7 +169,7 @@ export class SimTransport implements Transport {
     return this.#dial(address);
   }
 
-  /** Returns a connection to the pool when a call completes. A broken connection is not reused. */
+  /** Puts a connection back into the pool when a call completes. A broken connection is not reused. */
   giveBack(connection: Connection, isBroken: boolean): void {
     connection.calls -= 1;
     if (isBroken && this.#connections.get(connection.to.address) === connection) {

@@ -21,8 +21,8 @@ export interface SimulatorOptions {
    */
   readonly start?: "seeded" | "converged" | "stopped";
   /**
-   * Returns the seeds of the process with the given index, as indexes of other processes. Default: the first one, for
-   * all others.
+   * Returns the seeds of the process with the given index, as indexes of other processes. Default: every other process
+   * has process 0 as its seed.
    */
   readonly seedsOf?: (index: number) => readonly number[];
   /**

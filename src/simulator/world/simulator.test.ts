@@ -126,7 +126,7 @@ describe("faults of a process", () => {
   test("the legacy protocol takes more than 3 s to detect a vanished host", () => {
     const sim = cluster(4, LEGACY_PROTOCOL);
     sim.killHost(sim.peer(3));
-    // An exchange of 2 s and a ping of 1 s have to time out.
+    // The removal waits for two timeouts: 2 s for an exchange, and then 1 s for a ping.
     expect(msUntilRemoved(sim, 0, 3)).toBeGreaterThan(3_000);
     sim.restart(sim.peer(3));
     sim.expectAgreement({ withinMs: 20_000 });
@@ -177,7 +177,7 @@ describe("faults of a process", () => {
     expect(sim.peer(0).peer.stats().deadMembers).toBe(0);
   });
 
-  test("a blocked peer is removed, and removes the other members because its timers still run", () => {
+  test("a simulated peer with blocked I/O is removed by the other members, and also removes them, because its timers still run", () => {
     const sim = cluster(3);
     sim.block(sim.peer(2));
     msUntilRemoved(sim, 0, 2);
@@ -298,7 +298,7 @@ describe("faults of the network", () => {
     ["lose", [0.5]],
     ["dropLargePackets", [10]],
   ])(
-    "the simulator's %s() has the same effect when its groups are single-use iterators as when they are arrays",
+    "the simulator's %s() accepts single-use iterators as groups of peers, with the same effect as arrays",
     (fault, rest) => {
       const traceWith = (groupOf) => {
         const sim = new Simulator({ seed: 1, peers: 2 });
@@ -325,7 +325,7 @@ describe("faults of the network", () => {
     expect(after[1]?.exchangesServed).toBe(before[1]?.exchangesServed);
   });
 
-  test("a peer whose firewall refuses another peer's dials stays in the cluster, even after a restart", () => {
+  test("a peer stays in the cluster although a firewall refuses one member's dials to it, even after the peer restarts", () => {
     const sim = cluster(3);
     sim.refuse([sim.peer(0)], [sim.peer(2)]);
     sim.runFor(10_000);
@@ -335,7 +335,7 @@ describe("faults of the network", () => {
     expect(sim.agrees).toBe(true);
   });
 
-  test("in the legacy protocol, a firewall blocks one side's dials, but not open connections", () => {
+  test("with the legacy protocol, a member removes a peer that refuses its dials only after a restart of that peer has closed their connection", () => {
     const sim = cluster(3, LEGACY_PROTOCOL);
     sim.refuse([sim.peer(0)], [sim.peer(2)]);
     sim.runFor(10_000);

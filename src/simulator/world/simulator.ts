@@ -260,7 +260,8 @@ export class Simulator {
   narrow(peer: SimProcess, bytesPerMs: number | undefined): void {
     this.#observers.onFault("narrow", [peer]);
     peer.host.bytesPerMs = bytesPerMs;
-    // Data that is already queued keeps its slow schedule, but new data does not have to wait behind it.
+    // When the limit is lifted, data that is already queued still arrives at the slow rate, but new data does not have
+    // to wait behind it.
     if (bytesPerMs === undefined)
       peer.host.sendFreeAtMs = Math.min(peer.host.sendFreeAtMs, this.nowMs);
   }
@@ -291,7 +292,7 @@ export class Simulator {
     peer.host.cpuFactor = factor;
   }
 
-  /** Sets a peer's time of day forward, or back. */
+  /** Moves a peer's wall clock forward by `byMs`, or back if `byMs` is negative. */
   jumpClock(peer: SimProcess, byMs: number): void {
     this.#observers.onFault("jump-clock", [peer]);
     peer.host.jumpClock(byMs);
@@ -378,10 +379,10 @@ export class Simulator {
   }
 
   /**
-   * Advances time until all running peers agree, and returns how long that took.
+   * Advances virtual time until all running peers agree on the member list, and returns how long that took.
    *
-   * @throws an Error that names the running peers, a difference between two of them, and the random
-   * seed.
+   * @throws an Error if the peers do not agree within `withinMs`. The message gives the number of running peers, a
+   * difference between two member lists, and the random seed.
    */
   expectAgreement({ withinMs }: { withinMs: number }): number {
     const tookMs = this.runUntil(() => this.agrees, { withinMs });

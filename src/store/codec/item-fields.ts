@@ -23,7 +23,7 @@ export class ItemFields {
   number(tag: number): number {
     const value = this.#numbers[tag >>> 3] ?? 0;
     if (value > Number.MAX_SAFE_INTEGER) throw new Error("A number of a store is above 2^53.");
-    // Return small numbers as integers. As floats, they would be boxed in every object that stores them.
+    // Convert small numbers to 32-bit integers. As floats, V8 would box them in every object that stores them.
     return value < 2 ** 30 ? value | 0 : value;
   }
 

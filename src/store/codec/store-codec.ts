@@ -102,8 +102,8 @@ function writeCopyFrame(writer: ByteWriter, frame: CopyFrame): void {
     writer.flag(FRAME.isLast, frame.isLast);
   }
   if ("summary" in frame) {
-    // If the frame omits the receipts (stored write results that deduplicate retries), omit the copy's digest too.
-    // Without a digest, a holder of any library version fetches the whole copy, which includes the receipts.
+    // If the frame omits the receipts (stored write results that deduplicate retries), omit the copy's digest too. A
+    // holder of any library version that gets no digest fetches the whole copy, and so gets the receipts.
     const summary = frame.receipts ? frame.summary : { ...frame.summary, digest: undefined };
     writeAll(writer, FRAME.summary, [summary], writeSummary);
   }

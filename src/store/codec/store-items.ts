@@ -109,7 +109,10 @@ const ANSWER = {
   id: 0x40,
   isGranted: 0x68,
 } as const;
-/** The outcomes by wire code. All other outcomes share the code of `absent`, and are distinguished by their fields. */
+/**
+ * The outcomes of a call, indexed by wire code. Outcomes that are not in this list are sent with the code of `absent`,
+ * and the decoder tells them apart by the answer's `value` and `version` fields.
+ */
 const OUTCOMES: readonly Answer["outcome"][] = ["absent", "done", "full", "no-number"];
 const LOADING_VERSION = 1;
 

@@ -18,7 +18,7 @@ import { compareVersions, lastChangeOf } from "../model/store-record.js";
 
 /** The state of a resync in progress. */
 interface Resync {
-  /** The holder's version vector at the time when it listed its keys for this resync. */
+  /** The holder's version vector at the time when the holder took the snapshot of its keys for this resync. */
   readonly versions: VersionVector;
   readonly term: number;
   /**
@@ -30,7 +30,7 @@ interface Resync {
   readonly unnamedKeys: Set<string>;
   /**
    * The receipts (stored write results that deduplicate retries) that the copy had before the resync. If the holder
-   * does not send one of them again, the holder has rolled that write back.
+   * does not resend a receipt, the holder has rolled back that receipt's write.
    */
   readonly earlierReceipts: readonly Receipt[];
 }

@@ -5,8 +5,8 @@ import { Copy } from "../copy/copy.js";
 import { LastCopyHandoff } from "./last-copy-handoff.js";
 
 /**
- * Starts handing a leaving member's two copies, which fit in one frame each, to the members `a` and `b`. Member `c` is
- * the fallback.
+ * Starts the handoff of a leaving member's two shard copies to the members `a` and `b`, with member `c` as the
+ * fallback. Each copy fits in one frame.
  */
 function begun() {
   const channels = Object.fromEntries([..."abc"].map((at) => [at, recordingChannel(at)]));
@@ -41,7 +41,7 @@ test("a leaving member's handoff of its last copies completes exactly once, when
 });
 
 test.each(["silent", "failed", "refusing"])(
-  "a leaving member hands its last copies to the next member in line when a recipient is %s",
+  "a leaving member sends its last shard copies to the next candidate if a chosen recipient is %s",
   (state) => {
     const { handoff, a, wanted, states, heirsAfterAck } = begun();
     states.a = state;

@@ -14,8 +14,8 @@ import type { Copy } from "../copy/copy.js";
 
 const HEIRS = 2;
 /**
- * If a recipient of the copies does not answer for this multiple of the silence timeout, the copies go to the next
- * member instead.
+ * A recipient of the leaving member's copies is replaced by the next candidate if it does not answer for this many
+ * silence timeouts.
  */
 const SILENT_PERIODS = 4;
 

@@ -76,7 +76,7 @@ function fromDisk(shard = 0) {
   return copy;
 }
 
-test("a backup lists its copy in the registry from the first record until the holder releases the copy, and publishes each change of the entry once", () => {
+test("a backup's copy is listed in the registry from its first record until its release, and each change of state is published once", () => {
   const rig = adopted();
   const { copy } = rig.copies.of(0);
   expect(rig.listings).toEqual([]);
@@ -97,7 +97,7 @@ test("a backup lists its copy in the registry from the first record until the ho
   expect(() => copy.put(record(6))).toThrow("discarded");
 });
 
-test("after a new holder takes control of a backup's copy, the backup refuses writes and write results from the former holder", () => {
+test("a backup refuses the former holder's writes and write results after a new holder has taken control of the backup's copy", () => {
   const rig = adopted();
   rig.reply("onAdopt", { shard: 0, round: 1, holderEpoch: 8 }, rig.b);
   expect(rig.write(record(5), record(6, { kind: "touched" }), record(7, { shard: 1 }))).toEqual([
@@ -114,7 +114,7 @@ test.each([
   ["round", { round: 1 }, "a"],
   ["shard", { shard: 1 }, "a"],
 ])(
-  "a backup does not act on a pull, resync or release frame with the wrong %s",
+  "a backup ignores or refuses a holder's request to send, resync or release its copy if the request has the wrong %s",
   (_, fields, from) => {
     const rig = adopted();
     const replies = ["onPull", "onResync", "onRelease"].map((handler) =>
@@ -141,7 +141,7 @@ test.each([
   ["that is a duplicate", {}, 2, ["summary"]],
   ["that is stale", {}, 1, []],
 ])(
-  "a backup sends the expected reply (its copy's state, a refusal or nothing) when asked to hand control of its copy to a holder: a request %s",
+  "a backup answers a request to take control of its copy only if the request is not stale, and refuses unless the sender may hold the shard (a request %s)",
   (_, directory, round, replies) => {
     const rig = adopted();
     Object.assign(rig.context.directory, directory);
@@ -149,7 +149,7 @@ test.each([
   },
 );
 
-test("a backup sends its stored write results with the description of its copy only if they fit in one frame", () => {
+test("a backup attaches its stored write results to its copy's summary only if the results fit in one frame", () => {
   const { copies, a } = adopted();
   const { copy } = copies.of(0);
   const summaryAfter = (added) => {
@@ -171,7 +171,7 @@ test.each([
   [8, "page"],
   [9, "refusal"],
 ])(
-  "with %i transfers queued, a backup answers a request to send its copy with a '%s' frame",
+  "a backup refuses to send its copy when too many transfers are queued (%i queued, reply: '%s')",
   (waiting, kind) => {
     const rig = adopted();
     rig.a.pages.waiting = waiting;
@@ -179,7 +179,7 @@ test.each([
   },
 );
 
-test("a backup aborts sending its copy with a refusal when another holder takes control of the copy", () => {
+test("a backup stops sending its copy, and sends a refusal, when another holder takes control of the copy", () => {
   const rig = adopted();
   rig.write(record(5));
   rig.a.pages.proceed = (sendPage) => {
@@ -189,14 +189,14 @@ test("a backup aborts sending its copy with a refusal when another holder takes 
   expect(rig.reply("onPull", ADOPTION)).toEqual(["page", "refusal"]);
 });
 
-test("before a new holder has fenced it, a backup's copy refuses a replaced holder's writes only if the copy is not listed in the registry", () => {
+test("a backup that is not fenced yet accepts a replaced holder's writes if its copy is listed in the registry, and refuses them otherwise", () => {
   const [listed, unlisted] = [adopted(), adopted()];
   listed.write(record(5));
   for (const { context } of [listed, unlisted]) context.directory.holderOf = () => "b";
   expect([listed.write(record(6)), unlisted.write(record(6))]).toEqual([[], ["write-refused"]]);
 });
 
-test("a backup refuses a whole frame of writes if the frame touches a value that the backup lacks", () => {
+test("a backup refuses a whole frame of writes if one of them changes the expiry of a value that the backup lacks", () => {
   const rig = adopted();
   rig.write(record(5));
   expect(rig.write(record(5, { kind: "touched", touched: 6 }))).toEqual([]);
@@ -224,7 +224,7 @@ test.each([
   },
 );
 
-test("a member that receives a leaving member's last copy detaches its own copy from the previous holder, and refuses frames after the transfer's last frame", () => {
+test("a member that accepts a leaving member's last copy detaches its own copy from the previous holder, and refuses frames that follow the end of the transfer", () => {
   const rig = adopted();
   const replies = [{ isLast: false }, { isFirst: false }, { isFirst: false }].map((fields) =>
     rig.reply("onKeep", { ...PAGE, ...fields }, rig.b),
@@ -255,7 +255,7 @@ test.each(["restore", "takeIn"])(
   },
 );
 
-test("a holder merges a copy from disk before it serves the shard, and discards such a copy afterwards", () => {
+test("a holder merges a copy loaded from disk only until it starts to serve the shard, and discards a copy that is loaded later", () => {
   const { copies, listings } = new Rig();
   const [local, late] = [copies.of(0), fromDisk()];
   local.copy.setHeld(true);
@@ -271,7 +271,7 @@ test("a holder merges a copy from disk before it serves the shard, and discards 
 });
 
 test.each(["common", "own"])(
-  "copies loaded from disk report no digest while the member's '%s' clock differs by more than 5 s from the clock that was used to load them",
+  "copies loaded from disk report no digest while the member's '%s' clock is more than 5 s away from the clock used to load them",
   (clock) => {
     const rig = new Rig();
     const { copies, clocks } = rig;
@@ -310,7 +310,7 @@ test.each([
   [["own"], undefined, false],
   [[], { weight: 1 }, false],
 ])(
-  "a member takes a store's work only if it is a holder with a positive weight: holders %j, announced weight %j",
+  "a member takes work for a store only if it is one of the store's holders and announces a positive weight (holders %j, announcement %j)",
   (holders, candidacy, takesWork) => {
     const { context, copies } = new Rig();
     context.directory = { holders: new Set(holders), candidates: new Map([["own", candidacy]]) };

@@ -43,13 +43,13 @@ export interface LocalCopy {
    * refused the holder's data.
    */
   channel: Channel | undefined;
-  /** Whether the copy is in sync: it has all writes that the holder that controls it has acknowledged. */
+  /** Whether the copy is in sync, which means that it has every write that its current holder has acknowledged. */
   isCurrent: boolean;
   feed: BackupFeed;
   listed: Listing | undefined;
   /**
-   * The transfers in progress from leaving members that hand their last copy of this shard to this member, by sender.
-   * They are aborted when a holder takes control of the copy.
+   * The unfinished transfers in which leaving members hand their last copy of this shard to this member, keyed by the
+   * sender's channel. The transfers are aborted when a holder takes control of the local copy.
    */
   readonly handoffs: Map<Channel, Merge>;
 }
@@ -90,8 +90,9 @@ export class LocalCopies {
   log: ChangeLog | undefined;
   readonly #context: Context;
   /**
-   * The wall clock's offset at the time when copies were loaded from disk, and whether that clock has proved wrong. The
-   * copies' expiry times depend on it. Set while such copies wait to be merged.
+   * The clock that was used to compute the expiry times of copies loaded from disk: the wall clock's offset from the
+   * monotonic clock at that time, and whether that wall clock has since proved wrong. Defined only while loaded copies
+   * wait to be merged.
    */
   #loadClock: { readonly offsetMs: number; isWrong: boolean } | undefined;
   /** Copies whose expiry times were already unreliable when they were loaded, even if `#loadClock` proves correct. */
@@ -112,14 +113,14 @@ export class LocalCopies {
     return this.all.get(shard) ?? this.#add(new Copy(shard, this.#context.usage, this.log));
   }
 
-  /** Sets the log to which copies created from now on report their changes. */
+  /** Sets the change log for copies that are created after this call. Existing copies are not affected. */
   logTo(log: ChangeLog | undefined): void {
     this.log = log;
   }
 
   /**
-   * Registers a copy loaded from disk, and lists it in the registry. If a leaving member has already handed this member
-   * a copy of the same shard, that copy is merged into the loaded copy.
+   * Registers a copy loaded from disk, and lists it in the registry. If this member has already received a copy of the
+   * same shard from a leaving member, the received copy is merged into the loaded copy.
    */
   restore(copy: Copy, now: number): void {
     const inherited = this.all.get(copy.shard);
@@ -143,7 +144,8 @@ export class LocalCopies {
   }
 
   /**
-   * Records the current time of day, from which loaded records get their expiry times. Call it when the files are read.
+   * Records the current wall-clock time, which is used to compute the expiry times of records loaded from disk. Call it
+   * when the files are read.
    */
   onLoading(now: number): void {
     const offsetMs = this.#context.wallClockMs() - GENERATION_EPOCH_MS - now;
@@ -151,8 +153,9 @@ export class LocalCopies {
   }
 
   /**
-   * Checks the clock that was used to load copies from disk. If the local clock has been set since, or disagreed with
-   * most members, the loaded copies take their expiry times from other copies.
+   * Checks whether the wall clock was right when copies were loaded from disk. It counts as wrong if the local clock
+   * has been set since then, or if it disagrees with most members. The loaded copies' expiry times are then marked as
+   * unreliable, so that those of other copies replace them.
    */
   checkClock(now: number): void {
     const clock = this.#loadClock;
@@ -173,8 +176,8 @@ export class LocalCopies {
   }
 
   /**
-   * Receives one batch (page) of a copy that a leaving member hands to this member because no holder remains to take
-   * it.
+   * Receives one batch (page) of a leaving member's copy. A leaving member hands its copies to non-holders when no
+   * holder remains to take them.
    */
   onKeep(channel: Channel, page: PageFrame, now: number): void {
     const { shard, summary, isFirst, isLast } = page;
@@ -231,8 +234,9 @@ export class LocalCopies {
   }
 
   /**
-   * Handles a holder's request to take control of this member's copy, which fences off earlier holders. Only the
-   * shard's current holder may do so, or two members could keep taking the copy from each other forever.
+   * Handles a holder's request to take control of this member's copy, which fences off earlier holders. The request is
+   * refused unless it comes from the shard's current holder. Otherwise two members could keep taking the copy from each
+   * other forever.
    */
   onAdopt(channel: Channel, { shard, round, holderEpoch }: AdoptFrame, now: number): void {
     const { directory, mesh, missing } = this.#context;
@@ -313,8 +317,9 @@ export class LocalCopies {
   }
 
   /**
-   * True if the store has exceeded its last-resort memory limit. Holders react to a memory shortage long before this
-   * limit, unless they are faulty or unaware of the shortage.
+   * True if the process is out of memory and the store's records take well over twice `maxBytes`. This is a last
+   * resort: holders react to a memory shortage long before this point, unless they are faulty or unaware of the
+   * shortage.
    */
   get #isOverrun(): boolean {
     const { guard, usage, rules } = this.#context;
@@ -322,8 +327,9 @@ export class LocalCopies {
   }
 
   /**
-   * Returns the replicated record. If it is a touch, which arrives without a value, the value is filled in. If the
-   * record cannot be accepted, the copy is detached from its holder, so that no record of the frame is stored in it.
+   * Checks a replicated record and returns it. A `touch` record arrives without a value, so the local value is filled
+   * in. If the record cannot be accepted, the copy is detached from its holder, so that the copy stores none of the
+   * frame's records.
    */
   #checked(channel: Channel, record: StoreRecord): StoreRecord {
     const { shard, kind } = record;
@@ -357,8 +363,8 @@ export class LocalCopies {
   }
 
   /**
-   * Detaches the copy from its holder, and lists it in the registry under a new random `holderEpoch`. The holder sees
-   * that the ID has changed, and merges the copy again.
+   * Detaches the copy from its holder, and lists it in the registry under a new random `holderEpoch`. The holder
+   * notices the changed `holderEpoch`, and merges the copy again.
    */
   #disown(local: LocalCopy, now: number): void {
     this.adopt(

@@ -4,8 +4,8 @@
 import { Relapses } from "../../../base/core/throttling/relapses.js";
 
 /**
- * A member with a near cache may delay writes, by confirming invalidations late, for the fraction `share` of the time,
- * plus a burst allowance of `spareMs`.
+ * How much a member with a near cache may delay writes by acknowledging invalidations late. The delays may add up to
+ * the fraction `share` of the elapsed time, plus a burst allowance of `spareMs`.
  */
 const ALLOWED = { share: 0.01, spareMs: 150 };
 /**

@@ -36,19 +36,19 @@ describe.each([
   ["a member's near cache", "use", "allowsCache"],
   ["a holder's reads of its own shards", "useOwn", "allowsOwn"],
 ] as const)("a lease for %s", (_, method, permission) => {
-  test("the first read requests a lease, but is not covered by that lease", () => {
+  test("a member's first read requests a read lease, and cannot be served under that lease yet", () => {
     const { [method]: use, asked } = member();
     expect(use(5)).toBe(false);
     expect(asked).toEqual(["renew a at 5"]);
   });
 
-  test("a read lease expires 250 ms after it was requested, even if the answer arrives late, and before other members stop waiting for it", () => {
+  test("a read lease expires 250 ms after it was requested, even if the grant arrives late", () => {
     const { [method]: use, answer } = member();
     answer(1_000, 1_200);
     expect([use(1_249), use(1_250), use(1_000 + LEASE_WAIT_MS)]).toEqual([true, false, false]);
   });
 
-  test("a read lease is not extended by an answer whose request time lies in the future", () => {
+  test("a read lease lasts only 250 ms from the grant's arrival if the grant names a request time in the future", () => {
     const { [method]: use, answer } = member();
     answer(9_000, 0);
     expect([use(249), use(250)]).toEqual([true, false]);
@@ -97,7 +97,7 @@ test.each([
   },
 );
 
-test("after the machine has slept, a near-cache lease is valid only if it was requested after waking", () => {
+test("a near-cache lease that was requested before the machine slept is invalid, and one requested after waking is valid", () => {
   const { use, answer, clock } = member();
   use(0);
   clock.offsetMs += 5_000;
@@ -120,7 +120,7 @@ test("a holder may answer a delayed read of its own shard if its lease was valid
   expect(leases.useOwn(249, 900)).toBe(true);
 });
 
-test("a delayed older answer does not shorten a holder's lease for its own shards", () => {
+test("a holder's read lease is not shortened when the grant of an earlier request arrives late", () => {
   const { useOwn, answer } = member();
   answer(100, 101);
   answer(0, 102);
@@ -167,7 +167,7 @@ describe("a holder without a lease of its own", () => {
     ["caller", false],
     ["itself", false],
   ])(
-    "a holder that has no read lease itself answers only other holders' reads: a read from '%s' is allowed: %s",
+    "a holder without a read lease answers reads only from other holders (reader: '%s', answered: %s)",
     (reader, isAllowed) => {
       const { leases, answer } = holder();
       expect(leases.mayAnswer(READERS[reader], 0, 0)).toBe(isAllowed);
@@ -176,13 +176,13 @@ describe("a holder without a lease of its own", () => {
     },
   );
 
-  test("a holder that has no read lease itself renews the near-cache lease of another holder, but not of a member that only calls the store", () => {
+  test("a holder without a read lease still grants near-cache leases to other holders, but not to non-holders", () => {
     const { leases, asked } = holder();
     expect([leases.mayRenew(READERS.holder, 0), asked]).toEqual([true, []]);
     expect(leases.mayRenew(READERS.caller, 0)).toBe(false);
   });
 
-  test("a holder renews a non-holder's near-cache lease only while its own read lease is valid, and requests a renewal of its own lease at the same time", () => {
+  test("a holder grants a non-holder a near-cache lease only while the holder's own read lease is valid, and then asks to renew its own lease too", () => {
     const { leases, answer, asked } = holder();
     answer(0, 1);
     expect([leases.mayRenew(READERS.caller, 50), asked]).toEqual([true, ["renew a at 50"]]);

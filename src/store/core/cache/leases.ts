@@ -1,6 +1,6 @@
-// The leases that this member has received from holders. A lease from a holder lets this member use the entries that it
-// cached from that holder. A lease from any holder also lets this member serve reads of its own shards, because it
-// shows that the granting holder knew of no member that had replaced this member.
+// The read leases that this member has received from holders. A lease from a holder lets this member use the entries
+// that it cached from that holder. A lease from any holder also lets this member serve reads of its own shards, because
+// the lease shows that the granting holder did not consider this member replaced.
 //
 // Invariant: a lease runs from the time of its request, so it expires here before it expires at the granting holder.
 
@@ -14,17 +14,26 @@ const LEASE_MS = 250;
 export const LEASE_WAIT_MS = 270;
 /** A lease that is in use is renewed this long before its end. */
 const RENEWAL_MS = 100;
-/** The minimum interval between two lease requests to one holder, depending on whether the first was answered. */
+/**
+ * The minimum interval between two lease requests to the same holder. It depends on whether the earlier request was
+ * answered.
+ */
 const ASK_AGAIN_MS = { answered: 40, unanswered: 1_000 };
 /** How many holders are asked for a lease at the same time, so that one blocked holder does not delay reads. */
 const ASKED_HOLDERS = 2;
-/** A larger forward jump of the wall clock means that the machine has slept, or that its clock was set. */
+/**
+ * If the wall clock jumps forward by more than this, the machine has slept or its clock was set. Near-cache leases that
+ * were requested before the jump are then invalid.
+ */
 const CLOCK_JUMP_MS = 15;
 
 /** The lease from the holder at the other end of one link. */
 export interface Lease {
   readonly channel: Channel;
-  /** The request time of the latest granted lease that allows caching. */
+  /**
+   * The time at which this member requested the most recent lease that allows it to use its near cache. The lease runs
+   * from this time.
+   */
   sinceMs: number;
   mayAskAtMs: number;
 }
@@ -66,17 +75,18 @@ export class Leases {
   }
 
   /**
-   * Whether this holder may answer a read without the risk of returning stale data. A reader that is itself a holder
-   * confirms each claim, so it would know if this holder had been replaced. Any other reader is answered only while
-   * this holder has a valid lease from another holder.
+   * Whether this holder may answer a read without the risk of returning stale data. A reader that is itself a holder is
+   * always answered: it takes part in confirming every shard claim, so it would know if this holder had been replaced.
+   * Any other reader is answered only while this holder has a valid lease from another holder.
    */
   mayAnswer({ isOwn, address }: Channel, madeAtMs: number, now: number): boolean {
     return (!isOwn && this.#context.directory.isAdmitted(address)) || this.useOwn(madeAtMs, now);
   }
 
   /**
-   * Like `mayAnswer`, but for renewing a reader's near-cache lease. It renews this holder's own lease too, which could
-   * otherwise expire before the reader's next request.
+   * Whether this holder may renew a reader's near-cache lease, by the same rule as `mayAnswer`. If the reader is not a
+   * holder, this also requests a renewal of this holder's own lease, which could otherwise expire before the reader's
+   * next request.
    */
   mayRenew(channel: Channel, now: number): boolean {
     const { directory } = this.#context;
@@ -86,8 +96,9 @@ export class Leases {
   }
 
   /**
-   * Whether this holder's lease covers a read of its own shard made at `madeAtMs`. If so, no member that replaced this
-   * holder can have accepted a write before that time. Renews the lease like {@link use}.
+   * Whether this holder's lease covers a read of its own shard that was made at `madeAtMs`. If so, no successor of this
+   * holder can have accepted a write before that time. Like {@link use}, it requests a renewal if the lease is about to
+   * expire.
    */
   useOwn(madeAtMs: number, now: number): boolean {
     if (!this.#context.directory.isReplaceable) return true;

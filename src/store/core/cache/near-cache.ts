@@ -1,4 +1,4 @@
-// Caches the answers to reads, so that this member can repeat them without calling the keys' holders.
+// Caches the answers to reads, so that this member can serve repeated reads without calling the keys' holders.
 //
 // Invariant: an entry is used only under a lease received on the same link as the entry, and only if its shard has had
 // a single, unchanged claim since the read was sent. An entry's invalidation always arrives before the next lease on
@@ -96,8 +96,9 @@ export class NearCache {
     if (rules.nearCacheBytes === 0 || !channel.dialect.hasLeases || guard.isHeapShort)
       return undefined;
     this.#reads ??= new RecentReads();
-    // Do not cache keys that are read rarely: the entry would be too old at the next read, and would only cost an
-    // invalidation. Even a hot key reaches this code only once per `expiryLagMs`, hence the factor of two.
+    // Do not cache a key whose reads are at least twice `expiryLagMs` apart. An entry is usable for only `expiryLagMs`,
+    // so it would be too old at the next read, and would only cost an invalidation. The threshold is doubled because
+    // even a hot key misses the cache, and gets here, only once per `expiryLagMs`.
     if (this.#reads.note(hash, now) >= 2 * expiryLagMs) return undefined;
     if (directory.claimsOf(shard).size !== 1) return undefined;
     const lease = this.#leases.of(channel);
@@ -145,8 +146,8 @@ export class NearCache {
   }
 
   /**
-   * True if this member is marked as blocked. A new holder may then confirm its claim without this member, so cached
-   * entries may be stale.
+   * True if this member is marked as blocked. A new holder may then take over a shard without this member's
+   * confirmation, so this member's cached entries may be stale.
    */
   get #mayBeSkipped(): boolean {
     const { blocked, membership } = this.#context.mesh;

@@ -11,14 +11,17 @@ import { shardOf } from "../model/store-frames.js";
 import { Lateness } from "./lateness.js";
 import { LEASE_WAIT_MS } from "./leases.js";
 
-/** When this many cached entries of one shard exist across all near caches, the older half of them is invalidated. */
+/**
+ * The maximum number of one shard's entries in all members' near caches together. When it is reached, the holder
+ * invalidates the older half.
+ */
 const MAX_GRANTS = 4_096;
 /** Invalidations for a reader without a lease are batched until its next lease, or until this many have accumulated. */
 const MAX_UNSENT = 1_024;
 /**
- * The timer interval for measuring late readers. A reader counts as late for each full tick in which it has not
- * acknowledged a cache invalidation. Because ticks are counted instead of time, a stall of this process adds at most
- * one tick.
+ * The interval of the timer that measures how late readers acknowledge cache invalidations. Each full tick without the
+ * acknowledgement adds this much to the reader's delay. Ticks are counted instead of elapsed time, so a stall of this
+ * process adds at most one tick.
  */
 const TICK_MS = 5;
 
@@ -29,8 +32,8 @@ interface Reader {
   /** The hashes of invalidated keys that have not yet been sent to the reader. */
   unsent: number[];
   /**
-   * The next invalidation for this reader, which has not been sent yet. It collects the key hashes for which calls must
-   * await the reader's acknowledgement.
+   * The invalidation that is being collected for this reader and has not been sent yet. Calls to the keys in it must
+   * wait for the reader's acknowledgement.
    */
   open: Revocation | undefined;
 }
@@ -44,7 +47,10 @@ interface Revocation {
 }
 
 interface ShardGrants {
-  /** For each key hash, the members that have cached the key. The hash that was cached first comes first. */
+  /**
+   * For each key hash, the members that have cached the key. The map is ordered by when each key was first cached,
+   * oldest first.
+   */
   readonly readers: Map<number, Reader[]>;
   count: number;
   /**
@@ -67,8 +73,8 @@ export class Readers {
   /** The readers for which a cache invalidation is waiting to be sent. */
   readonly #due: Reader[] = [];
   /**
-   * The hashes of cached keys that were written since the second-to-last call of `sweep`. Readers may not cache these
-   * keys again yet.
+   * The hashes of cached keys that were written recently: during the current `sweep` interval, and during the previous
+   * one. Readers may not cache these keys again yet.
    */
   #written = [new Set<number>(), new Set<number>()] as const;
   #lastId = 0;

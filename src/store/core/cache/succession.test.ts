@@ -50,8 +50,8 @@ function rig() {
     succession.onClaimChanged(shard, now);
   };
   /**
-   * Completes the pending requests to confirm this member's claims, except those that must wait for the `silent`
-   * member.
+   * Completes the pending requests to confirm this member's claims. A request stays pending if it needs an answer from
+   * the `silent` member.
    */
   const answer = (now, silent?) => {
     for (const request of [...requests]) {
@@ -62,7 +62,7 @@ function rig() {
   };
   return {
     ...{ context, directory, live, requests, succession, onEnded, setClaim, answer },
-    /** Confirms this member's claim, and opens shard 0. */
+    /** Has this member's claim confirmed, and opens shard 0 at this member. */
     open(now, silent?) {
       succession.confirm(() => {}, now);
       answer(now, silent);
@@ -97,7 +97,7 @@ test("a member that has taken over a shard waits one lease period after the othe
   expect(onEnded).toHaveBeenLastCalledWith(0);
 });
 
-test("after the old holder's lease expires, a new holder waits one more lease period for the near cache of an unresponsive non-holder", () => {
+test("a shard's new holder waits one extra lease period, after the old holder's lease expires, if a non-holder has not confirmed the take-over", () => {
   const { open, answer, isWaitingAt, succession } = rig();
   open(0, "caller");
   answer(0, "caller");
@@ -107,7 +107,7 @@ test("after the old holder's lease expires, a new holder waits one more lease pe
   expect(isWaitingAt(2 * LEASE_WAIT_MS)).toBe(false);
 });
 
-test("when a non-holder confirms a take-over, the new holder stops waiting for that member's near cache, but still waits for the old holder", () => {
+test("a non-holder's confirmation of a take-over ends the new holder's wait for that member's near cache, but not its wait for the old holder", () => {
   const { open, answer, isWaitingAt, setClaim } = rig();
   open(0, "caller");
   answer(10);
@@ -144,7 +144,7 @@ test.each([
     },
   ],
 ])(
-  "if the old holder %s, the new holder waits just one more lease period, for an unresponsive non-holder's near cache",
+  "a shard's new holder waits only one lease period for an unresponsive non-holder after the old holder %s",
   (_, endRival) => {
     const world = rig();
     world.open(0, "caller");
@@ -160,7 +160,7 @@ test.each([
   ["a holder that has crashed", { hasCrashed: true, openAtMs: 0 }, false],
   ["a holder that failed three seconds ago", { hasCrashed: false, openAtMs: 3_000 }, false],
 ])(
-  "a member that takes a shard over from %s (%j) waits before it serves: %s",
+  "a shard's new holder delays serving only if the failed holder could still answer reads (taken over from %s, %j, waits: %s)",
   (_, { hasCrashed, openAtMs }, waits) => {
     const { context, failRival, open, succession } = rig();
     context.checkCrash = () => hasCrashed;
@@ -182,7 +182,7 @@ test.each([
   [[], false],
   [["rival"], true],
 ])(
-  "after a hand-over in which the members %j are excluded as blocked, the new holder waits for an unresponsive non-holder: %s",
+  "a shard's new holder waits for an unresponsive non-holder after a hand-over only if the previous holder is excluded as blocked (excluded: %j, waits: %s)",
   (excluded, waits) => {
     const { directory, open, succession } = rig();
     Object.assign(directory, { givers: ["rival"], excluded: new Set(excluded) });
@@ -191,7 +191,7 @@ test.each([
   },
 );
 
-test("a member counts as possibly replaced if another holder has also opened its shard, or if it is not listed as a holder", () => {
+test("a member counts as possibly replaced if one of its shards is also open at a new holder, or if it is not listed as a holder", () => {
   const { open, setClaim, succession } = rig();
   const replaced = () => ["rival", "other", "gone"].filter((at) => succession.mayBeReplaced(at));
   open(0);
@@ -208,8 +208,8 @@ const setOwn = (flags) => (world) =>
   world.directory.candidates.set("own", { ...ADMITTED, ...flags });
 
 test.each([
-  ["that member has a copy", ({ directory }) => directory.copies.set("caller", {})],
-  ["that member has a journal", ({ directory }) => directory.journals.set("caller", "")],
+  ["the non-holder has a copy of a shard", ({ directory }) => directory.copies.set("caller", {})],
+  ["the non-holder has a journal", ({ directory }) => directory.journals.set("caller", "")],
   [
     "some holder runs an older version",
     ({ directory }) => (directory.dialect.guardsCallers = false),
@@ -220,17 +220,17 @@ test.each([
     "the claiming holder has no open shard",
     ({ setClaim }) => setClaim("own", { state: "wanted" }, 0, 1),
   ],
-])("a shard claim must also be confirmed by a member that is not a holder if %s", (_, change) => {
+])("a shard claim needs a non-holder's confirmation too if %s", (_, change) => {
   const world = rig();
   change(world);
   expect(world.isConfirmedWithout("caller")).toBe(false);
 });
 
 test.each([
-  ["until it lists those members", 200, false],
+  ["until it lists the missing members", 200, false],
   ["for three seconds at most", 3_000, true],
 ])(
-  "a stalled holder that lists no other holder, and whose member list lacks some members, asks again for confirmation of its claims %s",
+  "a stalled holder that lists no other holder and is missing some members repeats the confirmation of its claims %s",
   (_, endMs, missesAtEnd) => {
     const { context, directory, succession, answer } = rig();
     const onDone = vi.fn();

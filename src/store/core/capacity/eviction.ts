@@ -10,8 +10,8 @@ import { hashOf, MAX_USES } from "../model/store-frames.js";
 import type { OpenShard } from "./tombstones.js";
 
 /**
- * A key's reads are reported to the backup about this many times in the period that an unused key would take to be
- * evicted.
+ * Sets how often the holder reports a key's reads to the backup: about this many times within the time that an unused
+ * key survives before it is evicted.
  */
 const REPORTS_IN_A_LIFE = 4;
 /**
@@ -61,8 +61,8 @@ export class Eviction {
     const stamp = this.#nextUse(now);
     const span = Math.max(MIN_REPORT_SPAN, (stamp - records.oldestUse) / REPORTS_IN_A_LIFE);
     const before = records.use(key, stamp) ?? stamp;
-    // Report only the first read in each period. Rounding to a power of two keeps the period boundaries stable while
-    // the span changes.
+    // Report only the key's first read in each period to the backup. The period is `span` rounded down to a power of
+    // two, which keeps the period boundaries stable while `span` changes.
     const period = 2 ** Math.floor(Math.log2(span));
     if (Math.floor(before / period) === Math.floor(stamp / period)) return;
     const keys = this.#unreported.get(shard) ?? [];

@@ -24,7 +24,7 @@ const EVICTED = { share: 0.01, mostBytes: 64 * 1_024 };
  * expiry.
  */
 const STEP = { evictions: 2_048, expiries: 20_000 };
-/** For this long after a holder has gone, the store keeps the capacity that it had with that holder. */
+/** For this long after a holder leaves or fails, the memory limit is still computed as if that holder were present. */
 const KEPT_CAPACITY_MS = 3_600_000;
 
 type Context = Pick<
@@ -51,12 +51,14 @@ export class MemoryBudget {
   readonly #eviction: Eviction;
   readonly #tombstones: Tombstones;
   /**
-   * The bytes of tombstones that must be kept and do not count against the memory limit, as computed when the limit was
-   * last reached.
+   * The bytes of the tombstones that must be kept, and that therefore do not count against the memory limit. The value
+   * is recomputed whenever the limit is reached.
    */
   #reservedBytes = 0;
   #holderCount = 0;
-  /** After a holder has gone, the memory limit is still computed for `count` holders, until the time `untilMs`. */
+  /**
+   * After a holder leaves or fails, the memory limit is computed for at least `count` holders until the time `untilMs`.
+   */
   #assumedHolders = { count: 0, untilMs: 0 };
   /** The estimated maximum number of copies that one member may have to keep. */
   #mostCopies: number;
@@ -90,8 +92,8 @@ export class MemoryBudget {
   }
 
   /**
-   * Recomputes this holder's memory limit from the number of holders. The limit leaves space for a dead member's
-   * copies, so it need not shrink when one member goes.
+   * Recomputes this holder's memory limit from the number of holders. The limit leaves space for taking over a dead
+   * member's copies, so it need not shrink when one member leaves or fails.
    */
   countHolders(now: number): void {
     const { directory, shardCount } = this.#context;
@@ -165,8 +167,9 @@ export class MemoryBudget {
   }
 
   /**
-   * Shrinks the open shards to this holder's memory limit. Shards that do not serve yet cannot shrink, so their excess
-   * is not counted. Otherwise the other shards would lose values in their place.
+   * Shrinks the open shards to this holder's memory limit. A shard that is paused or not yet serving cannot evict
+   * values. Its bytes above an equal share of the limit are ignored, so that the other shards do not evict extra values
+   * to compensate.
    */
   #shrinkShare(now: number): void {
     const maxBytes = withSlack(this.#maxBytes);

@@ -1,9 +1,9 @@
 // Decides when a holder drops tombstones. A tombstone is needed only to override a change that the holder's copy has
 // not seen, and only a copy at an absent member can have such a change.
 //
-// Invariant: while a member with a copy is absent, each shard keeps its most recent deletes, however old they are and
-// however full the store is. With journals this always applies, because any disk may have a copy. A shard that is not
-// serving drops nothing.
+// Invariant: while a member with a copy is absent, the holder keeps each shard's most recent deletes, however old they
+// are and however full the store is. With journals it always keeps them, because any disk may have a copy. The holder
+// drops nothing from a shard that it is not serving.
 
 import type { Channel } from "../cluster/channel.js";
 import { DAY_MS } from "../cluster/missing-holders.js";
@@ -36,8 +36,8 @@ export class Tombstones {
   }
 
   /**
-   * Whether the holder may purge the shard's records. The shard must be serving, and must not be paused: after a stall,
-   * its holder may have been replaced.
+   * Whether the holder may purge the shard's records. The shard must be serving and not paused. A shard is paused after
+   * its holder has stalled, because another member may have taken the shard over.
    */
   mayForget({ copy, replicas }: OpenShard, now: number): boolean {
     return replicas?.isServing === true && !this.#context.isPaused(copy.shard, now);
@@ -62,8 +62,8 @@ export class Tombstones {
         this.dropExpired(shard, now) +
         this.#forget(shard, "deleted", { keptBytes, keptMs: TOMBSTONE_MS }, now)
       );
-    // Keep only a bounded amount of expiry tombstones. A day's worth of expired keys, such as rate limits, would fill
-    // the store after each crash.
+    // Keep only a bounded number of bytes of tombstones for expired keys. Otherwise a day's worth of expired keys, such
+    // as rate-limit counters, would fill the store after each crash.
     const expired = { keptBytes: this.#shardReserveBytes, keptMs: TOMBSTONE_MS };
     return (
       this.#forget(shard, "expired", expired, now) +
@@ -89,8 +89,8 @@ export class Tombstones {
   }
 
   /**
-   * How long ago a holder with a copy last went missing. Returns 0 while the registry lists a copy of the shard that is
-   * out of date.
+   * The time since the most recent disappearance of a holder that had a copy. Returns 0 while the registry lists an
+   * out-of-date copy of the shard.
    */
   #missingForMs({ replicas }: OpenShard, now: number): number {
     return replicas?.isSettled === true ? this.#context.missing.latestForMs(now) : 0;

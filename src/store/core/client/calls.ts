@@ -21,9 +21,9 @@ import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
 import type { WaitReason } from "../model/wait-reason.js";
 
 /**
- * A holder stores each write's result to deduplicate retries. Normally the caller's next write lets the holder discard
- * the earlier results. After a burst that leaves this many bytes of results, the caller sends a separate frame for that
- * purpose.
+ * A holder stores each write's result to deduplicate retries, and normally discards it when the caller's next write
+ * arrives. If a burst leaves at least this many bytes of results at a holder, the caller sends a separate frame that
+ * lets the holder discard them.
  */
 const RELEASED_BYTES = 32 * 1_024;
 const RELEASE_MS = 1_000;
@@ -31,8 +31,8 @@ const RELEASED_AT_ONCE_BYTES = 4 * 1_024 * 1_024;
 /** The heap overhead of a call in addition to its operation: its promise, callbacks and queue nodes. */
 export const CALL_BYTES = 800;
 /**
- * The number of hash buckets that count pending writes. A collision is harmless: it only sends a few more reads to
- * their holders.
+ * The number of hash buckets in which pending writes are counted by key. A collision is harmless: a few more reads go
+ * to the holder instead of being answered locally.
  */
 const WRITE_COUNTS = 1_024;
 
@@ -60,8 +60,8 @@ interface Route {
 }
 
 /**
- * A pending call. It is a class because V8 would pretenure an object literal into the old generation after one slow
- * burst.
+ * A pending call. This is a class and not an object literal, because after one slow burst V8 would allocate all such
+ * literals directly in the old generation (pretenuring).
  */
 class Pending {
   readonly id: number;
@@ -69,8 +69,8 @@ class Pending {
   readonly endsAtMs: number;
   readonly onResult: OnResult;
   /**
-   * A group of consecutive unanswered reads of this call's key. A read belongs to the group, and a write directly
-   * follows it.
+   * A group of consecutive unanswered reads of this call's key. If this call is a read, it belongs to the group. If it
+   * is a write, the group is the reads directly before it.
    */
   reads: Reads | undefined;
   /** The call's node in its shard's queue of ids. */
@@ -120,8 +120,8 @@ export class Calls {
   /** For each key, the pending reads that no write has followed yet. */
   readonly #reads = new BusyMap<string, Reads>();
   /**
-   * For each holder's channel, the bytes of call results that the holder keeps to deduplicate this member's retries,
-   * and that this member has not yet allowed it to discard.
+   * For each holder's channel, the size of the call results that the holder still stores to deduplicate this member's
+   * retries. The count restarts whenever this member checks whether to let the holders discard those results.
    */
   readonly #receiptBytes = new Map<Channel, number>();
   readonly #routes = new Map<number, Route | undefined>();
@@ -348,7 +348,7 @@ export class Calls {
 
   /**
    * Queues the call until the channel's flow-control window has capacity. The callback captures only the call's id, so
-   * the value is freed if the call completes first.
+   * the call's value can be garbage-collected if the call completes while it is still queued.
    */
   #awaitWindow(id: number, route: Route, channel: Channel, now: number): void {
     channel.calls.begin((now) => {
@@ -389,8 +389,8 @@ export class Calls {
   }
 
   /**
-   * Whether all holders support the operation. Any holder may be the shard's backup, which must store the operation's
-   * result to deduplicate retries.
+   * Whether all holders support the operation. Checking only the shard's holder is not enough: any holder may be the
+   * shard's backup, and the backup must store the operation's result to deduplicate retries.
    */
   #isSupported({ name }: Operation, { address }: Route): boolean {
     if (OLDEST_DIALECT.knows(name)) return true;

@@ -42,7 +42,7 @@ test("an unanswered ping is resent over a remaining link when its own link close
   expect(pingedLinks).toEqual([1, 2]);
 });
 
-test("a late pong from a member suspected of being blocked triggers another ping, and only a timely pong withdraws the suspicion", () => {
+test("a suspected member stays suspected and is pinged again after a late pong, and is cleared only by a timely pong", () => {
   const { pingedLinks, words, pongAfter } = search();
   pongAfter(500, "b:1");
   expect([pingedLinks.length, words.size]).toEqual([2, 1]);
@@ -76,7 +76,7 @@ test.each([
   ["another holder", "witness", true],
   ["a member that only calls the store", "doubt", false],
 ])(
-  "when a holder ignores pings for two seconds, %s reports it in the registry with the value '%s'",
+  "%s publishes '%s' in the registry when a store's holder ignores its pings for two seconds",
   (_, word, isHolder) => {
     const { words, pongAfter } = search(() => isHolder);
     pongAfter(2_000, "b:1");

@@ -2,8 +2,8 @@
 // waiting for an answer publishes a suspicion (`doubt`) in the registry. The other holders then ping the suspect
 // themselves, and publish `witness` if it stays silent.
 //
-// Invariant: two witnesses are required, and a member that gets no answer from two or more members publishes nothing.
-// Time is counted in timer ticks, so a stall of this process cannot cause an accusation.
+// Invariant: a suspect counts as blocked only with two witnesses, and a member that gets no answer from two or more
+// members publishes nothing. Time is counted in timer ticks, so a stall of this process cannot cause an accusation.
 
 import { bytesOfText } from "../../../base/core/byte-text.js";
 import { thrownCode } from "../../../base/core/thrown.js";
@@ -19,8 +19,8 @@ import { TICKS, TICKS_UNTIL_SILENT } from "./silence.js";
 export const SILENT_TABLE = "store-silent";
 const WITNESSES = 2;
 /**
- * The cluster counts as overloaded after `signs` late members or local stalls within `withinMs`. Timeouts then grow by
- * a factor of up to `maxFactor`.
+ * The cluster counts as overloaded when at least `signs` signs of overload occur within `withinMs`. A sign is a member
+ * that answers a ping late, or a stall of this process. Timeouts then grow by a factor of up to `maxFactor`.
  */
 const OVERLOAD = { signs: 2, withinMs: 3_000, maxFactor: 8 };
 
@@ -88,8 +88,8 @@ export class BlockedMembers implements Patience {
   }
 
   /**
-   * Only a timely pong clears the suspicion. A member on a saturated link sends frames continuously, but each is
-   * seconds old.
+   * Handles a pong. Only a timely pong clears the suspicion, and a late pong triggers another ping. Merely receiving
+   * frames is not enough, because a member on a saturated link sends frames continuously, but each is seconds old.
    */
   onPong({ linkId, address }: ReadyLink, now: number): void {
     const watch = this.#watches.get(address);
@@ -159,8 +159,8 @@ export class BlockedMembers implements Patience {
   }
 
   /**
-   * Records a late pong or a local stall as a sign of overload. It stores the factor by which timeouts would have to
-   * grow for that delay not to trigger a ping.
+   * Records a late pong or a local stall as a sign of overload. The sign stores how much longer the timeouts would have
+   * to be to tolerate that delay without a ping.
    */
   #noteDelay(source: string | number, ticks: number, now: number): void {
     const factor = Math.min(OVERLOAD.maxFactor, ticks / TICKS.untilPing);

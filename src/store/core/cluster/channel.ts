@@ -33,8 +33,8 @@ const WINDOW_BYTES = 512 * 1_024;
 const HURRIED_WINDOWS = 4;
 const CALL_WINDOW_BYTES = 2 * 1_024 * 1_024;
 /**
- * After sending this many bytes, the channel pauses so that the link can signal backpressure. Calls to this peer itself
- * yield at the same point.
+ * After sending this many bytes, the channel pauses so that the link can signal backpressure. The channel from this
+ * peer to itself pauses after the same amount.
  */
 const BURST_BYTES = 256 * 1_024;
 
@@ -45,8 +45,8 @@ const BURST_BYTES = 256 * 1_024;
 const CONGESTED_BYTES = 4 * 1_024 * 1_024;
 
 /**
- * The maximum delay for batching. Calls and replicated writes wait for the reply to the previous frame, and answers
- * wait for further answers.
+ * The longest time for which data is held back for batching. Calls and replicated writes are held until the previous
+ * frame is answered or acknowledged. Answers are held so that further answers can share their frame.
  */
 const LINGER_MS = 5;
 
@@ -104,7 +104,8 @@ export class Channel {
   #awaitsAnswers = false;
   #awaitsAck = false;
   /**
-   * The unacknowledged frames that replicate to the backups the writes that this channel's remote member has requested.
+   * The replication frames that backups have not acknowledged yet, and that carry writes requested by the member at the
+   * other end of this channel.
    */
   readonly #replicating: Batch[] = [];
   #burstBytes = 0;
@@ -135,9 +136,9 @@ export class Channel {
   }
 
   /**
-   * Returns how many bytes of the flow-control window one batch (page) of a copy transfer occupies: normally at least
-   * `workBytes`, and more on a slow link. A store that yields to another store's transfers has only one full page in
-   * flight at a time.
+   * Returns how many bytes of the flow-control window are charged for one batch (page) of a copy transfer: normally at
+   * least `workBytes`, and more on a slow link. While this store yields to another store's transfers, the charge is so
+   * high that only one full page is in flight at a time.
    */
   windowBytesOf(pageBytes: number, workBytes: number): number {
     const { isHurried, givesWay } = this.#context;
@@ -193,8 +194,8 @@ export class Channel {
   }
 
   /**
-   * Adds an answer. For a write, `acknowledged` is the frame that replicated it. Without such a frame, the answer is
-   * sent at the next flush without being held.
+   * Adds an answer to the current batch. For a write, `acknowledged` is the frame that replicated the write to the
+   * backup. If `acknowledged` is undefined, the batch is sent at the next flush, without waiting for further answers.
    */
   addAnswer(answer: Answer, acknowledged: Batch | undefined): void {
     if (this.#replicating.length > 0) this.#onReplicated(acknowledged);
@@ -220,8 +221,8 @@ export class Channel {
   }
 
   /**
-   * Called when answers arrive. Calls that are already batched are sent after the current input has been handled,
-   * because these answers may trigger further calls.
+   * Called when answers arrive. If calls are waiting in a batch, the batch is sent only after the current input has
+   * been handled, so that it can include further calls that these answers trigger.
    */
   onAnswers(): void {
     if (this.#open.calls === undefined) this.#awaitsAnswers = false;

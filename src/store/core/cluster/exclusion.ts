@@ -1,8 +1,8 @@
 // Decides which blocked holders of a store are excluded, so that other holders replace them.
 //
-// Invariant: at most half of the holders are excluded, and at least `minMembers` remain. A member that does not
-// announce its own block is excluded only if there are two other holders. Such a member needs a lease from one of those
-// holders to read its own shards.
+// Invariant: at most half of the holders are excluded, and at least `minMembers` remain. A holder that has not itself
+// announced that it is blocked is excluded only if there are two other holders. It then needs a lease from one of those
+// two to read its own shards.
 
 import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Dialect } from "../compat/dialect.js";

@@ -13,7 +13,7 @@ function pagesAfter(pace: LinkPace, delayMs: number, spacingMs: number, fromMs =
   return Math.ceil(pace.windowBytes / PAGE_BYTES);
 }
 
-test("a copy transfer may have two 60 kB batches in flight on a slow link, but more on a fast link that only acknowledges late", () => {
+test("a copy transfer keeps only two 60 kB batches in flight on a slow link, but more on a fast link whose acknowledgements are delayed", () => {
   const pace = new LinkPace();
   expect(pagesAfter(pace, 1, 1)).toBeGreaterThan(8);
   expect(pagesAfter(pace, 1, 120, 10_000)).toBe(2);
