@@ -1,4 +1,4 @@
-// The view of a store's state that the code for calls, waits and leaving shares.
+// The state of a store that is shared by the modules that handle its calls, its waits and its graceful leave.
 
 import type { Waits } from "../base/time/waits.js";
 import type { StoreRules } from "./core/cluster/store-context.js";

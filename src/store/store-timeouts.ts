@@ -1,4 +1,5 @@
-// Builds the error for a store call that timed out, naming what the call was waiting for as far as the caller can tell.
+// Builds the error for a store call that timed out. The message names what the call was waiting for, as far as the
+// calling member can tell.
 
 import { GossipError } from "../base/core/errors.js";
 import type { Operation } from "./core/model/operation.js";

@@ -15,8 +15,8 @@ import type { CrashedHolders } from "./crashed-holders.js";
 import type { StoreFolder } from "./disk/store-folder.js";
 
 /**
- * The maximum number of stores that this peer tracks because other members use them, although it has not opened them
- * itself. The limit bounds how much other members can make this peer keep in memory, watch, or search for on its disk.
+ * The maximum number of stores that this peer tracks only because other members use them, without having opened them
+ * itself. The limit bounds the memory, monitoring and disk searches that other members can cause at this peer.
  */
 export const MAX_UNOPENED_STORES = 256;
 
@@ -30,8 +30,8 @@ export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, 
   readonly isDev: boolean;
   standing(): Standing;
   /**
-   * Whether the peer is stopping as part of a graceful shutdown, or is stopping in production. Only then does losing
-   * the store's keys matter: tests and scripts expect to lose their keys.
+   * Whether the peer is stopping as part of a graceful shutdown, or is stopping in production. The loss of a store's
+   * keys matters only in these two cases, because tests and scripts expect to lose their keys when they stop.
    */
   isServiceEnding(): boolean;
   hasMinMembersWithout(addresses: ReadonlySet<string>): boolean;

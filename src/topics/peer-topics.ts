@@ -39,7 +39,7 @@ export interface PatternOptions<
 
 export interface PeerTopicsContext extends FeatureContext {
   readonly registry: PeerRegistry;
-  /** Whether the peer's data directory lists members that it knew before its process restarted. */
+  /** Whether the peer's data directory lists members that the peer knew before its process restarted. */
   readonly hasFormerMembers: boolean;
   readonly hasFixedPort: boolean;
   members(): MemberMap;
@@ -93,8 +93,8 @@ export class PeerTopics implements Feature {
     const { mesh, join, registry, limits, environment, logger } = context;
     const counters = new TopicCounters(limits.maxTopics);
     const now = environment.now();
-    // Even without seeds, this peer may yet meet other members: those saved in its data directory, or those that
-    // remember its address.
+    // Even a peer without seeds may still connect to a cluster: it may reach members that are saved in its data
+    // directory, or be contacted by members that remember its address.
     const foundWithinMs = context.hasFixedPort ? FOUND_WITHIN_MS : 0;
     const aloneAtMs = now + (context.hasFormerMembers ? HEAD_KEPT_MS : foundWithinMs);
     const onRoom = (): void => this.publisher.onRoom();
@@ -161,8 +161,9 @@ export class PeerTopics implements Feature {
     };
     this.publisher.release();
     const cancel = this.#context.mesh.run((now) => {
-      // Published messages may be held back in case an existing cluster still discovers this peer. Limit that wait to
-      // half of the timeout. If the caller gave a signal, do not wait at all, since the signal's timeout is unknown.
+      // Published messages may be held back while this peer waits to be discovered by an existing cluster. Limit that
+      // wait to half of the flush's timeout. If the caller passed a signal, skip the wait, since the signal's timeout
+      // is unknown.
       const { signal, timeoutMs = Infinity } = options;
       this.core.queue.listenAtMostUntil(signal === undefined ? now + timeoutMs / 2 : now);
       return this.core.queue.flush("all", onDone);

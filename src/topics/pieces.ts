@@ -56,7 +56,7 @@ export class Assembly {
   readonly #unfinished = new Map<string, Unfinished>();
   #heldBytes = 0;
 
-  /** Adds a piece from the sender `from`. Returns the message if this piece completes it. */
+  /** Adds a piece from the sender `from`. Returns the reassembled message if this was its last missing piece. */
   add(from: string, piece: Uint8Array): Uint8Array | undefined {
     if (piece.length < HEAD_BYTES) return undefined;
     const head = Buffer.from(piece.buffer, piece.byteOffset, HEAD_BYTES);

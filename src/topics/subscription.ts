@@ -31,8 +31,8 @@ export type { ReceivedMessage, TopicEvent, TopicGap, UnreadableMessage } from ".
 /** The result of {@link Peer.flush} and {@link Subscription.ready}. */
 export interface Confirmation {
   /**
-   * The addresses of the live members that are legacy peers or run an older release. They cannot send confirmations,
-   * and neither send nor receive messages on topics without retention.
+   * The addresses of the live members that are legacy peers or run an older release. These members cannot send
+   * confirmations. They also cannot send or receive messages on topics that have no retention.
    */
   readonly unsupported: readonly string[];
 }
@@ -45,8 +45,8 @@ export interface Subscription<Value> extends AsyncItems<TopicEvent<Value>> {
    */
   readonly cursor: string;
   /**
-   * Resolves once all live members know of this subscription, so that it receives everything that they publish from
-   * then on. It does not wait for members that fail or leave.
+   * Resolves once all live members know of this subscription. The subscription then receives every message that those
+   * members publish. Members that fail or leave are not waited for.
    *
    * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
    */

@@ -239,7 +239,7 @@ it("the topic codec caps an excessive message age at 2^40 ms when decoding", () 
   });
 });
 
-it("the topic codec encodes messages one by one and without headers for release 070bc21, and decodes that format into batches", () => {
+it("the topic codec writes messages individually and without headers in the format of release 070bc21, and reads that format back as batches", () => {
   const sent = {
     ageMs: 0,
     encoding: "json",
@@ -267,7 +267,7 @@ it("the topic codec encodes messages one by one and without headers for release 
   expect(read).toEqual([5, 7, 3].map((clock) => [clock, undefined]));
 });
 
-it("the topic codec rejects a batch whose last message is truncated as undecodable", () => {
+it("the topic codec reports a batch as undecodable if its last message is truncated", () => {
   const run = runOf();
   const batches = run.batches.map(({ entries }) => ({
     entries: { ...entries, bytes: entries.bytes.subarray(0, -1) },

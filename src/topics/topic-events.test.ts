@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { LoneMessagesCore, runOf } from "../../test/support/lone-messages-core.js";
 import { messageId, openMessage } from "./topic-events.js";
 
-test("a topic message that passed through an older relay has headersLost set if it was published with headers, and not otherwise", () => {
+test("a topic message relayed by an older release has headersLost set only if it was published with headers", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const reader = lone.subscribe("t", "retained");
@@ -20,7 +20,7 @@ test("a topic message that passed through an older relay has headersLost set if 
 });
 
 test.each([1, 99, 100, 105, 1_000, 2 ** 53 - 1])(
-  "a topic message's ID ends with its sequence number, for the sequence number %d",
+  "a topic message with sequence number %d has an ID that ends with that number",
   (sequence) => {
     expect(messageId({ origin: "a:1", generation: 36 }, sequence)).toBe(`a:1/10/${sequence}`);
   },

@@ -80,8 +80,8 @@ const GENERATION_TEXTS = new Map<number, string>();
 let latestLog: LogId | undefined;
 let latestPrefix = "";
 /**
- * The last two digits of message IDs, formatted in advance. V8 caches the string of each number that it formats, so
- * formatting every sequence number would create strings that survive garbage collection.
+ * The strings "00" to "99", used for the last two digits of message IDs. V8 caches the string of each number that it
+ * formats, so formatting every whole sequence number would create many strings that survive garbage collection.
  */
 const LAST_DIGITS = Array.from({ length: 100 }, (_, number) => String(number).padStart(2, "0"));
 
@@ -111,8 +111,8 @@ const LAZY_CURSOR = {
 };
 
 /**
- * Adds a `cursor` property that is serialized on demand, since a cursor lists all publishers. It is an own property, so
- * that copies of the event include it.
+ * Adds a `cursor` property to an event. The cursor is serialized only on demand, because it lists all publishers. The
+ * property is an own property of the event, so that copies of the event include it.
  */
 function withCursor<Event>(event: object, place: Cursor): Event {
   Object.defineProperty(event, PLACE, { value: place });

@@ -245,8 +245,8 @@ function invalidValue(message: string): GossipError {
 }
 
 /**
- * Warns if a topic name looks like a pattern. The name is valid, but its subscribers probably expect it to match other
- * topics.
+ * Warns if a topic name looks like a pattern. Such a name is valid and matches only itself, but the application
+ * probably expects it to match other topics.
  */
 function warnOfWildcard(logger: Logger, name: string): void {
   if (!name.includes("*") && name !== ">" && !name.endsWith(".>")) return;

@@ -41,7 +41,7 @@ it("a peer stays within maxTopics when a member sends messages on 100,000 topics
   expect([reader.take(), reader.take()]).toMatchObject([{ type: "message" }, { type: "message" }]);
 });
 
-it("a full table of topic logs admits a new publisher by evicting a log of the member that filled the table", () => {
+it("a peer whose table of topic logs is full makes space for a new publisher by evicting a log of the member that filled the table", () => {
   const lone = new LoneMessagesCore({ maxPublishers: 100 });
   lone.statuses.set(THIRD, "live");
   lone.link();
@@ -63,7 +63,7 @@ it("a publisher that is not a member cannot evict a member's log from a full tab
   expect([...lone.core.topics.table.all()].map(({ id }) => id.origin)).toEqual([OTHER, OTHER]);
 });
 
-it("a peer accepts a topic sequence number that is far ahead of its log from the publisher itself, but rejects it from a relay", () => {
+it("a peer rejects a huge jump in a topic's sequence numbers when a relay sends it, but accepts the jump from the publisher itself", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const origin = "10.0.0.3:7946";
@@ -75,7 +75,7 @@ it("a peer accepts a topic sequence number that is far ahead of its log from the
   expect(rejectionsIn(lone.hear(messages(runOf({ origin: OTHER, first }))))).toEqual([]);
 });
 
-it("a subscriber receives the first message of a newly seen publisher even if its sequence number is very high, after a gap for the earlier numbers", () => {
+it("a subscriber gets a gap and then the message when the first message from a new publisher has a very high sequence number", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const reader = lone.subscribe("t", "retained");
@@ -115,7 +115,7 @@ it("topic logs stay within maxRetainedBytes when a member floods a peer with emp
   expect(bytes).toBeLessThanOrEqual(1_048_576);
 });
 
-it("a peer asks a second neighbour for missing topic messages if the first neighbour that it asked sends only duplicates", () => {
+it("a peer requests missing topic messages from a second neighbour if the first neighbour responds only with duplicates", () => {
   const lone = new LoneMessagesCore();
   lone.neighbours = new Set([OTHER, THIRD]);
   lone.link();
@@ -153,7 +153,7 @@ it("a peer answers only a few of 1,000 mismatching topic hashes that a neighbour
   expect(told).toBeLessThan(50);
 });
 
-it("a peer accepts topic messages from a member that is not its neighbour but treats it as one, also after that member reconnects", () => {
+it("a peer accepts topic messages from a live member that is not its neighbour, both before and after that member reconnects", () => {
   const lone = new LoneMessagesCore();
   lone.statuses.set(THIRD, "live");
   const hearsOf = (topic: string): boolean => {
@@ -173,7 +173,7 @@ it("a peer rejects topic messages whose publisher generation is far in the futur
   expect(rejectionsIn(effects)).toEqual(["generation-out-of-range"]);
 });
 
-it("a peer accepts topic messages with a generation far ahead of its own clock if the publisher's member record has that generation", () => {
+it("a peer accepts topic messages with a generation far in the future if the publisher's member record has the same generation", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const generation = 2 ** 40;
@@ -182,7 +182,7 @@ it("a peer accepts topic messages with a generation far ahead of its own clock i
   expect(lone.core.topics.table.size).toBe(1);
 });
 
-it("a publisher starts a new generation when another member publishes in its name", () => {
+it("a publisher starts a new generation of its topic log when another member forges a message in the publisher's name", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const retention = DEFAULT_RETENTION;
@@ -194,7 +194,7 @@ it("a publisher starts a new generation when another member publishes in its nam
   expect(after.sequence).toBe(1);
 });
 
-it("a publisher's first message gets a generation above the one that another member had already forged in the publisher's name", () => {
+it("a publisher starts its first topic log with a higher generation than a log that was already forged in its name", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const later = 50_000;
@@ -204,7 +204,7 @@ it("a publisher's first message gets a generation above the one that another mem
   expect(log.generation).toBeGreaterThan(later);
 });
 
-it("a publisher keeps at most five generations of its own topic log when another member forges messages in its name 50 times, and later expires the old ones", () => {
+it("a publisher keeps at most five generations of its topic log despite 50 forgeries in its name, and later expires the old generations", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const value = { encoding: "bytes", payload: Uint8Array.of(7) } as const;
@@ -261,7 +261,7 @@ it("subscribers receive a publisher's next message after another member forged a
   }
 });
 
-it("subscribers receive a publisher's messages even after another member forged later generations in its name", () => {
+it("subscribers receive a publisher's messages even after another member has forged messages with higher generations in the publisher's name", () => {
   const net = new MessagesNet(6, "overlay", { seed: 3 });
   const readers = [1, 2, 3].map((index) => net.subscribe(index));
   const { address, generation } = net.nodes[0];

@@ -79,7 +79,7 @@ function run(seed: number): string[] {
   return problems;
 }
 
-it("under random link cuts, splits and crashes, a subscriber receives each topic message in order or gets a gap with the exact number of lost messages", () => {
+it("a subscriber receives each topic message in order, or a gap with the exact number of lost messages, under random link cuts, splits and crashes", () => {
   for (let seed = FIRST; seed < FIRST + RUNS; seed += 1) {
     const problems = run(seed);
     expect(problems.slice(0, 6), `seed ${seed}`).toEqual([]);

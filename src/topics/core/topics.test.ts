@@ -17,7 +17,7 @@ describe("Topics in a simulated network of peers", () => {
     for (const reader of readers) expect(heardBy(reader)).toEqual(texts("a", 50));
   });
 
-  it('a late subscriber that starts from "retained" receives the retained messages in order, and one that starts from "now" receives none', () => {
+  it('a late subscriber receives the retained messages in order if it starts from "retained", and none of them if it starts from "now"', () => {
     const net = new MessagesNet(5, "overlay", { seed: 2 });
     const retention = { messages: 5, bytes: 1_000, forMs: 60_000 };
     for (const text of texts("a", 20)) net.publish(0, text, retention);
@@ -63,7 +63,7 @@ describe("Topics in a simulated network of peers", () => {
     }
   });
 
-  it("a subscriber that was cut off while messages fell out of the topic's retention gets a gap with the number of missed messages", () => {
+  it("a subscriber gets a gap with the number of missed messages if they fell out of the topic's retention while it was cut off", () => {
     const net = new MessagesNet(4, "ring", { seed: 4 });
     const reader = net.subscribe(3);
     const retention = { messages: 10, bytes: 100_000, forMs: 60_000 };
@@ -104,7 +104,7 @@ describe("Topics in a simulated network of peers", () => {
     expect(net.frames.filter(({ type }) => type.startsWith("topic"))).toHaveLength(2);
   });
 
-  it("a new member receives the retained messages from before and after a publisher's restart in order, with a gap that marks the restart", () => {
+  it("a new member receives a restarted publisher's old retained messages, then a gap that marks the restart, and then the new messages", () => {
     const net = new MessagesNet(3, "overlay", { seed: 2 });
     const retention = { messages: 500, bytes: 1_000_000, forMs: 60_000 };
     const long = "x".repeat(1_000);
@@ -123,7 +123,7 @@ describe("Topics in a simulated network of peers", () => {
     expect(heardBy(reader)).toEqual([...texts(`${long}a`, 100), "n0!0", ...texts("b", 10)]);
   });
 
-  it("a new member receives all retained topic messages without a gap, although its link to the publisher closes and is replaced during the transfer", () => {
+  it("a new member receives all retained topic messages without a gap, even if its link to the publisher is replaced during the transfer", () => {
     const net = new MessagesNet(1);
     for (const text of texts("a", 5)) net.publish(0, text);
     const reader = net.subscribe(net.add(), "retained");
@@ -152,7 +152,7 @@ describe("Topics in a simulated network of peers", () => {
     expect(heardBy(reader)).toEqual(["a1", "n0!0", "b1"]);
   });
 
-  it("a subscriber gets a gap, as after a restart, and then the next message when the publisher's member generation changes", () => {
+  it("a change of the publisher's member generation looks like a restart to a subscriber, which gets a gap and then the next message", () => {
     const net = new MessagesNet(3, "overlay", { seed: 8 });
     const reader = net.subscribe(2);
     net.publish(0, "a1");

@@ -77,8 +77,8 @@ export class Topics implements Service<TopicFrame> {
   readonly #retainedStages = new Map<string, Stage<HeldLog>>();
   readonly #directStages = new Map<string, Stage<DirectLog>>();
   /**
-   * Full batches of topics without retention. They are not sent yet, but wait to be committed together with the
-   * buffered messages of other topics, which preserves the order across topics.
+   * Full batches of topics without retention that have not been sent yet. They are sent together with the buffered
+   * messages of other topics, to preserve the order across topics.
    */
   readonly #fullBatches: LogBatch[] = [];
   readonly #spareWriters: BatchWriter[] = [];
@@ -105,8 +105,9 @@ export class Topics implements Service<TopicFrame> {
       for (const run of runs) {
         const origin = run.origin ?? address;
         if (origin === address) this.#onDirect(linkId, origin, backdated(run), now);
-        // If the sender is leaving (`farewell`), do not tell local subscribers the sequence numbers that it reports for
-        // other publishers' logs. It has already sent us those reports earlier.
+        // This entry reports the latest sequence number of another publisher's log. Pass it to local subscribers unless
+        // the sender is leaving (`farewell`), because a leaving sender only repeats reports that it has already sent
+        // us.
         else if (farewell === undefined) this.#onDirect(linkId, origin, run, now);
         if (farewell !== undefined) this.positions.inherit(run, origin, farewell.unconfirmed, now);
       }
@@ -114,8 +115,8 @@ export class Topics implements Service<TopicFrame> {
       for (const topic of queries) this.#answerQuery(address, topic, now);
     }),
     "topic-check": this.#handler(({ linkId, address }, frame, now) => {
-      // Deliver the batches that are buffered for this link while they wait for the rest of their group. The rest will
-      // not come: a publisher that has marked us as lagging sends this delivery check instead.
+      // Deliver any incomplete group of batches that is buffered for this link. A delivery check interrupts a group
+      // only if the publisher has marked us as lagging and dropped the remaining batches, so those will never arrive.
       this.#groups.end(linkId, now);
       this.#checks.onCheck(linkId, address, frame, now);
     }),
@@ -307,8 +308,8 @@ export class Topics implements Service<TopicFrame> {
     if (stage?.writer.fits(content, this.#clock.maxNext) !== true) {
       if (stage !== undefined) this.#commitRetained(stage, now);
       const held = this.#own.retained(topic, now);
-      // Mark the coming messages as unconfirmed now. That also keeps a still empty log from being evicted before the
-      // buffered messages are appended to it.
+      // Pin the log now, although the new messages are still only buffered. Otherwise the log could be evicted as empty
+      // before the messages are appended to it.
       held.log.pinnedFrom ??= held.log.head + 1;
       stage = this.#newStage(held, held.log.head, now);
       this.#retainedStages.set(topic, stage);
@@ -439,9 +440,9 @@ export class Topics implements Service<TopicFrame> {
   }
 
   /**
-   * Whether a log must be kept although its messages have expired. If it were dropped, a subscriber would mistake the
-   * publisher's next log on the topic for a restart of the publisher. Members of older releases do not announce their
-   * subscriptions, so they are assumed to subscribe.
+   * Whether a log must be kept for a subscriber although its messages have expired. If the log were dropped, the
+   * subscriber would mistake the publisher's next log on the topic for a restart of the publisher. Members that run
+   * older releases do not announce their subscriptions, so they are assumed to subscribe.
    */
   #isFollowed({ id, isOwn, publisher }: HeldLog): boolean {
     if (isOwn) return this.#remote.isNamed(id.topic) || this.#hasOlderMembers();

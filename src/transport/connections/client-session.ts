@@ -97,8 +97,8 @@ export class ClientSession {
   }
 
   /**
-   * Call this when the remote side closed the connection before sending anything. If a TLS handshake had succeeded,
-   * reports the close as a TLS failure and returns the reason. See {@link TlsDial.tellEnded}.
+   * Call this when the remote side closed the connection before sending anything. If the TLS handshake had succeeded,
+   * this method reports the close as a TLS failure and returns the reason. See {@link TlsDial.tellEnded}.
    */
   tellEnded(): string | undefined {
     return this.#secure?.dial.tellEnded();

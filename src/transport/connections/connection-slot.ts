@@ -21,16 +21,16 @@ export class ConnectionSlot implements Holder {
   }
 
   /**
-   * Whether the connection may be closed to make space for another, which is the case while it has no call in progress.
-   * An idle connection must not lock out a client that has work to do, and the idle connection's client can reconnect.
+   * Whether this connection may be closed to make space for a new one. True while it has no call in progress. An idle
+   * connection must not lock out a client that has work to do, and its own client can reconnect later.
    */
   get isSpare(): boolean {
     return this.#connection?.isBusy !== true;
   }
 
   /**
-   * Called when the connection is ready for calls. From then on it is counted under the name in its certificate, if it
-   * has one, instead of under its IP address.
+   * Called when the connection is ready for calls. If the connection has a certificate, it is from then on counted
+   * under the certificate's name instead of under its IP address.
    */
   serve(connection: InboundConnection): void {
     this.#connection = connection;

@@ -20,8 +20,9 @@ const MAX_WAITING_HEADS = 524_288;
 interface PendingChecks {
   readonly checks: TopicCheck[];
   /**
-   * The oldest delivery check lists a sequence number for each of several logs. `index` points to the first log in that
-   * list whose messages we have not all received. `reached` is the highest sequence number that we have of that log.
+   * Progress on the oldest delivery check, which lists a required sequence number for each of several logs. `index` is
+   * the position in that list of the first log for which we still lack messages. `reached` is the sequence number up to
+   * which we have received that log.
    */
   index: number;
   reached: number;

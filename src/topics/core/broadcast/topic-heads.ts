@@ -1,5 +1,5 @@
-// Announces the highest sequence number (the head) of each of our topic logs to neighbours. A neighbour receives
-// announcements for the logs whose messages we do not push to it, and for all logs when its link opens.
+// Announces the highest sequence number (the head) of each of our topic logs to neighbours. When a link opens, all logs
+// are announced on it. Afterwards a log is announced only to neighbours to which we do not push its messages.
 
 import { inFrames, type TopicHead } from "../model/topic-frames.js";
 import {
@@ -13,8 +13,8 @@ import { headOf } from "../state/topic-runs.js";
 import type { TopicLink } from "./topic-links.js";
 
 /**
- * When a link opens, we list the latest sequence number of every log to the neighbour. This many logs are listed at a
- * time, between checks for backpressure.
+ * The maximum number of logs announced between two checks for backpressure, while we announce the latest sequence
+ * number of every log on a newly opened link.
  */
 const LISTED_AT_ONCE = 2_048;
 

@@ -121,9 +121,9 @@ export class TopicIntake {
     const { log, publisher } = held;
     held.copies += last - run.first + 1;
     const askedAtMs = this.repair.askedAtMs(held, link);
-    // If these messages answer our request, subtract the log's reported age from the time of the request instead of
-    // from now. The answer was sent after the request, so its network delay cannot make the log look younger than it
-    // is.
+    // Estimate when the log was created from the age that the neighbour reports. If these messages answer our request,
+    // count back from the time of the request instead of from now, so that the answer's network delay cannot make the
+    // log look younger than it is.
     if (run.base > 1) log.bornAtMs ??= (askedAtMs ?? now) - run.bornAgeMs;
     log.retention = this.#retentionOf(held, link, run.retention);
     const isNew = last > log.head;
@@ -132,9 +132,9 @@ export class TopicIntake {
     else recordPositionNotAhead(link, held, last);
     if (!isNew && isFromOrigin) this.repair.onRepeated(held, link, last, now);
     const branch = link.branchOf(held);
-    // A publisher pushes all its messages directly to its neighbours. While it is sending us a burst, a relay that
-    // happens to deliver a message first therefore does not become our parent in the broadcast tree. That would only
-    // double the traffic.
+    // A publisher pushes all its messages directly to its neighbours. While the publisher is sending us a burst, keep
+    // it as our parent in the broadcast tree, even if a relay happens to deliver a message first. Switching to the
+    // relay would only double the traffic.
     const isFirst = isNew && !this.#isFedByOrigin(held, now);
     const isParent =
       isFromOrigin || (isFirst && log.head >= last && branch.prunedAtMs === undefined);
@@ -193,8 +193,8 @@ export class TopicIntake {
   }
 
   /**
-   * Whether the log's publisher supports message headers. Such a publisher gives each message that has headers an odd
-   * timestamp.
+   * Whether the log's publisher supports message headers. If it does, an odd timestamp shows that a message was
+   * published with headers, even after an older relay has dropped the headers.
    */
   #sendsHeaders({ origin, generation }: LogId): boolean {
     const { capabilitiesOf, generationOf } = this.#context.membership;
@@ -224,8 +224,9 @@ export class TopicIntake {
   #isCredible(link: TopicLink, id: LogId, last: number, now: number): boolean {
     const { membership, table, reject, latestGeneration, onOwnLogSeen } = this.#context;
     const { address } = membership;
-    // Use a lower upper bound for the generation if the log's publisher address is our own. We would have to publish
-    // under a still higher generation afterwards, and other peers must accept that generation too.
+    // Accept a smaller range of generations for a log that names our own address as its publisher. After seeing such a
+    // log, we have to publish under a higher generation than the log's, and that higher generation must still be in the
+    // range that other peers accept.
     const slackMs = id.origin === address ? OWN_GENERATION_SLACK_MS : 0;
     if (id.generation > latestGeneration(id.origin, now) - slackMs) {
       reject("generation-out-of-range", id.origin);

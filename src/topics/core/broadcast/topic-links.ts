@@ -1,5 +1,5 @@
-// The state that topics keep for each neighbour: which publishers' messages the neighbour wants pushed, and how far it
-// has got in each log where it is ahead of us or behind us.
+// The state that topics keep for each neighbour: which publishers' messages the neighbour wants pushed, and the
+// neighbour's position in each log in which it is ahead of us or behind us.
 
 import { RateLimit } from "../../../base/core/throttling/rate-limit.js";
 import {
@@ -12,8 +12,9 @@ import type { HeldLog, Publisher } from "../state/log-table.js";
 /** A link's role in the broadcast tree of one publisher. */
 export interface Branch {
   /**
-   * An `eager` link is sent the messages, and a `lazy` link only announcements. A link is `untried` until we know
-   * whether the neighbour gets the messages sooner from another peer.
+   * How we forward the publisher's messages on this link. On an `eager` link we push the messages, and on a `lazy` link
+   * we only announce them. A link is `untried` until we know whether the neighbour receives the messages sooner from
+   * another peer.
    */
   mode: "untried" | "eager" | "lazy";
   /**
@@ -25,7 +26,7 @@ export interface Branch {
   prunedAtMs: number | undefined;
 }
 
-/** A neighbour's position in a log. It is kept only while it differs from ours. */
+/** A neighbour's position in a log. This record exists only while the neighbour's position differs from ours. */
 export interface LogProgress {
   /** The highest sequence number that the neighbour has, or that we have sent to it. */
   has: number;
@@ -69,8 +70,8 @@ export class TopicLink {
   /** When the neighbour last delivered messages that we had requested. */
   answeredAtMs = Number.NEGATIVE_INFINITY;
   /**
-   * Whether we have started to announce the highest sequence number of every log to this neighbour, as is done when a
-   * link opens.
+   * Whether we have started the initial announcement to this neighbour, which lists the highest sequence number of
+   * every log.
    */
   hasOurHeads = false;
   readonly #branches = new WeakMap<Publisher, Branch>();

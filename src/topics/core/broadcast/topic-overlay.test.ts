@@ -1,5 +1,5 @@
-// Tests which links carry topic messages: the links to neighbours that support topics, and to members that consider
-// this peer their neighbour.
+// Tests which links carry topic messages. A peer uses its links to neighbours that support topics, and its links to
+// members that consider the peer their neighbour.
 
 import { expect, it } from "vitest";
 import { LoneMessagesCore, OTHER, runOf } from "../../../../test/support/lone-messages-core.js";
@@ -24,7 +24,7 @@ it("a peer sends topic messages only to neighbours that support topics", () => {
   expect(linksUsed(older)).toEqual([]);
 });
 
-it("a peer temporarily sends topic messages to a member that treats it as a neighbour, although the member is not among its own neighbours", () => {
+it("a peer temporarily sends topic messages to a non-neighbour that has sent it topic messages", () => {
   const lone = new LoneMessagesCore();
   lone.statuses.set("10.0.0.3:7946", "live");
   lone.link(2, "10.0.0.3:7946");
@@ -52,7 +52,7 @@ it("a peer sends the hash of its topic logs when a new link opens", () => {
   expect(lone.link()).toMatchObject([{ message: { type: "topics-hash" } }]);
 });
 
-it("a peer sends topic messages to at most 16 members that treat it as a neighbour without being its neighbours, and never to a non-member", () => {
+it("a peer sends topic messages to at most 16 non-neighbours that have sent it topic frames, and never to a non-member", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, "10.0.9.9:7946");
   lone.hear({ type: "topic-messages", runs: [runOf()] }, 1);
@@ -66,7 +66,7 @@ it("a peer sends topic messages to at most 16 members that treat it as a neighbo
   expect(new Set(linksUsed(lone)).size).toBe(16);
 });
 
-it("a peer whose neighbour does not support topics opens a link to a member that does, but only after its first publish", () => {
+it("a peer whose only neighbour lacks topic support waits until its first publish before it opens a link to a member that supports topics", () => {
   const lone = new LoneMessagesCore();
   lone.liveMembers.set("10.0.0.3:7946", { generation: 1, capabilities: 0 });
   lone.neighbours = new Set(["10.0.0.3:7946"]);

@@ -1,5 +1,5 @@
-// Selects the links that carry retained topics: one to each overlay neighbour. No link is used before the first
-// publish, so a cluster that does not use topics has no overhead from them.
+// Selects the links that carry retained topics: one to each overlay neighbour. No link is used until this peer
+// publishes or receives a topic frame, so topics add no overhead to a cluster that does not use them.
 
 import { CAPABILITIES } from "../../../base/core/capabilities.js";
 import type { ReadyLink } from "../../../membership/core/links/link-details.js";
@@ -10,8 +10,8 @@ import { GUEST_MS } from "../model/topic-timing.js";
 import type { TopicSpread } from "./topic-spread.js";
 
 /**
- * The limit on guests: members that treat us as their neighbour although they are not ours. Each guest receives
- * everything that is published.
+ * The maximum number of guests. A guest is a member that treats us as its neighbour although we do not treat it as
+ * ours. The number is limited because we send each guest everything that is published.
  */
 const MAX_GUESTS = 16;
 
@@ -27,8 +27,8 @@ export class TopicOverlay {
   /** For each member's address, the ID of the link that carries topic messages to that member. */
   readonly #used = new Map<string, number>();
   /**
-   * For each member that treats us as its neighbour although it is not ours, the time until which we send it topic
-   * messages.
+   * The expiry time of each guest, by address. A guest is a member that treats us as its neighbour although we do not
+   * treat it as ours. We send it topic messages until it expires.
    */
   readonly #guests = new Map<string, number>();
   readonly #members: CapableMembers;

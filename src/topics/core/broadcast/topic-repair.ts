@@ -59,8 +59,8 @@ export class TopicRepair {
   #dueAtMs = Number.POSITIVE_INFINITY;
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
   /**
-   * Until this time, requests for missing messages use a longer timeout. It is set when our own timer fires late,
-   * because this process is then busy and answers may be waiting unread.
+   * Until this time, requests for missing messages use a longer timeout. The period starts when our own timer fires
+   * late, because this process is then busy and answers may be waiting unread.
    */
   #busyUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -103,8 +103,8 @@ export class TopicRepair {
   }
 
   /**
-   * Handles the answer of the neighbour that we asked for missing messages. `hasGiven` is true if the neighbour
-   * supplied the next messages. If it has already dropped them, the request is abandoned.
+   * Handles a neighbour's answer to our request for missing messages. `hasGiven` is true if the answer contained the
+   * next messages that we need. If the neighbour has already dropped those messages, we abandon the request.
    */
   onAnswer(held: HeldLog, progress: LogProgress, hasGiven: boolean, now: number): void {
     const repair = this.#repairs.get(held);
@@ -117,9 +117,9 @@ export class TopicRepair {
   }
 
   /**
-   * Called when the publisher sends messages that we already have. If their sequence numbers are rising, the publisher
-   * is still answering a request that we sent twice, and will reach the missing messages. So the request's timeout
-   * restarts.
+   * Called when the publisher sends messages that we already have. This happens when we have sent a request twice and
+   * the publisher has started over. As long as the duplicates' sequence numbers keep rising, the publisher is
+   * approaching the missing messages, so we restart the request's timeout.
    */
   onRepeated(held: HeldLog, link: TopicLink, last: number, now: number): void {
     const asked = this.#repairs.get(held)?.asked;
@@ -188,9 +188,9 @@ export class TopicRepair {
   #repair(held: HeldLog, repair: Repair, now: number): void {
     const { log, publisher } = held;
     const { asked } = repair;
-    // Wait longer before asking another neighbour while a neighbour is answering our requests or delivering a burst,
-    // because a second sender would double the traffic. A burst is no reason to wait if its sender (our parent in the
-    // broadcast tree) has announced messages that we lack. The burst will not fill that hole.
+    // Postpone asking another neighbour while one neighbour is still answering our requests or delivering a burst,
+    // because a second sender would double the traffic. Exception: ignore the burst if its sender (our parent in the
+    // broadcast tree) is known to have skipped ahead of us, because the burst will not fill that hole.
     const isHole = this.#claims(held).some(({ link }) => link.id === publisher.parent);
     const heardAtMs = Math.max(
       asked === undefined
@@ -199,8 +199,8 @@ export class TopicRepair {
       isHole ? Number.NEGATIVE_INFINITY : publisher.burstAtMs,
     );
     const silent = asked?.link.logs.get(held);
-    // Back off when asking the publisher. On a slow link the answer is queued behind earlier messages, and each new
-    // request makes the sender start over.
+    // Double the timeout for each request that the publisher has left unanswered. On a slow link the answer is queued
+    // behind earlier messages, and each new request makes the publisher start sending from the beginning again.
     const doublings = asked?.link.address === held.id.origin ? (silent?.unanswered ?? 0) : 0;
     const timeoutMs = Math.max(
       backoffMs(1 + doublings, { baseMs: ANSWER_TIMEOUT_MS, maxMs: Infinity }),

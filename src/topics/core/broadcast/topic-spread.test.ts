@@ -96,7 +96,7 @@ test("a message that arrives through a relay is not sent back to its publisher",
   ]);
 });
 
-test("a peer adopts the age that a neighbour announces for a topic log only if that neighbour has dropped the log's first message", () => {
+test("a peer uses a neighbour's report of a topic log's age only if the neighbour has already dropped the log's first message", () => {
   const births = [1, 2].map((base) => {
     const lone = linked();
     lone.hear({
@@ -118,7 +118,7 @@ test("a peer asks a neighbour that delivers a duplicate topic message to stop pu
   expect(linksWith("topic-prune", lone.hear(frame, 2))).toEqual([2]);
 });
 
-test("while a publisher sends a burst directly to a peer, the peer asks a relay to stop pushing even if the relay delivers later messages first", () => {
+test("a peer asks a relay to stop pushing while the publisher is sending the peer a burst directly, even if the relay's messages are new", () => {
   const lone = linked();
   const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
   const burst = (first: number) =>
@@ -145,7 +145,7 @@ function headAt(head: number): TopicFrame {
   return { type: "topic-heads", heads: [{ ...runOf(), head }], isUrgent: true, isAsking: false };
 }
 
-test("a peer that is receiving a burst of topic messages from one neighbour requests missing messages from a second neighbour only after the first falls silent", () => {
+test("a peer does not request missing topic messages from a second neighbour until a burst from the first neighbour has stopped", () => {
   const lone = linked();
   const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
   lone.hear({ type: "topic-messages", runs: [runOf({ messages })] }, 1);
@@ -155,14 +155,10 @@ test("a peer that is receiving a burst of topic messages from one neighbour requ
 });
 
 test.each([
-  ["at the timeout, if its own timer fires on time", 0, [2]],
-  [
-    "after a longer timeout if its own timer fires late, because the answer may be waiting unread",
-    LATE_TIMER_MS + 1,
-    [],
-  ],
+  ["after the normal timeout, if the peer's timer fires on time", 0, [2]],
+  ["only after a longer timeout, if the peer's timer fires late", LATE_TIMER_MS + 1, []],
 ])(
-  "a peer whose request for missing topic messages is not answered asks another neighbour %s",
+  "a peer retries an unanswered request for missing topic messages at another neighbour %s",
   (_, lateMs, asked) => {
     const lone = linked();
     expect(linksWith("topic-request", lone.hear(headAt(3), 1))).toEqual([1]);

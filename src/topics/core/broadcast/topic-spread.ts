@@ -23,7 +23,7 @@ import { type IntakeContext, TopicIntake } from "./topic-intake.js";
 import { type LogProgress, TopicLink } from "./topic-links.js";
 
 export interface SpreadContext extends IntakeContext {
-  /** Our own logs that still have unconfirmed messages which this peer published before it joined the cluster. */
+  /** This peer's own logs that contain unconfirmed messages published before the peer joined the cluster. */
   readonly unjoinedLogs: ReadonlySet<HeldLog>;
 }
 
@@ -144,8 +144,8 @@ export class TopicSpread {
   }
 
   /**
-   * Whether each log in `heads` has been sent, up to its given sequence number, to all neighbours that are too old to
-   * confirm delivery.
+   * Whether each log in `heads` has been sent, up to its given sequence number, to all neighbours that run an older
+   * release without delivery confirmations.
    */
   hasSent(heads: ReadonlyMap<HeldLog, number>): boolean {
     for (const link of this.#links.values()) {
@@ -264,7 +264,8 @@ export class TopicSpread {
     const sinceMs = unjoinedLogs.has(held) ? Number.NEGATIVE_INFINITY : link.sinceMs;
     const from = wanted.from === 0 ? log.firstSince(sinceMs, now) : wanted.from;
     if (from > log.head) {
-      // If the neighbour asked for all retained messages and there are none, send our head so that it stops waiting.
+      // If the neighbour asked for all retained messages and there are none, send the log's highest sequence number so
+      // that the neighbour stops waiting.
       if (wanted.from === 0)
         this.#heads.send(link, [{ ...id, ...baseOf(log, from, now), head: log.head }], true);
       return;

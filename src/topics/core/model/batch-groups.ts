@@ -1,6 +1,9 @@
-// Preserves a publisher's message order across its topics that have no retention. Each topic is sent in separate
-// batches, even if the messages of several topics were interleaved. Such batches form a group. A pattern subscription
-// receives the whole group at once, and restores the order from the messages' clocks.
+// Preserves the order of a publisher's messages across topics that have no retention.
+//
+// A batch holds messages of only one topic. So if a publisher alternates between topics A and B, its batch for A and
+// its batch for B overlap in time. Batches that overlap in this way are called a group. The receiver buffers a group
+// until its last batch has arrived, and then delivers all of its batches together. A subscription whose pattern matches
+// several of the topics restores the publish order from the messages' timestamps.
 //
 // Invariant: all messages of a group were published after all messages of the previous group.
 
@@ -23,7 +26,10 @@ interface Group {
 
 type OnGroup = (batches: readonly LogBatch[], now: number) => void;
 
-/** The fraction of a subscriber's queue that one group of batches, which is delivered all at once, may fill. */
+/**
+ * The fraction of a subscriber's queue that one group of batches may fill. The limit is needed because all batches of a
+ * group are delivered at the same time.
+ */
 const QUEUE_SHARE = 3 / 4;
 
 /**

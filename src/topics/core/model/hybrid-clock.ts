@@ -16,7 +16,7 @@ export class HybridClock {
   /** The latest timestamp, without the low bit that marks a message with headers. It is therefore always even. */
   #latest = 0;
 
-  /** The highest timestamp that the next {@link tick} can return. */
+  /** An upper bound on the timestamp that the next {@link tick} will return, unless the clock is advanced first. */
   get maxNext(): number {
     return this.#latest + 3;
   }

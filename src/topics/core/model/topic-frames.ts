@@ -143,15 +143,15 @@ export interface DirectRun {
   readonly isContinued?: boolean | undefined;
   /**
    * These two fields are set only if `batch` is undefined. `bornAgeMs` is the age of the log's first message. `origin`
-   * is the address of the log's publisher, in case the sender reports on another peer's log.
+   * is the address of the log's publisher, and is needed when the sender is not that publisher.
    */
   readonly bornAgeMs?: number | undefined;
   readonly origin?: string | undefined;
 }
 
 /**
- * A frame that carries messages without retention. For each topic in `queries`, the sender also asks how far the
- * receiver has got in its own publishing on that topic.
+ * A frame that carries messages without retention. For each topic in `queries`, the sender also asks for the sequence
+ * number of the latest message that the receiver has published on that topic.
  */
 interface TopicDirect {
   readonly type: "topic-direct";

@@ -10,7 +10,7 @@ test.each([
   ["a.*", [">", "a.*", "a.>"]],
   ["b.c", [">"]],
 ])(
-  "the topic %s matches exactly the patterns %j in a selector index, and matches nothing after those patterns are deleted",
+  "a lookup of the topic %s finds exactly the subscription patterns %j, and finds none after those patterns are deleted",
   (topic, expected) => {
     const index = new SelectorIndex<string>();
     for (const pattern of PATTERNS) index.add(selectorOf(pattern), pattern);

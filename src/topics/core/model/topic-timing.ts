@@ -24,9 +24,9 @@ export const FULL_LINK_RETRY_MS = 5;
  */
 export const ANNOUNCE_PERIOD_MS = 40;
 /**
- * The interval at which we announce new topic messages during a publisher's burst. It can be longer than usual, because
- * during a burst a neighbour waits {@link ANSWER_TIMEOUT_MS} anyway before it requests missing messages from another
- * peer.
+ * The interval at which we announce new topic messages during a publisher's burst. The interval can be longer than
+ * usual, because during a burst a neighbour waits {@link ANSWER_TIMEOUT_MS} anyway before it requests missing messages
+ * from another peer.
  */
 export const BURST_ANNOUNCE_PERIOD_MS = 400;
 /**
@@ -48,9 +48,9 @@ export const BUSY_ANSWER_TIMEOUT_MS = 2_000;
  */
 export const MAX_UNANSWERED = 3;
 /**
- * The number of unanswered requests for missing messages after which we stop asking a neighbour that is itself the
- * publisher. It is higher than `MAX_UNANSWERED`, because a publisher can delay only its own log. With backoff, this
- * many requests take about a minute.
+ * The number of unanswered requests for missing messages after which we stop asking the log's publisher. The limit is
+ * higher than `MAX_UNANSWERED`, which applies to relays, because an unresponsive publisher delays only its own
+ * messages. With backoff, this many requests take about a minute.
  */
 export const MAX_UNANSWERED_BY_PUBLISHER = 7;
 /** How long to wait for any neighbour to offer a missing message before declaring it lost. */
@@ -96,8 +96,8 @@ export const BUSY_MS = 10_000;
  */
 export const JOIN_MS = 5_000;
 /**
- * How long we send topic messages to a member that treats us as its neighbour although it is not ours. Its member list
- * and ours converge within this time.
+ * How long we send topic messages to a member that treats us as its neighbour although we do not treat it as ours. The
+ * two member lists are expected to converge within this time.
  */
 export const GUEST_MS = 10_000;
 
@@ -123,8 +123,8 @@ export const HEAD_KEPT_MS = 600_000;
 export const SWEEP_PERIOD_MS = 30_000;
 /**
  * How long a publisher remembers the last sequence number of its own idle log. This is longer than subscribers remember
- * their positions in that log. So if the publisher later starts a new log for the topic, no subscriber mistakes that
- * for a restart.
+ * their positions in that log. So by the time the publisher starts a new log for the topic, subscribers have forgotten
+ * the old log, and do not conclude that the publisher has restarted.
  */
 export const OWN_HEAD_KEPT_MS = HEAD_KEPT_MS + 2 * SWEEP_PERIOD_MS;
 /**
@@ -147,13 +147,13 @@ export const STALL_MS = 5_000;
  */
 export const UNPRESSURED_STALL_MS = 60_000;
 /**
- * How long a publisher keeps queued messages without retention for a subscribing member that was declared failed, in
- * case the member returns.
+ * How long a publisher keeps queueing messages for a subscribing member that was declared failed, in case the member
+ * returns. This applies to topics without retention.
  */
 export const RETURN_MS = 10_000;
 /**
- * How long a member waits for the overlay to deliver any of the messages that a publisher has asked it to confirm.
- * After this time, the member requests the messages directly from the publisher.
+ * How long a member waits for missing messages to arrive through the overlay, after their publisher has asked it to
+ * confirm them. If none arrives in this time, the member requests the messages directly from the publisher.
  */
 export const CHECK_STUCK_MS = 1_000;
 /**
@@ -168,9 +168,9 @@ export const RESUME_MS = 2_000;
 export const FOUND_WITHIN_MS = 30_000;
 
 /**
- * A safety margin for logs that a neighbour reports with our own address as the publisher. Such a log's generation must
- * be at least this far below the highest generation that other peers accept, because we then have to publish under a
- * higher generation.
+ * A safety margin for the generation of a log that a neighbour reports with our own address as the publisher. We accept
+ * such a log only if its generation is at least this far below the maximum that other peers accept. That leaves space
+ * for the higher generation under which we must then publish.
  */
 export const OWN_GENERATION_SLACK_MS = 60_000;
 /**

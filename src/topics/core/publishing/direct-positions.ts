@@ -1,7 +1,10 @@
-// Lets a returning subscriber detect lost messages on topics without retention. A publisher that started while the
-// subscriber was away does not know which messages the subscriber missed, and a publisher that has left cannot report
-// them. So when a member's subscriptions appear, this peer sends that member the latest sequence number (the position)
-// of each matching log. A leaving publisher hands its positions over to neighbours, which send them in its place.
+// Lets a subscriber that returns after a failure detect which messages it missed on topics without retention. When a
+// member's subscriptions appear, this peer sends that member the latest sequence number (the position) of each matching
+// log. The position is needed because a publisher that started while the subscriber was away has no record of what the
+// subscriber missed.
+//
+// A publisher that has left cannot send positions. So a leaving publisher hands its positions over to neighbours, which
+// send them on its behalf.
 
 import { CAPABILITIES } from "../../../base/core/capabilities.js";
 import { type DirectRun, inFrames } from "../model/topic-frames.js";
@@ -13,25 +16,25 @@ import { positionOf, runOf } from "./member-channel.js";
 import type { PublishQueue } from "./publish-queue.js";
 
 /**
- * The number of neighbours to which a leaving publisher hands the last sequence numbers of its logs, so that they can
- * report them to subscribers later.
+ * How many neighbours receive the last sequence numbers of a leaving publisher's logs. These neighbours later report
+ * the sequence numbers to subscribers on the publisher's behalf.
  */
 const HEIRS = 2;
 /** The maximum number of logs whose last sequence number this peer keeps on behalf of publishers that have left. */
 const MAX_INHERITED = 65_536;
 /**
- * The time that a report of a log's latest sequence number is assumed to spend in queues on its way to a subscriber.
- * This is shorter than failure detection takes.
+ * The assumed time that a report of a log's latest sequence number spends in queues on its way to a subscriber. It must
+ * be shorter than the time needed to detect a failure.
  */
 const TRANSIT_MS = 1_000;
 
 /**
  * If `run` only reports a log's latest sequence number, adds `TRANSIT_MS` to the reported age of the latest message.
- * That age omits the time spent in queues, so a message published just before a subscription would otherwise count as
- * missed.
+ * The reported age omits the time spent in queues, so a message published just before a subscription began would
+ * otherwise count as missed.
  *
- * This cannot hide a real loss in a publisher's report on its own log. A publisher skips only subscribers that were
- * declared failed, and failure detection takes longer than `TRANSIT_MS`.
+ * When a publisher reports on its own log, this adjustment cannot hide a real loss. A publisher skips only subscribers
+ * that were declared failed, and failure detection takes longer than `TRANSIT_MS`.
  */
 export function backdated(run: DirectRun): DirectRun {
   const isPosition = run.batch === undefined && run.missed === 0;

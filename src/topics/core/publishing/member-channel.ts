@@ -63,8 +63,8 @@ export class MemberChannel {
   lastId = 0;
   confirmedId = 0;
   /**
-   * When the member last confirmed messages or drained its link, or when we began to wait for it. Used to detect that
-   * the member has stalled.
+   * When the member last made progress: it confirmed messages, or the send buffer of its link drained. Initially, the
+   * time when we began to wait for it. Used to detect that the member has stalled.
    */
   heardAtMs: number;
   /**
@@ -121,7 +121,8 @@ export class MemberChannel {
   }
 
   /**
-   * Called when a retained log has been dropped, so that the member is not asked later to confirm that log's messages.
+   * Called when a retained log has been dropped. Removes the log from those that the member will later be asked to
+   * confirm.
    */
   forget(held: HeldLog): void {
     this.#uncheckedLogs.delete(held);
@@ -161,8 +162,8 @@ export class MemberChannel {
 
   /**
    * Resumes normal delivery to a member that was lagging. First queues reports of how many messages the member has
-   * missed, unless it has restarted. Then queues a delivery check for all retained logs that it was not asked to
-   * confirm while it lagged.
+   * missed, unless the member has restarted. Then queues one delivery check that covers the retained logs whose checks
+   * were skipped during the lag.
    */
   recover(id: number): void {
     const generation = this.#context.membership.generationOf(this.address);

@@ -169,8 +169,8 @@ export class MemberChannels {
 
   #link(channel: MemberChannel, now: number): void {
     if (this.#linked.has(channel)) return;
-    // A failed member has returned or restarted. Resume queueing at once, so that its new subscriptions lose no
-    // messages.
+    // The member was declared failed, and has returned or restarted. Resume queueing its messages immediately, so that
+    // its new subscriptions miss nothing.
     if (channel.isLagging) channel.recover(channel.lastId);
     channel.heardAtMs = now;
     channel.roomBytes = Number.POSITIVE_INFINITY;

@@ -2,8 +2,8 @@
 // rounds: the publisher sends a delivery check to the members, and once all have confirmed it, the round's messages
 // leave the queue. `flush`, `send` and `leave` all wait for such rounds.
 //
-// Backpressure depends on the unconfirmed bytes of a message's own receivers, so a slow member delays only the topics
-// that it reads.
+// Backpressure on a message depends only on the unconfirmed bytes of the members that will receive it. A slow member
+// therefore delays only the topics that it subscribes to.
 
 import { ONCE_SUPPLIED } from "../../../mesh/core/confirmation.js";
 import type { LogBatch } from "../model/batch-groups.js";
@@ -21,8 +21,8 @@ export type Reach = "all" | "neighbours";
 export interface PublishQueueContext extends PartsContext {
   neighbours(now: number): ReadonlySet<string>;
   /**
-   * Whether each log in `heads` has been sent, up to its given sequence number, to all neighbours that are too old to
-   * confirm delivery.
+   * Whether each log in `heads` has been sent, up to its given sequence number, to all neighbours that run an older
+   * release without delivery confirmations.
    */
   hasSent(heads: ReadonlyMap<HeldLog, number>): boolean;
 }
@@ -45,8 +45,9 @@ interface Flush {
   readonly reach: Reach;
   readonly onDone: () => void;
   /**
-   * What this flush waits for. `id` identifies the batch of delivery checks that was sent for it. `waiting` holds, for
-   * each member's queue, the ID of the check that the member must confirm. Undefined until the checks have been queued.
+   * The confirmations that this flush waits for. `id` identifies the round of delivery checks that was started for the
+   * flush. `waiting` maps each member's queue to the ID of the check that the member must confirm. Undefined until the
+   * checks have been queued.
    */
   begun: { readonly id: number; readonly waiting: Map<MemberChannel, number> } | undefined;
 }
@@ -69,7 +70,7 @@ const OVERTAKING_SHARE = 1 / 16;
  * too many are unconfirmed.
  */
 export class PublishQueue {
-  /** Our retained logs that still have unconfirmed messages which this peer published before it joined the cluster. */
+  /** This peer's own retained logs that contain unconfirmed messages published before the peer joined the cluster. */
   readonly unjoinedLogs = new Set<HeldLog>();
   readonly channels: MemberChannels;
   readonly #context: PublishQueueContext;
@@ -93,7 +94,7 @@ export class PublishQueue {
   readonly #changedChannels = new Set<string>();
   readonly #unflushedLogs = new Set<HeldLog>();
   #roundAtMs = Number.POSITIVE_INFINITY;
-  /** Messages without retention that wait until this peer knows the subscribers. */
+  /** Batches of topics without retention that are held back until this peer knows which members subscribe to them. */
   readonly #held: LogBatch[] = [];
   #registry: "unread" | "reading" | "read" = "unread";
   /**
@@ -200,9 +201,11 @@ export class PublishQueue {
   }
 
   /**
-   * Sets a deadline on how long messages are held back in case an existing cluster still discovers this peer. That wait
-   * is only a precaution, and must not make a call time out. The deadline applies only to topics. If it also ended the
-   * peer's general wait to be discovered, a flush with a short timeout would let shards open without their data.
+   * Sets a deadline for holding back published messages while this peer waits to be discovered by an existing cluster.
+   * That wait is only a precaution, and must not make a call time out.
+   *
+   * The deadline applies only to topics, and the rest of the peer keeps waiting. Otherwise a flush with a short timeout
+   * would let shards open without their data.
    */
   listenAtMostUntil(atMs: number): void {
     this.#listensUntilMs = Math.min(this.#listensUntilMs, atMs);
@@ -219,8 +222,8 @@ export class PublishQueue {
     const logs = this.channels.get(address)?.unconfirmedLogs ?? [];
     this.channels.onMemberDead(address, status, now);
     if (logs.length === 0) return;
-    // Include the logs that the dead member had not confirmed in the next delivery check, so that the neighbour that
-    // replaces the member confirms them.
+    // Include the logs that the dead member had not confirmed in the next delivery check. The member that replaces it
+    // as our neighbour will then confirm them.
     for (const held of logs) this.#changedLogs.add(held);
     for (const flush of this.#flushes) if (flush.reach === "neighbours") flush.begun = undefined;
     this.#scheduleRound(now);
@@ -278,8 +281,9 @@ export class PublishQueue {
 
   #onRouted(batch: Batch): void {
     const { limits, onRoom } = this.#context;
-    // Wake the blocked `send` calls only if many bytes were still waiting to be assigned to their receivers. A smaller
-    // amount blocks only topics whose receivers are about to confirm, and that confirmation wakes the calls anyway.
+    // Wake the blocked `send` calls only if many bytes were still waiting to be assigned to members' queues. If only a
+    // few were waiting, a call can be blocked only by a member with many unconfirmed messages, and that member's
+    // confirmation will wake the call.
     if (this.#unroutedBytes >= ROUND_SHARE * limits.maxPublishQueueBytes) onRoom();
     this.#unroutedBytes -= heldBytesOf(batch);
   }

@@ -1,5 +1,6 @@
-// The table of a peer's retained logs, indexed by publisher and topic, and limited in bytes. Once a log's messages have
-// expired, only its last sequence number (its head) is kept, and the log is forgotten ten minutes later.
+// The table of a peer's retained logs, indexed by publisher and topic, with a limit on its total bytes. After a log's
+// messages have expired, the table keeps only the log's last sequence number (its head), and drops the log ten minutes
+// later.
 
 import { hashText } from "../../../base/core/members/fingerprint.js";
 import type { LogId } from "../model/topic-frames.js";
@@ -50,8 +51,8 @@ export interface LogTableContext extends TopicsContext {
   /** Whether a local subscriber reads the topic. */
   isRead(topic: string): boolean;
   /**
-   * Whether the log must be kept although its messages have expired, because a subscriber relies on its last sequence
-   * number.
+   * Whether the log must be kept although its messages have expired, because a subscriber relies on the log's last
+   * sequence number.
    */
   isFollowed(held: HeldLog): boolean;
   onDropped(held: HeldLog): void;
@@ -224,8 +225,8 @@ export class LogTable {
   }
 
   /**
-   * Drops expired messages. Also drops logs that have had no messages for so long that their last sequence number has
-   * expired too.
+   * Drops expired messages. Also drops each empty log whose last sequence number has been kept for the required time
+   * (`HEAD_KEPT_MS`, or `OWN_HEAD_KEPT_MS` for our own logs), unless a subscriber relies on that number.
    */
   trim(now: number): void {
     if (now < this.trimAtMs) return;
@@ -244,8 +245,10 @@ export class LogTable {
   }
 
   /**
-   * If the table is full, drops the logs that have been idle longest. Only idle logs qualify: a log that neighbours
-   * still announce would be fetched again and displace another, in an endless cycle.
+   * If the table is full, evicts idle logs, starting with the log that has been idle longest.
+   *
+   * Active logs are not evicted here, because neighbours keep announcing them. We would fetch an evicted log again,
+   * evict a second log to make space for it, and repeat that endlessly.
    */
   evictIdle(now: number): void {
     if (!this.isFull || now < this.#evictAtMs) return;
@@ -266,8 +269,8 @@ export class LogTable {
   }
 
   /**
-   * Whether the number of logs, or their memory overhead without messages, has reached the fraction `share` of its
-   * limit. The overhead may use half of `maxRetainedBytes`.
+   * Whether the table has reached the fraction `share` of either of two limits: `maxPublishers` for the number of logs,
+   * or half of `maxRetainedBytes` for the logs' memory overhead (excluding their messages).
    */
   #isAbove(share: number): boolean {
     const { maxPublishers, maxRetainedBytes } = this.#context.limits;
@@ -289,9 +292,9 @@ export class LogTable {
   }
 
   /**
-   * Chooses a log to evict to make space for a new log of the live member `origin`. The evicted log's publisher is
-   * either not a live member, or has more logs than `origin`. So no single publisher can fill the table and lock other
-   * publishers out.
+   * Chooses a log to evict to make space for a new log of the live member `origin`. The chosen log belongs to a
+   * publisher that is not a live member, or to one that has more logs than `origin` would have. This prevents a single
+   * publisher from filling the table and locking other publishers out.
    */
   #logToEvict(origin: string): HeldLog | undefined {
     const { statusOf, address } = this.#context.membership;
@@ -325,8 +328,8 @@ export class LogTable {
       }
       if (log.first > retainedFirst) reject("retained-full", id.topic);
     }
-    // Our own unconfirmed messages cannot be dropped. The publish queue limits them instead, and they may briefly keep
-    // the table above its limit. So do not scan the table again until it has grown further.
+    // The table may still be above its limit, because our own unconfirmed messages cannot be dropped (the publish queue
+    // limits those). To avoid useless scans, try to free memory again only after the table has grown further.
     this.#makeRoomAtBytes = this.byteLength + limits.maxRetainedBytes - wantedBytes;
   }
 

@@ -17,7 +17,10 @@ export interface DirectLog {
   readonly bornAtMs: number;
 }
 
-/** The fraction of `limits.maxRetainedBytes` that the bookkeeping for our logs without retention may use. */
+/**
+ * The fraction of `limits.maxRetainedBytes` that may be used for the bookkeeping of this peer's logs on topics without
+ * retention.
+ */
 const DIRECT_SHARE = 1 / 2;
 
 /** The logs that this peer publishes to, with and without retention. */
@@ -44,7 +47,7 @@ export class OwnLogs {
     this.#generation = this.#recordGeneration;
   }
 
-  /** Whether this peer has any log without retention. Only then does {@link sweep} need to run. */
+  /** Whether this peer has a log on any topic without retention. If not, {@link sweep} has nothing to do. */
   get hasDirect(): boolean {
     return this.#direct.size > 0;
   }
@@ -101,9 +104,9 @@ export class OwnLogs {
   }
 
   /**
-   * If the generation in this peer's own member record has changed, abandons all our logs, so that later messages start
-   * new logs. The generation changes after our clock has been corrected, since other peers reject a generation far in
-   * the future.
+   * Abandons all our logs if the generation in this peer's own member record has changed, so that later messages start
+   * new logs. That generation changes when our clock is corrected after running far ahead, because other peers reject a
+   * generation far in the future.
    */
   followRecord(): void {
     const generation = this.#context.membership.generation();
@@ -153,7 +156,10 @@ export class OwnLogs {
     return subscribed.exactCount + [...names].filter((name) => !subscribed.hasExact(name)).length;
   }
 
-  /** Forgets our idle logs without retention, except those whose last sequence number a subscriber still relies on. */
+  /**
+   * Forgets this peer's idle logs on topics without retention. A log is kept if a subscriber still relies on its last
+   * sequence number.
+   */
   sweep(isFollowed: (topic: string) => boolean, now: number): void {
     for (const log of this.#direct.values()) {
       if (now - log.activeAtMs > OWN_HEAD_KEPT_MS && !isFollowed(log.id.topic)) this.#forget(log);

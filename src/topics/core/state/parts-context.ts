@@ -9,7 +9,10 @@ export interface PartsContext extends TopicsContext {
   readonly remote: RemoteSubscribers;
   /** When this peer first had a link to a peer that supports topics. Infinity until then. */
   joinedAtMs(): number;
-  /** Whether this peer is still discovering its cluster. That ends at most a few seconds after its first link opens. */
+  /**
+   * Whether this peer is still discovering its cluster. Discovery ends at most `JOIN_MS` after the peer's first link
+   * opens.
+   */
   isJoining(now: number): boolean;
   /** Whether a local subscriber reads the topic. */
   isRead(topic: string): boolean;

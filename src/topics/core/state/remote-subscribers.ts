@@ -1,5 +1,6 @@
 // Tracks which members subscribe to each topic. Subscriptions are registry entries. A failed member's subscriptions are
-// remembered for a while, because if it was only cut off, it must be told how many messages it missed.
+// remembered for a while: the member may only have been cut off, and when it returns we must report how many messages
+// it missed.
 
 import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import { SUBSCRIPTION_TABLES } from "../../../registry/core/recent-subscriptions.js";
@@ -86,8 +87,8 @@ export class RemoteSubscribers {
   }
 
   /**
-   * Forgets the subscriptions that were remembered for a failed member, if the member has been failed for too long, or
-   * had already returned when this method last ran.
+   * Forgets the remembered subscriptions of each failed member that has been absent for too long. If a member has
+   * returned, its remembered subscriptions are forgotten in the sweep after the one that notices its return.
    */
   sweep(now: number): void {
     for (const [address, absence] of this.#absences) {
@@ -110,8 +111,9 @@ export class RemoteSubscribers {
         this.#generations.get(owner) !== this.generationOf(owner) || this.#absences.has(owner);
       if (isNew && owner !== this.#context.membership.address) this.#arrival = { owner, atMs: now };
       const { registry, limits } = this.#context;
-      // Record the member's generation only once we have all its registry entries. Until then we know only the
-      // subscriptions that it sent early, ahead of its messages, so it must still count as a new member.
+      // Record the member's generation only after we have received all its registry entries. Before that, we know only
+      // the subscriptions that the member sent ahead of its messages, and it must still count as new when its remaining
+      // subscriptions arrive.
       if (registry.hasCopyOf(owner))
         setLatest(this.#generations, owner, this.generationOf(owner), limits.maxMembers);
       this.#absent.delete(selector, owner);

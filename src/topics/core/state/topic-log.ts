@@ -16,8 +16,8 @@ import { LAG_MS, REPAIR_MS } from "../model/topic-timing.js";
 export const DEFAULT_RETENTION: Retention = { messages: 256, bytes: 1_048_576, forMs: 60_000 };
 
 /**
- * A log may keep up to this many bytes in addition to its retention, for {@link REPAIR_MS}. That lets a relaying peer
- * forward the contents of a publisher's whole publish queue.
+ * How many bytes a log may keep beyond its retention limit, for up to {@link REPAIR_MS}. The allowance is large enough
+ * for a relaying peer to forward the contents of a publisher's whole publish queue.
  */
 const REPAIR_BYTES = 32 * 1_024 * 1_024;
 /**
@@ -39,10 +39,7 @@ export interface LostMessages {
   readonly bornAtMs: number | undefined;
 }
 
-/**
- * What a log gains when its highest contiguous sequence number advances: either new messages, or a range of messages
- * that were declared lost.
- */
+/** One step by which a log advances: either a batch of new messages, or a range of messages that were declared lost. */
 export type LogUpdate = Batch | LostMessages;
 
 export function isLost(update: LogUpdate): update is LostMessages {
@@ -94,9 +91,9 @@ export class TopicLog {
   }
 
   /**
-   * Returns the first sequence number to send to a peer that has none of this log's messages. That is normally the
-   * oldest retained message. It is an earlier message if that message is still in memory and was published after
-   * `sinceMs`.
+   * Returns the first sequence number to send to a peer that has none of this log's messages. Normally that is the
+   * oldest retained message. If older messages are still in memory and were published at or after `sinceMs`, sending
+   * starts with the oldest of those instead.
    */
   firstSince(sinceMs: number, now: number): number {
     let first = this.retainedFirst(now);

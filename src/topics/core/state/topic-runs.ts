@@ -15,9 +15,9 @@ const PART_HEAD_BYTES = 24;
 const FROM_THE_FIRST: LogBase = { base: 1, lostAgeMs: 0, bornAgeMs: 0 };
 
 /**
- * Collects a log's consecutive messages from sequence number `first` on, to be sent in a frame. It takes as many
- * batches as fit in `room` bytes. The first batch is included even if it is larger, provided that it is still in
- * memory.
+ * Collects a log's consecutive messages from sequence number `first` on, to be sent in a frame. The result contains as
+ * many batches as fit in `room` bytes. The first batch is included even if it exceeds `room`, provided that it is still
+ * in memory.
  */
 export function runOf(
   { log, id }: HeldLog,
@@ -78,8 +78,8 @@ export function headOf({ log, id }: HeldLog, now: number): TopicHead {
 }
 
 /**
- * Describes the log's messages below sequence number `base`, which the receiver will not get from us: the ages of the
- * newest and the oldest of them.
+ * Describes the messages below sequence number `base`, which we will not send to the receiver. The result contains the
+ * ages of the newest and the oldest of those messages.
  */
 export function baseOf(log: TopicLog, base: number, now: number): LogBase {
   if (base === 1) return FROM_THE_FIRST;

@@ -1,5 +1,5 @@
-// Tracks the cursor of each event that a subscriber reads. A cursor is serialized only when that is cheap, or when the
-// application asks for it.
+// Tracks the cursor of each event that a subscriber reads. A cursor is serialized in advance only when that is cheap.
+// Otherwise it is serialized when the application asks for it.
 
 import type { LogId } from "../model/topic-frames.js";
 import type { Position, TopicPositions } from "./topic-positions.js";
@@ -11,8 +11,8 @@ import type { Position, TopicPositions } from "./topic-positions.js";
 const MIN_MOVES = 256;
 
 /**
- * The minimum number of consecutive reads from the same log after which cursors are serialized from a template, in
- * which only that log's sequence number varies.
+ * A subscriber must read at least this many consecutive messages from one log before its cursors are serialized from a
+ * template. The template is the cursor text with a placeholder for that log's sequence number.
  */
 const MIN_RUN = 32;
 const DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz";
@@ -50,7 +50,8 @@ interface Stretch {
 }
 
 /**
- * A subscriber's positions in all logs at one moment. They cover every publisher, so they are computed only on demand.
+ * A subscriber's positions in all logs at one moment. The positions are computed only on demand, because there is one
+ * for every publisher.
  */
 export class Cursor {
   readonly #stretch: Stretch;
@@ -130,8 +131,8 @@ export class Trail {
   }
 
   /**
-   * Folds the recorded position changes into a new snapshot. That frees the memory of the positions that those changes
-   * removed.
+   * Folds the recorded position changes into a new snapshot. This frees the memory of any positions that have been
+   * removed since the previous snapshot.
    */
   compact(): void {
     this.#stretch = { from: this.cursor.positions, moves: [] };

@@ -23,8 +23,8 @@ export interface LocalSubscribersContext extends PartsContext {
 interface Resumption {
   readonly unmatched: readonly QueuedPosition[];
   /**
-   * When to report a gap for each log that the cursor names and this peer still has not found. Undefined while this
-   * peer is joining.
+   * The time at which the subscriber gets a gap for each log that its cursor names and that this peer has still not
+   * found. Undefined while this peer is joining.
    */
   dueAtMs: number | undefined;
 }
@@ -139,8 +139,8 @@ export class LocalSubscribers {
   }
 
   /**
-   * For subscribers that resumed from a cursor, reports a gap for each log that the cursor names and that this peer has
-   * not found in time.
+   * Reports gaps to subscribers that resumed from a cursor. A subscriber gets one gap for each log that its cursor
+   * names and that this peer has not found by the deadline.
    */
   update(now: number): void {
     const joinEndMs = this.#resumptions.size > 0 ? this.#joinEndMs(now) : undefined;
@@ -163,8 +163,8 @@ export class LocalSubscribers {
   }
 
   /**
-   * Removes the subscribers' positions in logs that their publishers are about to forget. Returns false if no
-   * subscriber had a position.
+   * Expires the subscribers' positions in logs that have been idle for so long that their publishers will soon forget
+   * them. Returns false if no subscriber had a position.
    */
   sweep(now: number): boolean {
     const { membership } = this.#context;
@@ -241,9 +241,11 @@ export class LocalSubscribers {
   }
 
   /**
-   * Whether a subscriber should get a gap for these lost messages. It gets no gap if they were published before it
-   * subscribed. It also gets none if their log is older than this peer's join, and they were published before the join
-   * had finished.
+   * Whether a subscriber should get a gap for these lost messages. It gets no gap in two cases:
+   *
+   * - The messages were published before the subscriber subscribed.
+   * - The messages' log already existed when this peer began to join, and the messages were published before the join
+   *   had finished.
    */
   #shouldReportLoss({ publishedAtMs, bornAtMs }: LostMessages, sinceMs: number): boolean {
     if (publishedAtMs === undefined) return true;

@@ -24,7 +24,7 @@ function readerUpTo(latestGeneration: () => number): SubscriberQueue {
   return new SubscriberQueue(start, { maxQueuedMessages: 10, maxQueuedBytes: 10_000 }, () => {});
 }
 
-test("a subscriber receives a publisher's messages again after a wrong clock gave that publisher a generation far in the future", () => {
+test("a subscriber keeps receiving a publisher's messages after a wrong clock briefly gave the publisher a generation far in the future", () => {
   let latest = 1_000;
   const reader = readerUpTo(() => latest);
   reader.onUpdate({ ...LOG, generation: 500 }, message(1, 1), 1);
@@ -35,7 +35,7 @@ test("a subscriber receives a publisher's messages again after a wrong clock gav
   expect(reader.take()?.type).toBe("message");
 });
 
-test("when the local clock is set back, a subscriber forgets a publisher generation that now lies in the future, and receives the messages of a lower generation", () => {
+test("a subscriber forgets a publisher generation that lies in the future after the local clock is set back, and accepts messages of a lower generation", () => {
   let latest = 1_000;
   const reader = readerUpTo(() => latest);
   reader.onUpdate({ ...LOG, generation: 500 }, message(1, 1), 1);
@@ -76,7 +76,7 @@ test("a subscriber skips messages published before it subscribed", () => {
   expect(givenOf([900, 950, 1_050])).toEqual([3]);
 });
 
-test("once a subscriber has received a publisher's message, it receives all later ones, even if they appear to predate the subscription", () => {
+test("a subscriber that has received one message from a publisher also receives all later messages, even those that appear to predate the subscription", () => {
   expect(givenOf([900, 1_050, 950, 1_060])).toEqual([2, 3, 4]);
 });
 

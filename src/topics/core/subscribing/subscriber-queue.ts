@@ -75,8 +75,7 @@ export interface ReaderStart {
   /** Messages published before this time are skipped. It is -Infinity for a reader that wants all retained messages. */
   readonly sinceMs: number;
   /**
-   * Whether to report these lost messages as a gap. It is asked only for a log in which the subscriber has no position
-   * yet.
+   * Whether to report these lost messages as a gap. Called only for a log in which the subscriber has no position yet.
    */
   isOfConcern(lost: LostMessages): boolean;
   /** The time from which all publishers are assumed to know of the subscription, even without their confirmation. */
@@ -96,15 +95,15 @@ export interface ReaderLimits {
 interface Dropped {
   readonly gap: GapItem;
   /**
-   * The subscriber's positions in this publisher's earlier generations, whose messages were dropped too. The cursor
-   * advances to these positions when the subscriber reads the gap.
+   * The subscriber's positions in this publisher's earlier generations, if messages of those generations were dropped
+   * too. The cursor advances to these positions when the subscriber reads the gap.
    */
   readonly earlier: readonly Position[];
 }
 
 /**
- * The assumed drift between the clocks of two machines, 0.1%. It is allowed for when estimating the publish time of a
- * message that is already old when it arrives.
+ * The assumed drift between the clocks of two machines, 0.1%. The estimated publish time of a message is given a
+ * tolerance of this fraction of the message's age.
  */
 const CLOCK_ERROR = 0.001;
 /** An upper bound on a message's time in the network, which its reported age does not include. */
@@ -131,8 +130,9 @@ export class SubscriberQueue {
   #bytes = 0;
   #dropped: Map<string, Dropped> | undefined;
   /**
-   * The latest activity time of any log whose position this subscriber has forgotten through expiry. If the subscriber
-   * has no position in a log that was active at or before this time, it may still have read that log.
+   * The most recent activity time among the logs whose positions this subscriber has forgotten through expiry. A log
+   * that was last active at or before this time may have been read already, even though the subscriber has no position
+   * in it.
    */
   #forgottenUpToMs = Number.NEGATIVE_INFINITY;
 
@@ -199,8 +199,8 @@ export class SubscriberQueue {
     const expired = this.positions.all().filter((each) => each.atMs < Infinity && isExpired(each));
     for (const position of expired) {
       this.#read.moveTo(position.log, 0);
-      // Only a subscriber to a pattern forgets its position in the expired log entirely. A subscriber to a single topic
-      // has few publishers, so it keeps their positions in order to report their restarts.
+      // A pattern subscriber forgets its position in the expired log entirely. A subscriber to a single topic has few
+      // publishers, so it keeps the position, which it needs to detect and report a restart of the publisher.
       if (this.positions.selector.isPattern)
         this.#forgottenUpToMs = Math.max(this.#forgottenUpToMs, position.atMs);
       const next = this.positions.selector.isPattern ? 0 : position.next;
@@ -273,8 +273,8 @@ export class SubscriberQueue {
     const next = lost.first + lost.count;
     const missed = next - (known?.next ?? lost.first);
     const isFollowed = known?.isFollowed === true;
-    // No message was missed, but replace the position object with a copy. A subscription that resumed from a cursor
-    // compares position objects by identity, and takes a replaced object as proof that the log still exists.
+    // No message was missed. Still replace the position object with a copy, to signal that the log exists: the code
+    // that resumes a subscription from a cursor reports a gap for each log whose position object is never replaced.
     if (missed === 0 && known !== undefined) this.positions.moveTo({ ...known });
     if (missed <= 0) return;
     const isLate = this.#begin(log, now);
@@ -296,9 +296,8 @@ export class SubscriberQueue {
   }
 
   /**
-   * Queues a `publisher-restarted` gap if the log has a higher generation than the subscriber has seen from this
-   * publisher. Returns true in the opposite case, where the subscriber has already seen a later generation than the
-   * log's.
+   * Compares the log's generation with the latest generation that the subscriber has seen from the same publisher. If
+   * the log is newer, queues a `publisher-restarted` gap. Returns true if the log is older.
    */
   #begin(log: LogId, now: number): boolean {
     for (const each of this.positions.generationsOf(log)) this.#forgetIfFuture(each.log, now);
@@ -353,13 +352,13 @@ export class SubscriberQueue {
   }
 
   /**
-   * Records a gap for messages dropped from the full queue. The cursor does not pass them until the gap is read, so a
-   * reader that resumes from the cursor does not skip them silently.
+   * Records a gap for messages dropped from the full queue. The cursor does not advance past the dropped messages until
+   * the gap is read, so a reader that resumes from the cursor does not skip them silently.
    */
   #noteDropped(gap: GapItem): void {
     this.#dropped ??= new Map();
-    // Once `MAX_POSITIONS` publishers and topics have a pending gap, the gaps of all further ones are merged into one
-    // gap event.
+    // Keep separate pending gaps for at most `MAX_POSITIONS` combinations of publisher and topic. Merge the gaps of all
+    // further combinations into one gap event.
     const key = this.#dropped.size < MAX_POSITIONS ? this.positions.keyOf(gap.log) : "";
     const before = this.#dropped.get(key);
     if (before === undefined) return void this.#dropped.set(key, { gap, earlier: [] });

@@ -4,7 +4,7 @@ import { MAX_POSITIONS, TopicPositions } from "./topic-positions.js";
 const TOPIC = { name: "t", isPattern: false };
 const PATTERN = { name: ">", isPattern: true };
 
-it("a subscriber forgets its position for the least recently active publisher when it tracks more than MAX_POSITIONS publishers", () => {
+it("a subscriber evicts its position for the least recently active publisher when it tracks more than MAX_POSITIONS publishers", () => {
   const positions = new TopicPositions(TOPIC);
   const logOf = (publisher: number) => ({ topic: "t", origin: `a:${publisher}`, generation: 1 });
   const hear = (publisher: number) => positions.moveTo({ log: logOf(publisher), next: 2 });

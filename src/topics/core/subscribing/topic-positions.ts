@@ -31,8 +31,8 @@ const CURSOR_PART = /^(?:([^,@~/]+)\/)?(!?)([^,@~/]+)@([0-9a-z]{1,11})~([0-9a-z]
 export class TopicPositions<Kept extends Position = Position> {
   readonly selector: Selector;
   /**
-   * When the subscription that first created this cursor began, in milliseconds since 2024. Resuming from the cursor
-   * preserves the value. It is 0 if that first subscription also read earlier, retained messages.
+   * The start time of the original subscription, in milliseconds since 2024. Subscriptions that resume from its cursors
+   * inherit the value. It is 0 if the original subscription also read earlier, retained messages.
    */
   sinceWallMs = 0;
   /** Each publisher's positions, sorted by ascending generation. */
