@@ -62,7 +62,8 @@ export class PeerRuntime {
   /** Callbacks that run when a shutdown, leave or stop begins, so that adapters can flush their buffered messages. */
   readonly beforeEnd = new Set<() => void>();
   /**
-   * All components that take part in a leave, need to be stopped, or report statistics. They are stopped in this order.
+   * The components that the runtime runs leave stages on, stops, and collects statistics from. They are stopped in this
+   * order.
    */
   readonly #parts: readonly Feature[];
   readonly #values: ValuesContext;
@@ -172,8 +173,8 @@ export class PeerRuntime {
   }
 
   /**
-   * Whether the peer is leaving or stopping, or has stopped. It is still false during the first stage of a leave (the
-   * hand-over), in which the peer works as usual.
+   * Whether the peer is leaving or stopping, or has stopped. During the first stage of a leave (the hand-over), this is
+   * still false, and the peer works as usual.
    */
   get isEnding(): boolean {
     return this.#leaveStage === "finish" || this.#hasGone;
@@ -200,8 +201,8 @@ export class PeerRuntime {
   }
 
   /**
-   * Reschedules overdue timers. Call it on each read by the application, because that read may be the first activity
-   * since a timer failed to fire.
+   * Reschedules overdue timers. Call this whenever the application reads the peer's state, because the read may be the
+   * first activity since a timer failed to fire.
    */
   checkWake(): void {
     this.engine.checkWake();
@@ -235,8 +236,8 @@ export class PeerRuntime {
   }
 
   /**
-   * Announces that a shutdown has begun, before the peer starts to refuse work. It flushes the adapters' buffers,
-   * aborts the `shutdown` signal, and notifies the clients that watch the gRPC health check.
+   * Announces that a shutdown has begun, before the peer starts to refuse work. This method flushes the adapters'
+   * buffers, aborts the `shutdown` signal, and notifies the clients that watch the gRPC health check.
    */
   announceShutdown(): void {
     if (this.isStopping || this.shutdown.aborted) return;

@@ -243,7 +243,10 @@ export class PeerView {
     return [...maps.stats(), ...presence.stats()];
   }
 
-  /** Returns the runtime for a read by the application, after rescheduling any timers that failed to fire. */
+  /**
+   * Reschedules any timers that failed to fire, and returns the runtime. The methods through which the application
+   * reads state use this getter.
+   */
   get #watched(): PeerRuntime {
     this.#runtime.checkWake();
     return this.#runtime;

@@ -47,14 +47,14 @@ export interface ReadinessContext {
 }
 
 /**
- * The time that a joining peer waits after the peer ahead of it has become ready, so that the change can reach all
- * members.
+ * The time that a joining peer waits after the joining peers with lower addresses have become ready, so that news of
+ * their readiness can reach all members.
  */
 const PROPAGATION_MS = 20;
 /**
- * Each peer that becomes ready moves keys, and members disagree on the owners of those keys until all have received the
- * change. Peers that join at the same time therefore become ready one after another, in address order. A peer waits at
- * most this long for each peer that is ahead of it.
+ * The maximum time that a joining peer waits for each joining peer with a lower address. Peers that join at the same
+ * time become ready one after another, in address order. The reason is that keys move whenever a peer becomes ready,
+ * and members disagree on their owners until all have received the change.
  */
 const STAGGER_MS = 100;
 /** The maximum length of the reason text that is announced for a cordon or a failed health check. */
@@ -77,8 +77,8 @@ export class Readiness {
    */
   #staggerEndsAtMs: number | undefined;
   /**
-   * Peers that join at the same time become ready in address order. By this time, all members should know that the
-   * peers with a lower address are ready, so this peer may become ready too.
+   * The time from which this peer may become ready, having waited for the joining peers with lower addresses. By then,
+   * all members should know that those peers are ready.
    */
   #heardAtMs: number | undefined;
   #written: string;
@@ -248,8 +248,9 @@ export class Readiness {
   }
 
   /**
-   * Checks whether the peer has joined far enough to become ready, and announces the change if so. The join need not be
-   * complete: `join.stage` only has to reach `listening`. After the result has become true, it stays true.
+   * Returns whether the join has progressed far enough for the peer to become ready, and announces the new phase when
+   * it first has. The join need not be complete: `join.stage` only has to reach `listening`. Once true, the result
+   * stays true.
    */
   #agrees(): boolean {
     if (this.#hasAgreed) return true;

@@ -1,5 +1,5 @@
-// Produces the diagnostic report that a member sends to `gossip doctor`. The measurements for the report run only while
-// it is being requested.
+// Produces the diagnostic report that a member sends to `gossip doctor`. The measurements run only while a report is
+// being requested.
 
 import { networkInterfaces } from "node:os";
 import { onAbort } from "../base/abort-listeners.js";

@@ -70,8 +70,8 @@ export function sharedPeer(options: PeerOptions): Promise<Peer> {
 
 /**
  * If the peer is stopping or leaving, returns a promise that resolves when it has stopped. Returns undefined while the
- * peer is still in use. It counts as in use during the application's graceful shutdown, because running requests still
- * need it.
+ * peer is still in use. The peer counts as in use during the application's graceful shutdown, because running requests
+ * still need it.
  */
 function endOf(peer: Peer): Promise<void> | undefined {
   const { isStopping, isShuttingDown, shutdown } = peer.runtime;

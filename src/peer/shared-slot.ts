@@ -1,8 +1,8 @@
 // The global slot in which `sharedPeer` stores the peer of this process.
 
 /**
- * The peer is kept on `globalThis` under a registered symbol, because each bundle and each reload may have its own copy
- * of this module.
+ * The key under which `sharedPeer` keeps its peer on `globalThis`. It is a registered symbol, because each bundle and
+ * each reload may have its own copy of this module.
  */
 export const SHARED = Symbol.for("gossip.peer");
 

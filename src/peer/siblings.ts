@@ -30,9 +30,9 @@ export function mayMove({ listenRetryMs, advertiseAddress, isDev }: ResolvedOpti
 }
 
 /**
- * Returns the data directory and the possible worker folders under it, most recently used first. A rolling reload of
- * the workers leaves one folder more than there are workers. This order puts that unused folder, whose data is stale,
- * after the others.
+ * Returns the data directory and the possible worker folders under it, most recently used first. The order matters
+ * after a rolling reload of the workers, which leaves one spare folder with stale data: workers then choose that folder
+ * last.
  */
 export async function workerDirs(dataDir: string): Promise<string[]> {
   const savedAtMs = new Map<string, number>();
@@ -84,8 +84,8 @@ export class WorkerPorts {
   }
 
   /**
-   * Makes the port that this worker has bound discoverable for the other workers on this machine (its siblings).
-   * Returns a seed source that lists the siblings, if there are any.
+   * Publishes this worker's port, so that the other workers on this machine (its siblings) can discover it. Returns a
+   * seed source that lists the siblings, if there are any.
    */
   async occupy(port: number): Promise<SeedSource[]> {
     if (port === this.#first) {

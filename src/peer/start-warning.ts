@@ -1,5 +1,5 @@
-// Logs one warning that explains why a peer cannot start working. It monitors the peer's progress in joining its
-// cluster, instead of individual API calls, because nearly every call may wait for the join.
+// Logs one warning that explains why a peer cannot start working. The warning is based on the progress of the peer's
+// join, and not on individual API calls, because nearly every call may wait for the join.
 
 import { warnOnce } from "../base/logger.js";
 import { printable } from "../base/printable-text.js";

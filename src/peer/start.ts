@@ -199,7 +199,7 @@ function storeFolderOf(
 }
 
 /**
- * What is needed to retry a start while its port or data directory is in use. `endAtMs` is the deadline for the
+ * The context for retrying a start while the peer's port or data directory is in use. `endAtMs` is the deadline for the
  * retries.
  */
 interface Retry extends Pick<PeerSetup, "options" | "environment"> {
@@ -220,9 +220,9 @@ async function takeDataDir(
   const earlierDir =
     mayReplaceThread(options) && (await earlierThreadsDir(await existingWorkerDirs(sharedDir)));
   if (earlierDir) {
-    // A hot reload has replaced an earlier worker thread, so wait for that thread to unlock its folder and reuse it.
-    // With a different folder this peer could lose the stores' keys, because the earlier thread may exit before it has
-    // handed them over.
+    // After a hot reload, wait for the replaced worker thread to unlock its folder, and reuse that folder. With a
+    // different folder this peer could lose the stores' keys, because the replaced thread may exit before it has handed
+    // them over.
     const patient = { ...retry, endAtMs: environment.now() + EARLIER_THREAD_MS };
     try {
       return await firstFree(patient, "DATA_DIR_IN_USE", [earlierDir], take);

@@ -20,16 +20,21 @@ test.each([
     [{ ...FAR, isLatestProbeTimely: false }],
     {},
   ],
-  ["has no direct link, while another link has a 100 ms round trip", 600, [OTHER], {}],
   [
-    "is silent, in a cluster too large for a full mesh where another link has a 100 ms round trip",
+    "has no direct link to the subscriber, and another member's link has a 100 ms round trip",
+    600,
+    [OTHER],
+    {},
+  ],
+  [
+    "is silent, the cluster is too large for a full mesh, and another member's link has a 100 ms round trip",
     600,
     [OTHER, SILENT],
     { size: FULL_MESH_MEMBERS },
   ],
-  ["is silent, after this peer took 120 ms to join", 300, [], { joinMs: 120 }],
+  ["is silent, and the subscriber took 120 ms to join", 300, [], { joinMs: 120 }],
 ])(
-  "if a member %s, confirmedByAnswering stops waiting for its acknowledgement after %i ms",
+  "if a member %s, a pub/sub subscriber stops waiting for that member's acknowledgement after %i ms",
   async (_, ms, links, { size = 2, joinMs = 0 }) => {
     const peer = Object.assign(new ScriptedPeer(), { links: () => links, members: { size } });
     const { runtime, registry, environment } = peer;
@@ -43,7 +48,7 @@ test.each([
   },
 );
 
-test("confirmedByAnswering leaves no timer running after all members have acknowledged", async () => {
+test("the wait for members to acknowledge a pub/sub subscription leaves no timer running after all have acknowledged", async () => {
   const peer = new ScriptedPeer();
   await confirmedByAnswering(peer.context);
   expect(peer.registry.confirmed.mock.lastCall[1].isJoined()).toBe(true);

@@ -14,8 +14,8 @@ const MAX_WAIT_MS = 5_000;
  */
 const SILENT_MS = 150;
 /**
- * How many round-trip times to wait for a high-latency member, because registry entries and their acknowledgement may
- * travel several hops.
+ * How many round-trip times to wait for a high-latency member's acknowledgement. Registry entries and their
+ * acknowledgement may each travel several hops.
  */
 const ROUND_TRIPS = 6;
 

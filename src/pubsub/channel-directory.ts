@@ -1,6 +1,6 @@
 // Tracks the channels and patterns that each member subscribes to. Each subscription is a registry entry whose value is
 // the number of subscribed clients. A failed member's subscriptions are remembered for a while, so that publishers keep
-// queueing, or at least counting, the messages that it misses.
+// queueing the messages for that member, or at least count them as missed.
 
 import { textOfBytes } from "../base/core/byte-text.js";
 import { setLatest } from "../base/core/collections/latest-entries.js";
@@ -72,8 +72,9 @@ export class ChannelDirectory {
   }
 
   /**
-   * Returns when this peer last published a message that the member at `address` missed, because that member's
-   * subscription reached this peer too late. Returns -Infinity if it missed none.
+   * Returns the publish time of the latest message that the member at `address` missed. A member misses a message if
+   * its subscription reaches this peer only after the message was published. Returns -Infinity if the member missed
+   * none.
    */
   missedAtMs(address: string): number {
     return this.#missedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;

@@ -47,8 +47,8 @@ export class ChannelHub {
   }
 
   /**
-   * Removes a client, and ends its subscriptions with {@link unsubscribe}. If the peer is still joining its cluster,
-   * the call does not wait for that.
+   * Removes a client, and ends its subscriptions with {@link unsubscribe}. The call does not wait for a join that is
+   * still in progress.
    */
   async remove(subscriber: Subscriber): Promise<void> {
     this.#subscribers.delete(subscriber);
@@ -127,8 +127,8 @@ export class ChannelHub {
     for await (const event of inbox) {
       if (event.type === "gap") {
         const { from, missed, reason } = event;
-        // After a gap, drop the publisher's partly received messages, unless it was only declared failed. In that case
-        // it may be alive and still send the remaining fragments.
+        // After a gap, drop the publisher's partly received messages. The exception is a publisher that was declared
+        // failed, because it may be alive and still send the remaining fragments.
         if (reason !== "publisher-failed") assembly.dropFrom(from);
         this.#report({ from, isCertain: missed > 0, reason });
       }
@@ -166,8 +166,7 @@ export class ChannelHub {
     const { from, isCertain, reason } = gap;
     const concerned = [...subscribers].filter((subscriber) => countOf(subscriber) > 0);
     for (const subscriber of concerned) subscriber.onGap(gap);
-    // Do not log a loss that is only possible, not certain, if its cause is a publisher's restart. That happens in
-    // every deploy.
+    // Do not log an uncertain gap that a publisher's restart has caused, because such gaps occur in every deploy.
     if (concerned.length === 0 || (!isCertain && reason === "publisher-restarted")) return;
     const loss = isCertain ? "have missed messages" : "may have missed messages";
     const { logger } = this.#context;

@@ -23,7 +23,7 @@ test("ChannelIndex keeps a channel's other subscribers when one subscriber is re
   expect([...index.match("news")[0].counts]).toEqual([["b", 2]]);
 });
 
-test("ChannelIndex caches the matching patterns of up to 4,096 channels, and a change to a direct channel subscription does not clear that cache", () => {
+test("ChannelIndex caches pattern matches for up to 4,096 channels, and keeps that cache when a non-pattern subscription changes", () => {
   const index = new ChannelIndex();
   index.set("globs", "*", "a", 1);
   const [first] = Array.from({ length: 4_096 }, (_, channel) => index.match(String(channel)));

@@ -9,8 +9,8 @@ import { GossipError } from "../base/core/errors.js";
 export const MAX_PATTERN_BYTES = 4_096;
 const MAX_MESSAGE_BYTES = 32 * 1_048_576;
 /**
- * Longer names are replaced by a hash when used as keys. The limit is low enough that a key plus the prefix of the
- * inbox topics is still a valid topic name.
+ * The maximum length of a channel name or address that is used as a key unchanged; a longer one is hashed. The limit is
+ * low enough that the inbox topic prefix plus a key is still a valid topic name.
  */
 const MAX_KEY_LENGTH = 100;
 /** The size of an encoded message's header, which holds the byte lengths of the channel name and of the value. */

@@ -47,7 +47,7 @@ test.each([
   },
 );
 
-test("a pub/sub write waits while earlier batches are blocked by backpressure, and a failed send rejects a waiting write or else is logged", async () => {
+test("a pub/sub write that waits under backpressure is rejected if its send fails, and a failure with no waiting write is logged", async () => {
   const { peer } = rig();
   peer.backlog = new Promise((_, reject) =>
     peer.environment.setTimer(() => reject(new Error("full")), 5),
@@ -77,7 +77,7 @@ test("a publisher buffers pub/sub messages in order until it first learns the su
   expect(peer.parcels).toEqual(["a: 1,2", "a: 3"]);
 });
 
-test("a publisher that was alone in its cluster buffers pub/sub messages again when the subscribers become unknown, and a flush sends them to all members", async () => {
+test("a publisher that was alone resumes buffering pub/sub messages when it loses track of the subscribers, and a flush sends the buffer to all members", async () => {
   const { peer, send, flush } = rig({ members: new Map() });
   await peer.outcomeOf(send("a", 1));
   peer.knowsSubscribers = false;
@@ -104,7 +104,7 @@ test.each([
   ["failed", HEAD_KEPT_MS, 0],
   ["live", 0, 0],
 ])(
-  "if a member that failed with two pub/sub subscriptions has the status %s after %i ms, a publisher still remembers %i of them",
+  "a publisher sees a failed member as %s after %i ms, and then remembers %i of that member's two pub/sub subscriptions",
   (status, ms, count) => {
     const { peer, directory } = rig();
     peer.hear("a", "globs", "a*", 1);
@@ -126,7 +126,7 @@ test("a new ChannelDirectory loads the subscriptions that are already in the reg
   ]);
 });
 
-test("after a stall, a publisher holds a pub/sub message until pending socket input is read, unless a flush or a burst of more than 256 messages releases it", async () => {
+test("a publisher delays pub/sub messages after a stall until it has read its sockets, unless it is flushed or more than 256 messages are waiting", async () => {
   const { peer, send, flush } = rig();
   const afterInput = [];
   peer.environment.afterInput = (call) => afterInput.push(call);
@@ -142,7 +142,7 @@ test("after a stall, a publisher holds a pub/sub message until pending socket in
   expect(peer.parcels).toHaveLength(4);
 });
 
-test("a publisher records that a late subscriber missed a message, even if the channel has since been evicted from the table of recently used channels", () => {
+test("a publisher records that a late subscriber missed a message, even after evicting the channel from its table of recent channels", () => {
   const { peer, directory, send } = rig();
   peer.environment.nowMs = 7;
   for (let channel = 0; channel < 2_000; channel += 1) void send(channel);

@@ -15,9 +15,9 @@ import type { PubSubContext } from "./pubsub-context.js";
 const MAX_WAITING_BYTES = 512 * 1_048_576;
 const JOIN_POLL_MS = 10;
 /**
- * If the sockets may not have been read for this long, a new message is held until their pending input has been read,
- * because that input may contain new subscriptions. The value is below the time for which a subscriber waits for a
- * silent member's acknowledgement.
+ * If the sockets may not have been read for this long, the publisher holds a new message until it has read them,
+ * because their input may contain new subscriptions. The value is shorter than a subscriber's wait for a silent
+ * member's acknowledgement.
  */
 const MAX_UNREAD_MS = 100;
 /**

@@ -15,7 +15,7 @@ export const MESSAGE_OVERHEAD_BYTES = 256;
 interface Parcel {
   readonly inboxes: readonly string[];
   readonly messages: Uint8Array[];
-  /** Callbacks that resolve the `write` calls that are waiting for this batch to be sent. */
+  /** Resolver functions of the `write` calls that are waiting for this batch to be sent. */
   readonly waiters: ((sent: Promise<void>) => void)[];
   byteLength: number;
 }

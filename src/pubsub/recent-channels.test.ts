@@ -18,7 +18,7 @@ test.each([
   ["too many channels", Array.from({ length: 1_024 }, (_, index) => `c${index}`)],
   ["an overlong channel name", ["c".repeat(1_025)]],
 ])(
-  "after its table is cleared because of %s, RecentChannels reports the time of the clearing as each channel's latest publish time",
+  "RecentChannels forgets all publish times after %s, and reports the time of that reset for every channel",
   (_, channels) => {
     const recent = new RecentChannels();
     recent.onPublished("first", 1);

@@ -28,8 +28,8 @@ function rig() {
   };
   const skipped = new SkippedMembers(context, directory, (_, clients) => missed.push(...clients));
   /**
-   * Answers all of the subscriber's pending queries, stating that it last missed a message at `missedAtMs`. Returns the
-   * clients that were notified of a gap.
+   * Answers all of the subscriber's pending queries with the reply that the subscriber last missed a message at
+   * `missedAtMs`. Returns the clients that were notified of a gap.
    */
   const answer = async (missedAtMs) => {
     for (await clock.advance(0); requests.length > 0; await clock.advance(0))
@@ -58,7 +58,7 @@ test("a pub/sub client gets a gap for a message that it missed between its first
   expect(await answer(200)).toContain("client");
 });
 
-test("a pub/sub client gets a gap for a message missed while the publisher was not listed, even if a later subscription has also queued a query to that publisher", async () => {
+test("a pub/sub client gets a gap for a message that it missed during the publisher's absence, even if it subscribed again afterwards", async () => {
   const { skipped, subscribeAt, answer } = rig();
   subscribeAt(50, "keeps the request open");
   subscribeAt(100, "client", []);
@@ -67,7 +67,7 @@ test("a pub/sub client gets a gap for a message missed while the publisher was n
   expect(await answer(200)).toContain("client");
 });
 
-test("a subscriber queries a publisher for missed messages again if the publisher does not acknowledge a later subscription either", async () => {
+test("a subscriber queries a publisher for missed messages again after each subscription that the publisher does not acknowledge", async () => {
   const { subscribeAt, answer } = rig();
   subscribeAt(100, "client");
   expect(await answer(-Infinity)).toEqual([]);
@@ -80,7 +80,7 @@ test.each([
   [{ hasClient: false, link: {} }, 1],
   [{ hasClient: false }, 0],
 ])(
-  "if a member with %j does not acknowledge a subscription, the number of queries that it gets about missed messages is %i",
+  "a subscriber sends a query for missed messages to an unresponsive member only if it has a pub/sub client or a link (%j: %i queries)",
   (state, count) => {
     const { member, subscribeAt, requests } = rig();
     Object.assign(member, state);
@@ -94,7 +94,7 @@ test.each([
   [false, true, ["client"]],
   [false, false, []],
 ])(
-  "if the query for missed messages fails (the queried member had a pub/sub client before: %s, afterwards: %s), a gap is reported to %j",
+  "a failed query for missed messages causes a gap only if the queried member had a pub/sub client (before: %s, afterwards: %s, gap for: %j)",
   async (before, after, told) => {
     const { member, subscribeAt, requests, answer } = rig();
     Object.assign(member, { hasClient: before, link: {} });
@@ -105,7 +105,7 @@ test.each([
   },
 );
 
-test("when a failed member returns, the open pub/sub clients that subscribed during its absence get a gap for the messages that they missed", async () => {
+test("a pub/sub client that subscribed during a publisher's failure gets a gap for its missed messages when the publisher returns", async () => {
   const { clock, skipped, subscribeAt, answer } = rig();
   for (const client of ["before", "twice"]) subscribeAt(50, client, []);
   clock.nowMs = 100;
@@ -130,7 +130,7 @@ test.each([
   [-2_000, ["client"]],
   [-1_999, []],
 ])(
-  "if a member that started at %i ms is first listed after a subscription at 10 s, the pub/sub clients that get a gap are %j",
+  "a newly listed publisher causes a gap only if it started at least 2 s before the subscribing peer (started at %i ms, gap for: %j)",
   async (atMs, told) => {
     const { member, skipped, subscribeAt, answer } = rig();
     member.startedAtMs = atMs;

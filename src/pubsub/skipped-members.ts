@@ -14,8 +14,9 @@ import type { PubSubContext } from "./pubsub-context.js";
 const MISSED_AGE = "gossip/pubsub/missed";
 const TIMEOUT_MS = 60_000;
 /**
- * A joining member is queried for missed messages only if it had already been running for this long when its absence
- * began. The margin keeps members that start together from all querying each other.
+ * When a member joins, this peer queries it for missed messages only if the member's process started at least this long
+ * before it went missing from our list (or before our pub/sub started). The margin keeps members that start together
+ * from all querying each other.
  */
 const START_MS = 2_000;
 
@@ -26,8 +27,8 @@ export class SkippedMembers<Client> {
   readonly #directory: ChannelDirectory;
   readonly #onMissed: OnMissed<Client>;
   /**
-   * The keys are the members to which a query about missed messages is in flight. Each value has the clients that wait
-   * for the next query to that member, with the time since which each client expects messages.
+   * Has an entry for each member to which a query about missed messages is in flight. The entry maps each client that
+   * needs a follow-up query to the time since which that client expects messages.
    */
   readonly #waiting = new Map<string, Map<Client, number>>();
   readonly #createdAtMs: number;

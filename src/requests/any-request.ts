@@ -37,8 +37,8 @@ export interface AnyRequestsContext extends FeatureContext {
 }
 
 /**
- * After a member has answered a request with `no-handler`, it has the lowest priority for requests of that name for
- * this long.
+ * How long `requestAny` ranks a member last for a request name, after the member has answered that request with
+ * `no-handler`.
  */
 const LACKING_MS = 5_000;
 const MAX_LACKING = 16_384;
@@ -98,9 +98,9 @@ export class AnyRequests {
   }
 
   /**
-   * Called when no untried member is known to have the handler. If the peer is still searching for its cluster, waits
-   * until it finds a member. Otherwise waits until it has the members' latest handler announcements. A timeout does not
-   * reject.
+   * Waits for more candidates when no untried member is known to have the handler. A peer that is still searching for
+   * its cluster waits until it finds a member. Any other peer waits for the members' latest handler announcements. On a
+   * timeout, the promise resolves.
    */
   async #refreshHandlers(wait: WaitOptions): Promise<void> {
     const { join, waitFor, registry } = this.#context;

@@ -17,7 +17,8 @@ import type { ResolvedOptions } from "./options.js";
 /** The timeout for querying the seed sources, and again for resolving host names. Both steps delay the start. */
 const TIMEOUT_MS = 3_000;
 /**
- * The maximum number of addresses that are checked for a route, from each seed source and from each resolved host name.
+ * The maximum number of addresses to use from each seed source, and from each resolved host name, when looking up the
+ * routes to the seeds.
  */
 const MAX_TARGETS = 16;
 const PRIVATE_NETWORKS = [

@@ -32,7 +32,7 @@ test("the certificate expiry callback fires exactly once, at the time of expiry"
   expect(onEnd).toHaveBeenCalledTimes(1);
 });
 
-test("the certificate expiry callback does not fire for a certificate that was replaced, nor after close() is called", () => {
+test("the certificate expiry callback is cancelled when the certificate is replaced, and when close() is called", () => {
   const { end, onEnd } = followed(START_MS + HOUR_MS);
   end.follow(START_MS + 3 * HOUR_MS);
   vi.advanceTimersByTime(2 * HOUR_MS);

@@ -13,8 +13,8 @@ import { readSecretFile } from "./secrets.js";
 
 export const KEY_BYTES = 32;
 /**
- * The number of keys is limited because a dialling peer spends one failed handshake on each key that the other side
- * lacks.
+ * The maximum number of shared keys. It is small because a dialling peer spends one failed handshake on each key that
+ * the other side lacks.
  */
 const MAX_KEYS = 4;
 
@@ -52,7 +52,8 @@ async function readKeys(path: string): Promise<Uint8Array[]> {
     throw invalid(`keysFile ${reading.fault}: name a file with the keys in it`);
   }
   const { mode } = await stat(path).catch(() => ({ mode: 0 }));
-  // Reject access by other users, but allow the group, which Kubernetes' fsGroup needs. Windows has no such file modes.
+  // Reject a key file that all users can read or write. Group access is allowed, because Kubernetes' fsGroup needs it.
+  // Windows has no such file modes.
   if ((mode & 0o006) !== 0 && process.platform !== "win32") {
     throw invalid(
       `keysFile ${path} is open to other users: run chmod 600 on it, or mount the secret with mode 0440 and an fsGroup`,

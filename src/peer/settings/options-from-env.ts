@@ -16,8 +16,8 @@ import { hasStrayCharacters, strayCharacterHints } from "./stray-characters.js";
 import { noteProductionAddress } from "./unconfigured-peer.js";
 
 /**
- * Patterns of mistaken variable names, each with the setting that was probably meant. Only mistakes that would leave a
- * peer unencrypted, alone or without its data are listed, because other unknown variables may belong to the agent or to
+ * Patterns of mistaken variable names, each with the setting that was probably meant. The list covers only mistakes
+ * that would leave a peer unencrypted, alone or without its data. Other unknown variables may belong to the agent or to
  * Kubernetes.
  */
 const MISTAKEN_NAMES = [

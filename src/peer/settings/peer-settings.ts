@@ -34,7 +34,7 @@ const TO_LISTEN_ON: TextCheck = {
 };
 const TO_ADVERTISE: TextCheck = {
   ...TO_LISTEN_ON,
-  // Port 0 stands for the port that the peer listens on.
+  // If the user gives no port, use port 0, which stands for the port that the peer listens on.
   clean: (address) => typedAddress(address, 0),
   message: "must be a host:port that other peers can dial, like 10.0.0.5:7946",
 };

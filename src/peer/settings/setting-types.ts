@@ -24,7 +24,10 @@ export interface Setting<T> {
   readonly isRepeatable?: boolean;
   /** Whether the value is a secret, which may be given only in an environment variable. */
   readonly isSecret?: boolean;
-  /** Whether quotes around the value are preserved, because the value is passed to a shell. */
+  /**
+   * Whether the parser keeps quotes around an environment variable's value. Set it for a value that is passed to a
+   * shell.
+   */
   readonly keepsQuotes?: boolean;
   /** The allowed values, for shell completion. */
   readonly choices?: readonly string[];

@@ -1,6 +1,6 @@
-// Locks a data directory against use by a second peer. The peer that has the lock listens on a Unix socket in the
-// directory, or on Windows on a named pipe derived from its path. The operating system closes the socket or pipe when
-// the process ends, so a crash does not leave the directory locked.
+// Locks a data directory against use by a second peer. The lock is a listening Unix socket in the directory, or on
+// Windows a named pipe whose name is derived from the directory's path. The operating system closes the socket or pipe
+// when the process ends, so a crash does not leave the directory locked.
 
 import { createHash } from "node:crypto";
 import { lstat, realpath, rm } from "node:fs/promises";

@@ -30,7 +30,7 @@ async function openDir(path: string): Promise<DataDir> {
 }
 
 describe("the snapshot file in a data directory", () => {
-  test("a new data directory has no snapshot, and after two writes a read returns the second", async () => {
+  test("reading a data directory returns no snapshot at first, and the latest snapshot after two writes", async () => {
     const dir = await openDir(join(testFolder(), "made", "as needed"));
     expect(await dir.read()).toEqual({ type: "none" });
     await dir.write("one");
@@ -65,7 +65,7 @@ describe("a snapshot path that is not a regular file", () => {
   };
 
   test.each(Object.entries(MAKERS))(
-    "if the snapshot path is %s, it is neither read nor written, and keepAside renames it so that a new snapshot can be saved",
+    "a data directory refuses to read or write a snapshot file that is %s, and can save again after keepAside has renamed it",
     async (kind, make) => {
       needsPosix("symbolic links");
       const folder = testFolder();
@@ -168,7 +168,7 @@ describe("opening a data directory", () => {
     expect(readdirSync(folder)).toEqual(["lock"]);
   });
 
-  test("a data directory's lock socket is taken over after 75 ms without a listener, but not if a listener appears before then", async () => {
+  test("a data directory's lock is taken over only after its socket has refused connections for 75 ms", async () => {
     const folder = testFolder();
     const lock = join(folder, "lock");
     useFakeTimers();

@@ -15,7 +15,7 @@ const ASIDE_PREFIX = `${SNAPSHOT_NAME}.aside-`;
 const TEMPORARY_NAME = /^(maps|store-[0-9a-f]{16})\.bin\.[0-9a-f]{12}$/;
 /** Maximum number of unusable snapshot files kept for inspection. Beyond that, the oldest is overwritten. */
 export const MAX_KEPT_ASIDE = 5;
-/** Only the user that runs the peer may read the saved member list. */
+/** The file and directory modes, which allow only the user that runs the peer to read the saved member list. */
 const [FILE_MODE, DIR_MODE] = [0o600, 0o700];
 
 /** The result of reading the snapshot file. */

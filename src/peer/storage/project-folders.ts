@@ -26,9 +26,9 @@ export function projectDataDir(workingDir: string): string {
 }
 
 /**
- * Reorders the data folders in `dirs` by preference. It looks up the folder that this program used last, and prefers
- * folders that contain all of that folder's stores. A folder last used by another program of the project, such as a
- * script, may lack some of those stores, such as the session store.
+ * Sorts the data folders in `dirs` by preference. A folder is preferred if it contains every store of the folder that
+ * this program used last. A folder that another program of the project (a script, say) used last may lack some of those
+ * stores.
  */
 export async function suitedFirst(sharedDir: string, dirs: readonly string[]): Promise<string[]> {
   const last = await readFile(programFile(sharedDir), "utf8").catch(() => "");

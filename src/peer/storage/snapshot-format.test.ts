@@ -45,7 +45,7 @@ describe("a snapshot", () => {
     expect(most(Number.MAX_SAFE_INTEGER)).toBe(4_194_304);
   });
 
-  test("a snapshot with maxFormerMembers members that all have the longest valid address fits within the size limit", () => {
+  test("a snapshot fits its size limit even if it lists maxFormerMembers members, each with the longest valid address", () => {
     const maxFormerMembers = 4_000;
     const name = `${"abc.".repeat(62)}abcde`;
     const members = Array.from({ length: maxFormerMembers }, (_, index) => {
@@ -75,7 +75,7 @@ describe("a snapshot", () => {
 });
 
 describe("reading an invalid snapshot", () => {
-  test("readSnapshot reports a snapshot file as damaged wherever its JSON is truncated", () => {
+  test("readSnapshot reports a truncated snapshot file as damaged, at every possible length", () => {
     // The last byte is a newline, so at least two bytes must be cut to make the JSON invalid.
     for (let length = 0; length <= TEXT.length - 2; length += 1) {
       expect(faultOf(TEXT.slice(0, length))).toContain("is damaged");

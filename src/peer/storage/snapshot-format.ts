@@ -34,13 +34,13 @@ const ENVELOPE = v.object({ format: v.literal(FORMAT), version: v.number() });
 const FILE = v.strictObject({ ...ENVELOPE.entries, checksum: v.string(), content: CONTENT });
 
 /**
- * The maximum size of a snapshot file without its member list. Most of it is the cluster's name, where JSON escaping
- * can turn one byte into six, and the cluster IDs.
+ * The maximum size of a snapshot file without its member list. Most of these bytes are for the cluster IDs and the
+ * cluster's name. JSON escaping can turn each byte of the name into six.
  */
 const HEAD_BYTES = 10_240;
 /**
- * The maximum size of one member's entry in the snapshot file: the longest valid address, and the time for which the
- * member is still remembered.
+ * The maximum size of one member's entry in the snapshot file. An entry holds the member's address and its remaining
+ * retention time.
  */
 const MEMBER_BYTES = 320;
 /**

@@ -1,4 +1,4 @@
-// Tests when a snapshot is written, and when a clock that was set back causes a warning, using a fake clock and timers.
+// Tests the timing of snapshot writes, and the warning about a clock that was set back. The clock and timers are fake.
 // The snapshot's content and effects are tested elsewhere.
 
 import { readdirSync } from "node:fs";

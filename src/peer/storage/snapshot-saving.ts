@@ -142,8 +142,8 @@ export class SnapshotKeeper {
 
   /**
    * Writes the final snapshot, and then unlocks the data directory. It waits at most `LAST_WRITE_MS` for that write and
-   * for `others`, the caller's other pending writes to the directory. It waits for `longSave`, the saving of maps and
-   * stores, without a limit, because that operation has its own deadline.
+   * for `others`, the caller's other pending writes to the directory. `longSave` is the saving of maps and stores; it
+   * has its own deadline, so it is awaited without a timeout.
    */
   async close(others?: Promise<unknown>, longSave?: Promise<unknown>): Promise<void> {
     this.#isClosed = true;

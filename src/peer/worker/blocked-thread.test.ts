@@ -8,7 +8,7 @@ test.each([
     [false, false, true],
   ],
   [
-    "a stall of the whole process does not count as a blocked thread",
+    "the application's thread does not count as blocked when the whole process was paused",
     [60_000, 60_001],
     [false, false],
   ],
@@ -20,7 +20,7 @@ test.each([
   expect(thread.check(70_000)).toBe(false);
 });
 
-test("a thread that blocks twice in quick succession is reported as blocked until it has run for ten seconds without blocking", () => {
+test("an application thread that blocks twice in quick succession counts as blocked until it has run freely for ten seconds", () => {
   const heartbeats = new Int32Array(1);
   const thread = new BlockedThread(heartbeats, 0);
   const seen = [..."..b..b..bbbbbbbbbbb..b"].map((beat, second) => {

@@ -41,7 +41,7 @@ test("the worker thread pauses when its unhandled notifications exceed the backl
   expect(heard).toEqual([1, 2, 3]);
 });
 
-test("unhandled notifications still count towards the worker's backlog limit while a blocked application thread makes synchronous calls to the worker", async () => {
+test("a synchronous call to the worker thread does not reduce the worker's backlog of unhandled notifications", async () => {
   const { application, worker, wait } = newChannel();
   for (const number of [1, 2, 3]) {
     worker.notify("onNumber", number);
@@ -57,7 +57,7 @@ test("unhandled notifications still count towards the worker's backlog limit whi
   expect(wait).toHaveBeenCalled();
 });
 
-test("a worker thread that is paused because too many of its notifications are unhandled still answers the application's calls", async () => {
+test("a worker thread still answers the application's calls while it is paused by backpressure", async () => {
   const { application, worker, wait } = newChannel();
   worker.notify("onNumber", 1);
   worker.charge(MAX_BACKLOG_BYTES);

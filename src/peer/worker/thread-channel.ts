@@ -15,8 +15,9 @@ import {
 } from "./error-copy.js";
 
 /**
- * The maximum total size of the worker's notifications that a blocked application thread has not handled yet. Above
- * this limit the worker pauses too, just as a peer without a worker thread would.
+ * The limit on the total size of notifications that the worker has sent and the application's thread has not yet
+ * handled. If that thread is blocked and the limit is exceeded, the worker pauses too, just as a peer without a worker
+ * thread would.
  */
 export const MAX_BACKLOG_BYTES = 64 * 1_024 * 1_024;
 /**
@@ -104,7 +105,7 @@ export class ApplicationChannel<Calls extends Offer<Calls>> {
     ...argv: Parameters<Calls[Name]>
   ): ReturnType<Calls[Name]> {
     const answer = this.#answerTo(this.#order([name, argv], "now"));
-    // The application will act on the answer, so it must also handle the notifications that the worker sent before that
+    // Handle the notifications that the worker sent before this answer, because the application is about to act on the
     // answer.
     this.#catchUpSoon();
     return resultOf(answer);
@@ -176,8 +177,9 @@ export class ApplicationChannel<Calls extends Offer<Calls>> {
   }
 
   /**
-   * Handles the worker's pending notifications in a microtask. Until then they must count towards the backlog limit,
-   * because a blocked application thread may keep calling the worker without ever handling them.
+   * Schedules a microtask that handles the worker's pending notifications. The notifications keep counting towards the
+   * backlog limit until it runs, because a blocked application thread may keep calling the worker without ever handling
+   * them.
    */
   #catchUpSoon(): void {
     if (this.#isCatchUpDue) return;

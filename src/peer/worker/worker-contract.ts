@@ -21,6 +21,6 @@ export interface WorkerNotices
     Omit<MessageSide, "onDrained" | "drain" | "drainData"> {
   onCoreChanged(neighbours: ReadonlySet<string>): void;
   log(level: keyof Logger, fields: object, message: string, kind: string | undefined): void;
-  /** The network has accepted `bytes` more bytes of messages on this link. */
+  /** Reports that the network has accepted another `bytes` bytes of the messages queued on this link. */
   onTaken(linkId: number, bytes: number): void;
 }

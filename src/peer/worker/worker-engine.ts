@@ -34,9 +34,9 @@ export class WorkerEngine {
    */
   readonly #unsent = new Map<number, number>();
   /**
-   * The addresses of this peer's neighbours. The worker thread pushes this set in order with the received messages.
-   * Querying the worker instead could return a newer set, from which the sender of a still queued message has already
-   * been removed.
+   * The addresses of this peer's neighbours. The worker thread sends each update of this set through the same queue as
+   * the received messages, so both stay in order. Querying the worker instead could return a newer set that lacks the
+   * sender of a message still in the queue.
    */
   #neighbours: ReadonlySet<string> = new Set();
   #final: ReadonlyMap<string, unknown> | undefined;
@@ -62,7 +62,7 @@ export class WorkerEngine {
       // Nothing to do, because the worker checks its own timers.
       checkWake: () => {},
       capabilitiesOf: (address) => this.#capabilitiesOf(address),
-      // Callers ask this for every member in a loop, so fetch the set of all members that may not own keys with a
+      // Callers call `mayOwn` for every member in a loop. So fetch all members that are barred from owning keys in a
       // single call to the worker.
       mayOwn: (address) =>
         this.#final ? proxy.detail(address)?.dialect === "native" : !proxy.nonOwners().has(address),

@@ -39,8 +39,8 @@ export class WorkerHost {
   #info!: PeerInfo;
   #isBlocked = false;
   /**
-   * The membership values as they were when the application's thread was last notified of a change. That thread's cache
-   * is stale if any of them has changed since.
+   * The membership values at the time of the latest change notification to the application's thread. If any value has
+   * changed since, that thread's cache is stale.
    */
   #state: readonly unknown[] = [];
 
@@ -139,8 +139,8 @@ export class WorkerHost {
 
   updateInfo(info: PeerInfo): void {
     this.#info = info;
-    // If the application has set its own health metadata, that overrides the "thread is blocked" metadata. The
-    // difference matters: blocked members still get work if most members are blocked, but an unhealthy member must not.
+    // The application's own health metadata overrides the "thread is blocked" metadata. Otherwise an unhealthy member
+    // could get work, because blocked members still get work if most members are blocked.
     const metadata = { ...BLOCKED, ...info.metadata };
     this.#engine.updateInfo(this.#isBlocked ? { ...info, metadata } : info);
   }

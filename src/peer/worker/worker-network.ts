@@ -205,8 +205,9 @@ export class WorkerNetwork implements PeerNetwork {
 }
 
 /**
- * Removes NODE_OPTIONS from the worker's environment, because preloaded modules would run again there and might start a
- * peer. The variable is kept under Yarn's Plug'n'Play, which needs it to read this package from an archive.
+ * Removes NODE_OPTIONS from the worker's environment, because preloaded modules would run again in the worker and might
+ * start a peer. Under Yarn's Plug'n'Play the variable is kept, because the worker needs it to load this package from an
+ * archive.
  */
 function withoutNodeOptions(): Pick<WorkerOptions, "env"> {
   const { NODE_OPTIONS: _flags, ...env } = process.env;

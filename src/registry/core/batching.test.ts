@@ -35,7 +35,7 @@ function busyAt(now: number): Batching {
   return batching;
 }
 
-test("the pause between registry batches grows to the response time of two slow neighbours, and resets when those measurements expire or one of the two answers promptly", () => {
+test("the pause between registry batches follows the response time of two slow neighbours, until a neighbour answers promptly or the measurements expire", () => {
   const batching = busyAt(1_000);
   batching.onAnswered("a", 0, 1_000);
   expect(batching.pauseMs(1_000)).toBe(20);
@@ -46,7 +46,7 @@ test("the pause between registry batches grows to the response time of two slow 
   expect(batching.nextAtMs).toBe(1_120);
 });
 
-test("the pause between registry batches grows with the number of members that may be sending to the same seed", () => {
+test("the pause between registry batches grows with the number of members that share a seed", () => {
   const batching = busyAt(0);
   batching.setSeedSenders(300);
   expect(batching.pauseMs(0)).toBe(75);

@@ -9,8 +9,9 @@
 import { setLatest } from "../../base/core/collections/latest-entries.js";
 
 /**
- * The registry counts as busy, and pauses between batches, while this many members have recently written an entry or
- * requested a confirmation. "Recently" means within {@link BUSY_PAUSES} times the pause between batches.
+ * The number of recently active members at which the registry counts as busy, and starts to pause between batches. A
+ * member is recently active if it wrote an entry or requested a confirmation within the last {@link BUSY_PAUSES}
+ * pauses.
  */
 const BUSY_OWNERS = 4;
 const BUSY_PAUSES = 10;
@@ -30,26 +31,29 @@ const PAUSE_PER_DELAY = 24;
  */
 const RISE = 1 / 8;
 /**
- * When the load falls, the pause between batches shrinks back over this period. It shrinks with time and not with each
- * batch, because a batch triggered by an incoming frame is never late and so says nothing about the load.
+ * The time over which the pause between batches shrinks back after the load has fallen. The decay is by time and not
+ * per batch, because a batch triggered by an incoming frame is never late and so says nothing about the load.
  */
 const FALL_MS = 2_000;
 /**
- * While this peer sends registry batches to a seed, the pause between batches is at least this long per member of the
- * cluster, because every member may be sending to the same seed.
+ * The minimum pause between registry batches, per member of the cluster, while this peer's batches go to a seed. The
+ * pause scales with the cluster's size because every member may be sending to the same seed.
  */
 const SEED_PAUSE_PER_MEMBER_MS = 0.25;
 /**
- * Neighbours answer a fetch of registry entries immediately, so an answer that takes at least this long shows that the
- * neighbour has a backlog.
+ * A neighbour counts as backlogged if it takes at least this long to answer a fetch of registry entries. Healthy
+ * neighbours answer immediately.
  */
 const MIN_BACKLOG_MS = 400;
 const MAX_BACKLOG_MS = 2_000;
-/** A neighbour's slow answer affects the pause between batches for this multiple of the time that the answer took. */
+/**
+ * How long a neighbour's slow answer keeps affecting the pause between batches, as a multiple of that answer's response
+ * time.
+ */
 const BACKLOG_MEMORY = 5;
 /**
- * Slow answers lengthen the pause between batches only if they come from this many neighbours. A single slow neighbour
- * must not delay the registry traffic that moves its work to other members.
+ * The number of neighbours that must answer slowly before the pause between batches grows. One slow neighbour is not
+ * enough, because a longer pause would delay the registry traffic that moves that neighbour's work to other members.
  */
 const SLOW_NEIGHBOURS = 2;
 /**
@@ -63,8 +67,8 @@ const HURRY_MS = 200;
  */
 const MAX_LIFTED_PAUSE_MS = 2 * MIN_PAUSE_MS;
 /**
- * With this many other members or more, even urgent changes wait for the pause between batches. Otherwise members that
- * start together would send too many frames.
+ * The number of other members from which even urgent changes wait for the pause between batches. Without this limit,
+ * many members starting together would send too many frames.
  */
 const MAX_HURRIED_MEMBERS = 64;
 

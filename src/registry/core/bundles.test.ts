@@ -23,7 +23,7 @@ function claim(net, count, value) {
 
 const sentIn = (net) => net.frames.flatMap(({ changes = [] }) => changes);
 
-it("a list of registry changes is unchanged and in order after it is packed into bundles, encoded, decoded and unpacked", () => {
+it("a list of registry changes survives packing, encoding, decoding and unpacking, with its order intact", () => {
   const number = fc.constantFrom(
     "",
     " ",
@@ -47,14 +47,14 @@ it("a list of registry changes is unchanged and in order after it is packed into
   );
 });
 
-it("the registry entries of 64 shards that are written together are sent as one packed change, also when another member relays them", () => {
+it("64 shards' registry entries that are written together travel as one packed change on each hop", () => {
   const net = new MessagesNet(3, "line");
   claim(net, 64, Uint8Array.of(1));
   expect(sentIn(net)).toHaveLength(2);
   expect(net.nodes[2].core.registry.keyCount("t")).toBe(64);
 });
 
-it("registry entries that are too large to be packed into a single change all reach the other member", () => {
+it("all registry entries are replicated even if they are too large in total for one packed change", () => {
   const net = new MessagesNet(2);
   claim(net, 64, new Uint8Array(MAX_ENTRY_BYTES / 32));
   expect(net.nodes[1].core.registry.keyCount("t")).toBe(64);
@@ -69,7 +69,7 @@ it("a member that joins without support for packed registry changes (bundles) re
   expect(sentIn(net)).toHaveLength(128);
 });
 
-it("the registry codec rejects a packed change (bundle) that is small on the wire, if its unpacked entries together exceed the size limit of an entry", () => {
+it("the registry codec rejects a packed change whose entries exceed the entry size limit in total once unpacked", () => {
   const bundle = { table: "t", key: `0 ${"s".repeat(MAX_ENTRY_BYTES / 4)}`, value: "" };
   const siblings = [1, 2, 3].map((number) => ({ number, value: "" }));
   expect(overTheWire([{ ...bundle, siblings: siblings.slice(1) }])).toHaveLength(1);

@@ -47,7 +47,7 @@ export function unbundled(bundles: readonly Bundle[]): Change[] {
   return changes;
 }
 
-/** Returns the size of a bundle of changes, as counted towards the limit of one frame (`PAGE_BYTES`). */
+/** Returns the number of bytes that a bundle of changes counts towards a frame's size limit (`PAGE_BYTES`). */
 export function sizeOfBundle(bundle: Bundle): number {
   let bytes = sizeOf(bundle);
   for (const { value = "" } of bundle.siblings ?? [])
@@ -55,9 +55,7 @@ export function sizeOfBundle(bundle: Bundle): number {
   return bytes;
 }
 
-/**
- * Returns an upper bound for the size that an entry packed in a bundle has after unpacking, without building its key.
- */
+/** Returns an upper bound for the unpacked size of one entry of a bundle. It avoids building the entry's key. */
 export function sizeOfSibling({ table, key }: Change, { number, value }: Sibling): number {
   return sizeOf({ table, key, value }) + `${number} `.length;
 }

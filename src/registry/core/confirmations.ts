@@ -13,8 +13,8 @@ import type { RegistryLinks } from "./registry-links.js";
 
 const RETRY_BACKOFF = { baseMs: 100, maxMs: 2_000 };
 /**
- * While the registry is busy and batches its sends, a confirmation request is retried only after no progress for this
- * multiple of the pause between batches. Acknowledgements wait for the next batch at each hop.
+ * How long a busy registry waits without a new acknowledgement before it retries a confirmation request, as a multiple
+ * of the pause between batches. The wait is long because acknowledgements wait for the next batch at each hop.
  */
 const BUSY_RETRY_PAUSES = 25;
 
@@ -37,8 +37,8 @@ interface OwnRequest {
   readonly waiters: Set<Waiter>;
   readonly confirmation: ConfirmationTally;
   /**
-   * For each member that has acknowledged, the version of its own entries that it reported. The member counts as
-   * confirmed, and is removed from this map, when our copy of its entries reaches that version.
+   * For each member that has acknowledged, the version that the member reported for its own entries. When our copy of
+   * those entries reaches that version, the member counts as confirmed and is removed from this map.
    */
   readonly acks: Map<string, Head>;
 }
@@ -68,18 +68,19 @@ export interface ConfirmationsParts {
 
 /** Sends this peer's confirmation requests, and acknowledges and relays those of other members. */
 export class Confirmations {
-  /** The time at which {@link relay} has something to send. */
+  /** The time at which {@link relay} should next be called, or Infinity if there is nothing to relay. */
   relayAtMs = Number.POSITIVE_INFINITY;
   readonly #parts: ConfirmationsParts;
   readonly #heard = new Map<string, ReceivedRequest>();
   /**
-   * The addresses of the members whose confirmation requests this peer still has to acknowledge, or to relay
-   * acknowledgements for.
+   * The addresses of the members whose confirmation requests still need work from this peer: sending its own
+   * acknowledgement, or relaying other members' acknowledgements.
    */
   readonly #open = new Set<string>();
   /**
-   * This peer's confirmation requests in flight. A new request starts only when the earlier requests are waiting for
-   * nobody but members with a blocked event loop, so that a stream of new requests cannot starve a slow member.
+   * This peer's confirmation requests in flight. A new request starts only when all responsive members have
+   * acknowledged the earlier ones; members with a blocked event loop are not awaited. Otherwise a stream of new
+   * requests could starve a slow member.
    */
   #own: OwnRequest[] = [];
   #queued = new Set<Waiter>();
@@ -117,8 +118,8 @@ export class Confirmations {
   }
 
   /**
-   * Whether this peer knows all entries that a member wrote before its event loop became blocked. This holds in three
-   * cases:
+   * Whether this peer knows all entries that the member at `address` wrote before its event loop became blocked. Any
+   * one of these conditions is enough:
    *
    * - The member has acknowledged an earlier request.
    * - This peer has a copy of the member's entries.
@@ -137,8 +138,8 @@ export class Confirmations {
 
   add(waiter: Waiter, now: number): () => void {
     const waiters = this.#queued;
-    // Recheck the requests in flight. If this caller ignores the member that they are waiting for, its own request can
-    // start without waiting for them.
+    // If the new caller ignores some members, recheck the requests in flight. They may be waiting only for ignored
+    // members, in which case the new caller's request can start immediately.
     this.#isDue ||= waiter.ignores !== undefined;
     waiters.add(waiter);
     this.#queuedAtMs = now;
@@ -162,9 +163,9 @@ export class Confirmations {
     if (owner === context.address) return;
     const last = this.#heard.get(owner)?.frame;
     const isFromAsker = links.used.get(linkId)?.address === owner;
-    // `round` numbers a member's confirmation requests. Drop a request with the same number as the last one seen. A
-    // lower number is not always dropped, so that a forged high number cannot suppress the member's real requests: it
-    // counts as a late duplicate only if it was relayed and is less than 1,024 behind.
+    // Deduplicate by `round`, which numbers a member's confirmation requests. A request with the latest known round is
+    // dropped. A request with a lower round is dropped only if it was relayed and is less than 1,024 rounds behind.
+    // Other lower rounds are accepted, so that a forged high round cannot suppress the member's real requests.
     const behind = last?.head.generation === generation ? last.round - frame.round : -1;
     if (behind === 0) this.#heard.get(owner)?.heardOn?.add(linkId);
     if (behind === 0 || (behind > 0 && behind < 1_024 && !isFromAsker)) return;
@@ -274,8 +275,8 @@ export class Confirmations {
   }
 
   /**
-   * Whether our copy of the entries of a member with a blocked event loop may be stale. It may be if this peer is
-   * itself marked as blocked, or if a neighbour has announced a newer copy.
+   * Whether our copy of a blocked member's entries may be stale. This is the case if this peer's own event loop is
+   * marked as blocked too, or if a neighbour has announced a newer copy.
    */
   #isBehind(address: string): boolean {
     const { context, links, hasReached } = this.#parts;
@@ -288,8 +289,8 @@ export class Confirmations {
 
   /**
    * Resends the confirmation request, or postpones the retry. A retry makes relaying members drop the acknowledgements
-   * of the previous attempt, so a busy registry retries only after acknowledgements have stopped arriving. The same
-   * applies if this peer sent the request directly to every member of a cluster that is larger than a full mesh.
+   * of the previous attempt. So the retry is postponed for as long as acknowledgements keep arriving, in two cases: the
+   * registry is busy, or this peer has direct links to all members of a cluster larger than a full mesh.
    */
   #retry(now: number): void {
     const { batching, context, links } = this.#parts;
@@ -301,8 +302,8 @@ export class Confirmations {
   }
 
   /**
-   * Whether a member that has not acknowledged may have missed the confirmation request, because its link came into use
-   * after the request was sent.
+   * Whether we are waiting for a member whose link came into use after the confirmation request was sent. Such a member
+   * may never have received the request.
    */
   get #awaitsNewLink(): boolean {
     const { awaited } = this;
@@ -331,8 +332,8 @@ export class Confirmations {
     // Do not forward the confirmation request until we have the requester's changes. No member can acknowledge without
     // those changes, so the request is forwarded together with our announcement of them.
     if (!request.isRetry && !hasReached(request.frame.head)) return;
-    // A retry suggests that the overlay is broken. It is therefore also forwarded on links to members that are not
-    // neighbours (spare links), unless all members are linked directly.
+    // Forward a retry on spare links too (links to members that are not neighbours), because a retry suggests that the
+    // overlay is broken. This is not done if all members are linked directly.
     const takesSpares = request.isRetry && context.direct.addresses === undefined;
     for (const link of links.used.values()) {
       if (request.heardOn.has(link.linkId) || link.address === asker) continue;

@@ -29,7 +29,7 @@ test.each([
   },
 );
 
-test("to set up the registry's direct links, a member dials older members immediately, but gives younger members time to dial first", () => {
+test("the registry dials older members immediately for its direct links, and gives younger members time to dial first", () => {
   const wanted: string[] = [];
   const members = new Map(
     Array.from({ length: 12 }, (_, generation) => [

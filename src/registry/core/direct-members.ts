@@ -13,9 +13,9 @@ import type { ServiceContext } from "../../mesh/core/service.js";
 type Context = Pick<ServiceContext, "membership" | "links" | "limits">;
 
 /**
- * How many members this peer announces every received change to, in case the change's owner cannot reach them. They are
- * the next members in address order, its followers. One follower would not be enough: the member right after the owner
- * would then depend on the owner alone.
+ * The number of this peer's followers: the next members after it in address order. This peer announces every registry
+ * change that it receives to its followers, in case the change's author cannot reach them. With only one follower each,
+ * the member right after the author would depend on the author alone.
  */
 const FOLLOWERS = 2;
 
@@ -32,8 +32,9 @@ export class DirectMembers {
   followers: readonly string[] = [];
   readonly #context: Context;
   /**
-   * For each member that started after this peer, the time until which this peer waits to be dialled by it, earliest
-   * first. If both sides dialled at the same time, each pair would connect twice.
+   * The deadlines until which this peer waits for younger members to dial it, by address, earliest first. After a
+   * member's deadline, this peer dials that member itself. If both sides dialled immediately, each pair would connect
+   * twice.
    */
   readonly #awaitedUntilMs = new Map<string, number>();
 
@@ -84,8 +85,8 @@ export class DirectMembers {
     const others = membership.liveMembers();
     if (others.size < FULL_MESH_MEMBERS || !hasRoomForDirectLinks(limits)) return undefined;
     if (others.size >= Math.min(MAX_DIRECT_MEMBERS, limits.maxLinks / 2)) return undefined;
-    // All members must have the `registryBundles` capability, because older releases do not flag changes that need
-    // relaying. A member whose limits are too low for direct links also withholds this capability.
+    // Use direct links only if all members have the `registryBundles` capability, because older releases do not flag
+    // changes that need relaying. A member whose limits are too low for direct links also withholds this capability.
     for (const { capabilities } of others.values())
       if ((capabilities & CAPABILITIES.registryBundles) === 0) return undefined;
     return new Set(others.keys());

@@ -4,8 +4,8 @@
 import { type Change, type Head, sizeOf } from "./registry-frames.js";
 
 /**
- * The change log may always grow to this size. Beyond it, the log is kept no larger than the entries, because sending a
- * snapshot would then be cheaper.
+ * The change log may always grow to this size. It may grow further only up to the total size of the entries, because
+ * beyond that a full snapshot is cheaper to send than the log.
  */
 const MIN_LOG_BYTES = 4_096;
 /**

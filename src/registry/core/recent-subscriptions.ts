@@ -29,15 +29,15 @@ const TABLES = new Set<string>(Object.values(SUBSCRIPTION_TABLES));
  */
 const SWEEP_PERIOD_MS = 30_000;
 /**
- * The size (by `sizeOf`) of the recent subscriptions kept for one member. The oldest are dropped when the total exceeds
- * this by a quarter.
+ * The size limit (by `sizeOf`) of one member's recent subscriptions. When they exceed the limit by a quarter, the
+ * oldest are dropped.
  */
 const KEPT_BYTES = 1_024 * 1_024;
 const MAX_BYTES_OF_ALL = 64 * KEPT_BYTES;
 
 interface Entry {
   readonly change: Change;
-  /** A copy of the subscriber's registry entries contains this subscription if its sequence number is at least this. */
+  /** The sequence number from which a copy of the subscriber's registry entries contains this subscription. */
   readonly seq: number;
   readonly round: number;
   isSwept: boolean;
@@ -56,8 +56,8 @@ interface Recent {
   readonly pending: Set<Entry>;
   readonly sentRounds: WeakMap<ReadyLink, number>;
   /**
-   * The member numbers its subscriptions consecutively. This is the number of the latest subscription that we have
-   * received.
+   * The number of the latest subscription that we have received from the member. Each member numbers its subscriptions
+   * consecutively.
    */
   round: number;
   byteLength: number;
@@ -151,8 +151,8 @@ export class RecentSubscriptions {
   }
 
   /**
-   * Drops the recent subscriptions of members that have been removed from the list. Those of a member that is not
-   * listed yet are kept, because they may arrive before its membership record.
+   * Drops the recent subscriptions of members that have been removed from the member list. A member that was never
+   * listed keeps its subscriptions, because they may arrive before its membership record.
    */
   onMembersChanged(now: number): void {
     for (const recent of this.#byOwner.values()) {
@@ -214,9 +214,9 @@ export class RecentSubscriptions {
   }
 
   /**
-   * Updates the registry index for one member. The `ended` subscriptions, which arrived ahead of replication, are from
-   * now on read from our replicated copy. The copy's `changes` are applied too, but must not override the subscriptions
-   * that are still ahead of the copy.
+   * Updates the registry index for one member. `ended` lists subscriptions that arrived ahead of replication and are
+   * not tracked separately any more; the index takes their values from our replicated copy instead. `changes` are the
+   * copy's latest changes. They are applied too, but do not override subscriptions that are still ahead of the copy.
    */
   #settle(recent: Recent, ended: readonly Entry[], changes: readonly Change[], now: number): void {
     const { copies, index } = this.#parts;

@@ -39,14 +39,17 @@ export interface CopiesParts {
 /** The copies of other members' entries. */
 export class RegistryCopies {
   readonly #parts: CopiesParts;
-  /** The members for which a neighbour may have a newer copy of the registry entries than this peer. */
+  /** The members whose registry entries may be out of date at this peer, because a neighbour may have a newer copy. */
   readonly #stale = new Set<string>();
   /**
-   * The members whose entries are being fetched. There is no need to look for a newer copy of their entries until the
-   * fetch ends, or its link closes or goes silent.
+   * The members whose entries are being fetched. This peer does not look for a newer copy of those entries until the
+   * fetch ends, or until the link used for the fetch closes or goes silent.
    */
   readonly #fetching = new Set<string>();
-  /** The members whose entries a neighbour has announced with a generation that our member list does not have yet. */
+  /**
+   * The members for which a neighbour has announced registry entries under a generation that is not in our member list
+   * yet.
+   */
   readonly #unlisted = new Set<string>();
   readonly #refusedUntilMs = new Map<string, number>();
   #byteLength = 0;
@@ -72,8 +75,8 @@ export class RegistryCopies {
     else if (link.offers.size < context.maxMembers || link.offers.has(owner)) {
       link.offers.set(owner, head);
     } else return context.reject("too-many-records", owner);
-    // If a neighbour has dropped the copy that we are fetching, it answers with a version that is no newer than ours or
-    // has another generation. Such an answer ends the fetch.
+    // End our fetch if the neighbour has dropped the copy that we asked for. The neighbour signals this by announcing a
+    // version that is no newer than ours, or that has a different generation.
     const isWithdrawn =
       head.generation !== context.members.generations.get(owner) ||
       head.seq <= (link.fetches.get(owner)?.seq ?? 0);
@@ -130,8 +133,8 @@ export class RegistryCopies {
   }
 
   /**
-   * Rechecks the fetches in flight, because their links may have gone silent. It also allows a new fetch for members
-   * whose entries were rejected as too large at least `REFUSED_MS` ago.
+   * Rechecks the fetches in flight, because their links may have gone silent. Also lifts the ban on fetching a member's
+   * entries, once `REFUSED_MS` has passed since they were rejected as too large.
    */
   onTimeout(now: number): void {
     this.#recheckFetches();
@@ -200,12 +203,15 @@ export class RegistryCopies {
     else this.#apply(received, this.#needsRelay(link, page), now);
   }
 
-  /** Whether we must announce these changes immediately, because some member may learn of them only through us. */
+  /**
+   * Whether this peer must announce the received changes immediately. It must if it may be the only source of those
+   * changes for some member.
+   */
   #needsRelay(source: RegistryLink, { head, from, isRelayed = false }: ChangesFrame): boolean {
     const { context, links } = this.#parts;
-    // The changes were relayed, and did not come from the member that made them (their owner). In a small cluster, an
-    // initial copy needs no further relaying, because every member also gets it on its own link to the owner. A later
-    // change does need relaying, because it was evidently lost on the owner's link.
+    // These changes came through a relay, and not from the member that made them (their owner). In a small cluster, we
+    // need not relay an initial copy, because every member also gets it directly from the owner. We must relay a later
+    // change, because the owner's direct send evidently failed.
     if (source.address !== head.owner)
       return from > 0 || context.direct.addresses === undefined || !links.reaches([head.owner]);
     // An older release does not set `isRelayed`, so infer it from whether we have a link to every member.
@@ -224,8 +230,8 @@ export class RegistryCopies {
     this.#byteLength -= copy.byteLength;
     const made = changes.filter((change) => copy.write(change));
     this.#byteLength += copy.byteLength;
-    // Log all received changes, including those that were no-ops here. A neighbour whose copy has a sequence number
-    // between `from` and `head.seq` may need them.
+    // Log all received changes, including those that did not alter our copy. A neighbour whose copy has a sequence
+    // number between `from` and `head.seq` may need them.
     copy.advance(head.seq, from === 0 || changes.length === 0 ? undefined : changes);
     copies.set(owner, copy);
     links.announce(owner, needsRelay, now);

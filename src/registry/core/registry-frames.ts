@@ -43,7 +43,10 @@ export interface ChangesFrame {
   readonly type: "registry-changes";
   readonly head: Head;
   readonly from: number;
-  /** The number of items of `changes` that earlier frames of the same transfer have carried. */
+  /**
+   * The position of this frame's first change within the transfer: the number of changes that earlier frames have
+   * carried.
+   */
   readonly offset: number;
   readonly changes: readonly Bundle[];
   readonly hasMore: boolean;
@@ -101,8 +104,8 @@ export type RegistryFrame =
    */
   | { readonly type: "registry-heads"; readonly heads: readonly Head[] }
   /**
-   * Requests the changes to a member's entries after the version `head`. With an `offset` above 0, it instead
-   * acknowledges the part of a running transfer before that offset.
+   * Requests the changes to a member's entries after the version `head`. If `offset` is above 0, the frame is instead
+   * an acknowledgement: the sender has received the first `offset` changes of a running transfer.
    */
   | { readonly type: "registry-fetch"; readonly head: Head; readonly offset: number }
   | ChangesFrame

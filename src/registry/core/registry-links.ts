@@ -28,8 +28,9 @@ const LAZY_PAUSES = 10;
  */
 const FULL_ROUND_MS = 3_000;
 /**
- * When a member leaves, this peer drops its copy of that member's entries. Announcing the drop only frees memory at the
- * receiver, so it is postponed until another announcement is sent, or until this many have accumulated.
+ * The number of postponed withdrawals at which they are sent on a link. A withdrawal announces that this peer has
+ * dropped its copy of the entries of a member that left. It only frees memory at the receiver, so it normally waits to
+ * be sent with another announcement.
  */
 const MAX_WITHDRAWN = 32;
 
@@ -43,22 +44,28 @@ export interface Fetch {
 
 /** The registry's replication state for one link. */
 export class RegistryLink extends ReplicaLink<Fetch> {
-  /** For each member, the version of its entries that the other end of the link has announced that it holds. */
+  /**
+   * The registry versions that the peer at the other end of this link has announced, keyed by the member that wrote the
+   * entries.
+   */
   readonly offers = new Map<string, Head>();
   /**
-   * The transfers on this link that need several frames, keyed by the member whose entries they carry. Each transfer is
-   * a consistent state of that member's entries.
+   * The multi-frame transfers in progress on this link, keyed by the member whose entries they carry. Each transfer
+   * carries a consistent state of those entries.
    */
   readonly transfers = new Map<string, { readonly delta: Delta; offset: number }>();
-  /** The members for which our copy of the entries has changed since we last announced its version on this link. */
+  /** The members whose entries have changed in our copy since we last announced their version on this link. */
   readonly unannounced = new Set<string>();
   readonly takesBundles: boolean;
   usedSinceMs = 0;
-  /** Whether this link has been in use while the peer sent its changes directly to all members of a small cluster. */
+  /**
+   * Whether this link has ever been used in direct mode, in which the peer sends its changes straight to all members of
+   * a small cluster.
+   */
   wasDirect = false;
   /**
-   * Whether an announcement was skipped on this link, because the other end was not a neighbour at the time. If it
-   * becomes a neighbour, it is sent the versions of all our copies.
+   * Whether we skipped an announcement on this link because the member at the other end was not a neighbour. If that
+   * member becomes a neighbour, we send it the versions of all our copies.
    */
   isBehind = false;
 
@@ -79,8 +86,8 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   readonly #copies: ReadonlyMap<string, OwnerEntries>;
   readonly #batching: Batching;
   /**
-   * The members that made a change that our neighbours may learn of only through this peer. These changes must be
-   * announced immediately.
+   * The members whose latest changes must be announced immediately, because this peer may be our neighbours' only
+   * source for those changes.
    */
   readonly #urgent = new Set<string>();
   /** A lazily computed cache of the addresses of the links in use. */
@@ -115,8 +122,8 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   }
 
   /**
-   * Whether a link is spare: it leads to a member that is not a neighbour, and the overlay reaches all members without
-   * it.
+   * Whether the registry can do without a link. A link is spare if it leads to a member that is not a neighbour, and
+   * the overlay reaches all members without that link.
    */
   isSpare({ address, usedSinceMs }: RegistryLink, now: number): boolean {
     const { members, direct } = this.#context;

@@ -36,7 +36,7 @@ describe.each([
     for (const { core } of net.nodes) expect(core.registry.nextAtMs()).toBe(Infinity);
   });
 
-  it("a set, an overwrite and a delete of a registry entry are each sent once per member, and an observer at the last member sees them in order", () => {
+  it("each set, overwrite and delete of a registry entry is sent once per member, and a remote observer sees them in order", () => {
     const net = new MessagesNet(size, shape);
     const seen = [];
     registryOf(net, -1).observe("t", (...change) => seen.push(change.slice(0, 3)));
@@ -65,7 +65,7 @@ describe.each([
   });
 });
 
-it("a member applies another member's 10,000 registry entries atomically, although they arrive in many frames while that member keeps writing", () => {
+it("a reader applies 10,000 registry entries atomically, although they arrive in many frames while their owner keeps writing", () => {
   const net = new MessagesNet(3, "line");
   const [owner, reader] = [registryOf(net, 0), registryOf(net, 2)];
   const sizes = new Set();
@@ -127,7 +127,7 @@ it("when a member restarts, the registry entries of its previous process are dro
   expect(registryOf(net, 2).keys("t")).toEqual(["new"]);
 });
 
-it("a registry confirmation waits for an unreachable member, lists it in `awaited`, and completes when that member is declared failed", () => {
+it("a registry confirmation waits for an unreachable member until that member is declared failed", () => {
   const net = new MessagesNet(3, "mesh");
   let calls = 0;
   net.cut(0, 2);
@@ -250,20 +250,20 @@ describe("a member whose event loop is blocked", () => {
     };
   }
 
-  it("a member with a blocked event loop delays a registry confirmation that needs all members, but not one that needs only the members with a key that it has not set", () => {
+  it("a member with a blocked event loop delays a full registry confirmation, but not a confirmation for a key that it has not set", () => {
     const { done, confirm, spares } = withBlocked("other job");
     confirm("all");
     confirm("candidates", spares);
     expect(done).toEqual(["candidates"]);
   });
 
-  it("a member with a blocked event loop delays a registry confirmation that needs the members with a key that it has set", () => {
+  it("a member with a blocked event loop delays a registry confirmation for a key that it has set", () => {
     const { done, confirm, spares } = withBlocked("job");
     confirm("candidates", spares);
     expect(done).toEqual([]);
   });
 
-  it("a peer that is itself marked as blocked waits for another blocked member's registry confirmation, even if that member is not known to have set the key", () => {
+  it("a peer whose own event loop is marked as blocked waits for another blocked member's registry confirmation, even for a key that member has not set", () => {
     const { net, done, confirm, spares } = withBlocked("other job");
     net.nodes[0].core.onBlocked(net.nodes[0].address, true, net.now);
     confirm("candidates", spares);

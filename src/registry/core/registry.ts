@@ -34,8 +34,9 @@ import type { RegistryLink } from "./registry-links.js";
 import { RegistryLinks } from "./registry-links.js";
 
 /**
- * A valid sequence number is at most this plus the wall-clock time in milliseconds. The bound keeps rising, so a member
- * can always overtake a sequence number that was forged for its entries.
+ * Bounds the sequence numbers that the registry accepts: the maximum is this value plus the wall-clock time in
+ * milliseconds. The bound rises with time, so a member can always overtake a sequence number that was forged for its
+ * entries.
  */
 const SEQ_HEADROOM = 2 ** 40;
 /** Changes made in one event-loop iteration are sent as one batch, up to this many. */
@@ -192,8 +193,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   }
 
   /**
-   * The versions of other members' entries that the peers at the other end of our links have announced. The members
-   * that wrote those entries may be missing from this peer's member list.
+   * The registry versions that linked peers have announced, except those of this peer's own entries. The members that
+   * wrote the entries may be missing from this peer's member list.
    */
   get offers(): Head[] {
     const all = [...this.#links.used.values()].flatMap(({ offers }) => [...offers.values()]);
@@ -250,14 +251,14 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   update(now: number): void {
     if (!this.#isActive) return;
     this.#followMembers(now);
-    // Check here too whether a link with a pending fetch has been silent for too long, because a frame may be processed
-    // before the overdue timer fires.
+    // Check for fetches whose link has gone silent. The timer does this too, but a frame may be processed before an
+    // overdue timer fires.
     if (now >= this.#links.nextAtMs()) this.#copies.onTimeout(now);
     this.#copies.update(now);
     this.#links.update(now);
     this.#confirmations.update(now);
     // While the registry is busy, add this peer's own changes to each batch of relayed traffic. Otherwise relayed
-    // traffic could use every batch, and the own changes would never be sent.
+    // traffic could use every batch, and this peer's changes would never be sent.
     if (now >= this.#relayAtMs) this.#sendBatch(this.#batching.isBusy(now), now);
   }
 
@@ -356,9 +357,9 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   }
 
   /**
-   * Returns true if a received version record is valid and describes another member's entries. If it describes this
-   * peer's own entries and is newer than they are, it must be forged. This peer then raises its sequence number above
-   * the forged one, so that other members replace their copies with a full snapshot.
+   * Returns true if a received version record is valid and describes another member's entries. A record that claims a
+   * newer version of this peer's own entries must be forged. This peer then raises its sequence number above the forged
+   * one, so that other members replace their copies with a full snapshot.
    */
   #admits({ owner, generation, seq }: Head, now: number): boolean {
     const { address, wallMs, reject } = this.#context;

@@ -5,19 +5,19 @@ import { setLatest } from "../../base/core/collections/latest-entries.js";
 import { MAX_ENDED } from "./message.js";
 
 /**
- * The maximum number of request ids that wait to be acknowledged to one member. Further requests are not acknowledged,
- * so that member keeps their cached answers until their deadline.
+ * The maximum number of completed requests that are queued for acknowledgement to one member. Further requests are not
+ * acknowledged, so that member keeps their cached answers until the requests' deadlines.
  */
 const MAX_WAITING = 64 * MAX_ENDED;
 /**
- * A request to many members that is forwarded through other members also acknowledges earlier such requests. It carries
- * the ids of this many recently completed ones.
+ * The number of recently completed question ids that each relayed question (a request to many members) carries. The ids
+ * acknowledge those earlier questions.
  */
 const MAX_FORWARDED = 64;
 
 /**
- * How long this peer remembers a request that its caller has abandoned. A stuck link may still deliver the request this
- * long afterwards, so it may have to be cancelled again on a new link.
+ * How long this peer remembers a request that its caller has abandoned. During this time a stuck link may still deliver
+ * the request, so this peer repeats the cancellation on each new link to the receiver.
  */
 const ABANDONED_MS = 180_000;
 const MAX_ABANDONED = 4_096;
@@ -28,10 +28,7 @@ const NONE: readonly number[] = [];
 export class AnswerAcks {
   readonly #waiting = new Map<string, number[]>();
   readonly #abandoned = new Map<number, { readonly address: string; readonly atMs: number }>();
-  /**
-   * The ids of the most recently completed requests to many members (questions) that were forwarded through other
-   * members.
-   */
+  /** The ids of the most recently completed questions (requests to many members) that went through relays. */
   forwarded = NONE;
 
   addForwarded(id: number): void {
@@ -49,8 +46,8 @@ export class AnswerAcks {
   }
 
   /**
-   * Returns the ids of the requests to a member that their callers have recently abandoned. A new link to that member
-   * first sends a cancel for each, because a copy delayed on the old link could otherwise run after later requests.
+   * Returns the ids of the recently abandoned requests to a member. This peer cancels each of them first on any new
+   * link to that member, because a copy delayed on the old link could otherwise run after later requests.
    */
   abandonedAt(address: string, now: number): readonly number[] {
     const ids: number[] = [];

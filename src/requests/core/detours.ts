@@ -1,7 +1,7 @@
-// Routes requests through relaying members when their target cannot be reached directly. This is the fallback if a link
-// cannot be tunnelled through those members, because one of them runs an older release. The request names its relays in
-// its route, which every release understands. The message layer decides when to search for a path. A path is used only
-// after an empty test request has been answered over it.
+// Routes requests through relaying members when their target cannot be reached directly. This is the fallback for
+// tunnelled links, and is used if a member on the path runs an older release without tunnels. The request names its
+// relays in its route, which every release understands. The message layer decides when to search for a path. A path is
+// used only after an empty test request has been answered over it.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
@@ -10,7 +10,10 @@ import { type Answers, drawQuestionId, emptyRequest, type Hop } from "./message.
 
 /** Finds and stores the relay paths for this peer's requests. */
 export class Detours {
-  /** For each member that cannot be reached directly, the list of relays over which a test request has reached it. */
+  /**
+   * The verified relay paths, keyed by the member that cannot be reached directly. A path is verified when a test
+   * request sent over it has been answered.
+   */
   readonly ways = new Map<string, Way>();
   readonly #context: ServiceContext;
   /** For each member, the paths being tested, with the ids of their test requests. */

@@ -75,7 +75,7 @@ describe("a request to one member", () => {
 });
 
 describe("requests that their sender has abandoned", () => {
-  test("a cancelled request does not run if its cancel, resent on a new link, arrives before the request", () => {
+  test("a requester resends a cancellation on a new link, and a request that arrives after its cancellation does not run", () => {
     const asker = new LoneMessagesCore();
     asker.link();
     const { id } = asker.ask([OTHER]);
@@ -189,7 +189,7 @@ describe("an incoming request", () => {
     expect(served(effects)).toHaveLength(1);
   });
 
-  test("a retransmitted request that was first sent before the receiver restarted is answered with `restarted` instead of running", () => {
+  test("a restarted member answers a retransmitted request from before its restart with `restarted`, and does not run it", () => {
     const lone = serving();
     const hop = { address: OWN, below: 0, relaysOnly: false };
     const repeated = (id: number, generation: number) =>
@@ -209,20 +209,23 @@ describe("an incoming request", () => {
 });
 
 describe("when one member's requests fill all capacity", () => {
-  /** One member sends far more requests than are served, and a third member sends one. */
+  /**
+   * Delivers four requests from one member, which fill the handler's queue, and then one request from a second member.
+   * Returns the effects of that last request.
+   */
   function askedByBoth(lone: LoneMessagesCore) {
     lone.link(2, THIRD);
     for (let id = 1; id <= 4; id += 1) lone.hear(requestOf(id));
     return lone.hear(requestOf(100), 2);
   }
 
-  test("when one member's requests fill a handler's queue, a request from a second member evicts the first member's newest queued request", () => {
+  test("a request evicts another member's newest queued request if that member has filled the handler's queue", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 3 });
     expect(sent(askedByBoth(lone))).toEqual([[4, "refused"]]);
     expect(sent(lone.hear(requestOf(5)))).toEqual([[5, "refused"]]);
   });
 
-  test("when one member's unacknowledged answers fill maxRequests, a request from a second member evicts one of them and runs", () => {
+  test("a request evicts another member's cached answer, and runs, if that member's unacknowledged answers have filled maxRequests", () => {
     const lone = new LoneMessagesCore({ maxRequests: 3 });
     lone.core.requests.incoming.addHandler("task", { concurrency: 16, maxWaiting: 16 });
     lone.link();
@@ -233,7 +236,7 @@ describe("when one member's requests fill all capacity", () => {
   });
 });
 
-test("the serving member evicts its oldest cached answer above the byte limit, and a duplicate of that request fails instead of running again", () => {
+test("the oldest cached answer is evicted at the byte limit, and a duplicate of its request then fails instead of running again", () => {
   const data = new Uint8Array(MAX_KEPT_ANSWER_BYTES / 4);
   const large: Outcome = { type: "answered", payload: { encoding: "bytes", data } };
   const lone = serving();

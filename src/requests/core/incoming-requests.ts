@@ -43,8 +43,8 @@ export interface IncomingContext extends ServiceContext {
 }
 
 /**
- * The scope in which a request id is unique: the requester's process number, combined with its address for the
- * sequential ids of older releases. See `ownerOf`.
+ * The scope in which a request id is unique. It is the requester's process number. For older releases, whose ids are
+ * sequential, it also includes the requester's address. See `ownerOf`.
  */
 type Owner = string | number;
 
@@ -61,8 +61,8 @@ interface Incoming extends QuestionId {
   /** The bytes charged to {@link MAX_HANDLER_BYTES}. */
   readonly bytes: number;
   /**
-   * The member on whose link the request first arrived, which may be a relay. Unlike `asker`, the original requester,
-   * it cannot be forged.
+   * The member on whose link the request first arrived, which may be a relay. This address cannot be forged, unlike
+   * `asker`, which names the original requester.
    */
   readonly deliveredBy: string;
   replyTo: string;
@@ -108,7 +108,10 @@ export class IncomingRequests {
   readonly #held = new Map<Owner, BusyMap<number, Incoming>>();
   /** For each requesting member, the number of its requests that are queued or running. */
   readonly #openOf = new Map<string, number>();
-  /** The completed requests that are kept for deduplication, oldest first, by the member that delivered them. */
+  /**
+   * The completed requests that are kept for deduplication. There is one queue, oldest first, for each member that
+   * delivered requests.
+   */
   readonly #remembered = new Map<string, LinkedQueue<Incoming>>();
   readonly #kept = new LinkedQueue<Incoming>();
   /**
@@ -288,9 +291,10 @@ export class IncomingRequests {
   }
 
   /**
-   * Shares capacity fairly between members when a new request arrives. If the handler's queue is full, it refuses the
-   * newest queued request of the member with the most queued requests. If `maxRequests` is reached, it forgets the
-   * oldest completed request of the member with the most completed requests.
+   * Shares capacity fairly between members when a new request arrives:
+   *
+   * - If the handler's queue is full, the member with the most queued requests has its newest one refused.
+   * - If `maxRequests` is reached, the member with the most completed requests has its oldest one forgotten.
    */
   #evictForFairness(broughtBy: string, { waiting, waitingOf, bounds }: Handler, now: number): void {
     if (waiting.size >= bounds.maxWaiting) {

@@ -8,8 +8,8 @@ export const ANSWER_KEPT_MS = 60_000;
 /** How long after a request's deadline a delayed duplicate of it may still arrive over a bad connection. */
 export const LATE_COPY_MS = 10_000;
 /**
- * How long a member that relays a request to many members buffers their answers, so that it can return them in one
- * frame.
+ * How long a relay buffers the answers to a question (a request to many members), so that it can return several answers
+ * in one frame.
  */
 export const ANSWERS_FLUSH_MS = 5;
 /** The interval between sweeps for expired requests. */
