@@ -26,17 +26,17 @@ function told(young: number, old = 0, now = 0) {
 
 test.each([
   [
-    "not when 8 of 9 members have just started, because they form a full mesh",
+    "no mass join: 8 of 9 members have just started, but they form a full mesh",
     8,
     0,
     RUMOR_FLUSH_MS,
     undefined,
   ],
-  ["not when 49 of 100 members have just started", 49, 50, RUMOR_FLUSH_MS, undefined],
-  ["it does when 50 of 100 members have just started", 50, 49, 250, 750],
-  ["it does when 999 of 1,000 members have just started", 999, 0, 500, 1_500],
+  ["no mass join: 49 of 100 members have just started", 49, 50, RUMOR_FLUSH_MS, undefined],
+  ["mass join: 50 of 100 members have just started", 50, 49, 250, 750],
+  ["mass join: 999 of 1,000 members have just started", 999, 0, 500, 1_500],
 ])(
-  "a peer slows its rumor flushes and postpones dialling neighbours only during a mass join: %s",
+  "a peer slows its rumor flushes and postpones dialling neighbours only during a mass join (%s)",
   (_, young, old, pauseMs, untilMs) => {
     const { massJoin } = told(young, old);
     expect([massJoin.pauseMs(0), massJoin.postponedUntilMs(0)]).toEqual([pauseMs, untilMs]);
@@ -102,7 +102,7 @@ test.each([
   [20, true, [ALICE]],
   [99, false, [ALICE]],
 ])(
-  "a mass join sends rumors over a non-neighbour's message link only if the cluster is large or a peer joins through that link (%i new members, used for joining: %s)",
+  "during a mass join, a peer sends rumors over a non-neighbour's message link only in a large cluster or if the link is used for joining (%i new members, used for joining: %s)",
   (count, isForJoining, receivers) => {
     const { massJoin, link } = told(count);
     Object.assign(link, { isForMessages: true, isForJoining });

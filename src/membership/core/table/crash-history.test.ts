@@ -59,7 +59,7 @@ test.each([
   expect(loopsAfter(steps)).toEqual([]);
 });
 
-test("a crash at another address is not counted into the crash loop of a member that restarts at the same address", () => {
+test("a member's crash loop does not absorb a crash at another address after the member has restarted at its own address", () => {
   const other = [
     [6, "a:1", "start"],
     [7, "b:1", "start"],

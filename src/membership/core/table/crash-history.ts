@@ -55,7 +55,8 @@ export class CrashHistory {
     if (before === undefined || after === undefined) return undefined;
     const isSameProcess = after.generation === before.generation;
     if (before.status === "failed" && isSameProcess) {
-      // The member did not crash after all: it was only blocked or cut off, or its leave arrived late.
+      // Remove the crash that we recorded, because the member did not crash after all: it was only blocked or cut off,
+      // or its leave arrived late.
       if (after.status === "live" || after.status === "left") this.#retract(before);
     }
     const hasCrashed = before.status === "live" && (!isSameProcess || after.status === "failed");

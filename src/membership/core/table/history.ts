@@ -127,7 +127,8 @@ export type TimedStep = HistoryStep & {
 };
 
 /**
- * The maximum number of history events kept per member. `MAX_SUBJECTS` is the maximum number of members with a history.
+ * `MAX_STEPS` is the maximum number of history events kept per member. `MAX_SUBJECTS` is the maximum number of members
+ * with a history.
  */
 const MAX_STEPS = 32;
 const MAX_SUBJECTS = 256;

@@ -20,7 +20,7 @@ function among(count: number) {
   return { table, capabilities };
 }
 
-test("a peer reads a member's capabilities from its metadata, or else from its hello, and lists the member for a dial until they are known", () => {
+test("a peer reads a member's capabilities from its metadata, and falls back to dialling the member for its hello", () => {
   const { table, capabilities } = among(1);
   const metadata = new Map([[CAPABILITIES_KEY, { value: "7", version: 1 }]]);
   table.merge({ ...nativeRecord(addressOf(2)), metadata });
@@ -32,7 +32,7 @@ test("a peer reads a member's capabilities from its metadata, or else from its h
   expect(capabilities.takeUnknown()).toEqual([]);
 });
 
-test("a member without the requests capability may own keys only while the cluster has a live member of an older release that counts it as an owner", () => {
+test("a member without the requests capability may own keys only while a live member runs the older release that allowed this", () => {
   const { table, capabilities } = among(2);
   capabilities.onHello(addressOf(1), 0);
   capabilities.onHello(addressOf(2), 3);
@@ -50,7 +50,7 @@ test("the overlay that relays questions to many members excludes members without
 });
 
 test.each([{ maxMetadataKeys: 1 }, { maxMetadataBytes: 10 }])(
-  "a peer omits the capabilities key from its metadata if the key would exceed the limits %o, because older releases would then drop the record",
+  "a peer omits the capabilities key from its metadata if adding the key would exceed the limits %o",
   (limits) => {
     const info = { name: "", metadata: { a: "b" } };
     expect(withCapabilities(info, { ...DEFAULT_LIMITS, ...limits })).toEqual(info);

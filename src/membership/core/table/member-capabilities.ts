@@ -45,9 +45,9 @@ export function hasRoomForDirectLinks(limits: Limits): boolean {
  * record.
  */
 export function withCapabilities(info: PeerInfo, limits: Limits): PeerInfo {
-  // Other peers cannot see our inbound connection limit. If it is too low for a direct registry link from every member,
-  // we prevent these links by omitting `registryBundles` from our metadata. Peers still send us bundled registry
-  // updates, because that depends on the capabilities in our hello.
+  // If our inbound connection limit is too low for a direct registry link from every member, omit `registryBundles`
+  // from our metadata. That stops other peers, which cannot see our limit, from opening those links. They still send us
+  // bundled registry updates, because they decide that from the capabilities in our hello.
   const withheld = hasRoomForDirectLinks(limits) ? 0 : CAPABILITIES.registryBundles;
   const metadata = { ...info.metadata, [CAPABILITIES_KEY]: `${OWN_CAPABILITIES - withheld}` };
   const entries = Object.entries<MetadataValue>(metadata);
@@ -130,7 +130,8 @@ export class MemberCapabilities {
 
   /**
    * Our neighbours. The returned set is a new object whenever the neighbours change, and also after a hello changes a
-   * member's capabilities. When membership runs in a worker thread, the new object makes it forward that change.
+   * member's capabilities. When membership runs in a worker thread, the worker detects the new object and forwards the
+   * change to the main thread.
    */
   neighbours(): ReadonlySet<string> {
     const all = this.#table.neighbours();

@@ -100,7 +100,7 @@ describe("a suspicion", () => {
     expect(told).toEqual(["member-suspected", "suspicion-cleared"]);
   });
 
-  test("the suspicion of a member ends when the member fails, so that member-suspected is emitted again after it rejoins", () => {
+  test("member-suspected is emitted again for a member that was suspected, failed and then rejoined", () => {
     const told = storyOf((announcer, change) => {
       suspect(announcer);
       change(LIVE, FAILED);

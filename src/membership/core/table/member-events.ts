@@ -9,9 +9,9 @@ import type { TableChange } from "./membership-table.js";
 export class MemberEvents {
   readonly #emit: (event: MemberEvent) => void;
   /**
-   * The members for which `member-suspected` was emitted, and whose suspicion has not yet ended in an event. A member
-   * that was declared failed without a majority of its watchers stays suspected until the declaration takes effect or
-   * is refuted.
+   * The members for which `member-suspected` was emitted, but not yet `suspicion-cleared`, `member-failed` or
+   * `member-left`. A member that was declared failed without a majority of its watchers stays suspected until the
+   * declaration takes effect or is refuted.
    */
   readonly #suspected = new Set<string>();
   /**

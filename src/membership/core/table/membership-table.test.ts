@@ -117,7 +117,7 @@ describe.each([2, 9, 11, 12, 40])("a membership table of %i members", (members) 
     },
   );
 
-  test("a membership table built on a shared list of initial members has the same fingerprint and neighbours as a table that holds its own records", () => {
+  test("a membership table has the same fingerprint and neighbours whether it shares its initial members with other tables or stores them itself", () => {
     const records = recordsUpTo(members);
     const shared = newTable({ base: new SharedMembers(records) });
     const alone = newTable();
@@ -150,7 +150,7 @@ test("changing a membership table modifies neither its shared list of initial me
   );
 });
 
-test("a membership table built on a shared list of initial members finds the same neighbours as a full search, even if two members have the same ring position", () => {
+test("a membership table with shared initial members finds the same neighbours as a full search when two members have the same ring position", () => {
   // Two addresses with the same position on the first ring.
   const seen = new Map<number, number>();
   let twins: readonly [number, number] | undefined;
@@ -200,7 +200,7 @@ test("peers with equal member lists compute the same watchers, in whatever order
 });
 
 describe("the membership table's onChange callback", () => {
-  test("the membership table calls onChange with a member's record, and whether it is listed, before and after each change", () => {
+  test("the membership table passes a member's old and new record and listed state to onChange on each change", () => {
     const changes: TableChange[] = [];
     const table = newTable({ changes });
     changes.length = 0;
@@ -219,7 +219,7 @@ describe("the membership table's onChange callback", () => {
     ]);
   });
 
-  test("the membership table calls onChange when a member becomes unreachable and when a newer record lists it again, and unreachability does not change the fingerprint", () => {
+  test("marking a member unreachable unlists it without changing the table's fingerprint, and a newer record lists the member again", () => {
     const changes: TableChange[] = [];
     const table = newTable({ changes });
     const address = addressOf(1);
@@ -300,7 +300,7 @@ describe("the table's limits", () => {
     expectConsistent(table);
   });
 
-  test("which tombstones the membership table keeps does not depend on which it evicted earlier", () => {
+  test("the membership table can accept and keep a tombstone that it evicted earlier, after other tombstones have been removed", () => {
     const table = newTable({ limits });
     for (const index of [4, 5, 6, 7]) table.merge(dead(index, 100));
     table.forgetExcess();

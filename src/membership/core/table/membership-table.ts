@@ -145,8 +145,8 @@ export class MembershipTable {
   }
 
   /**
-   * All entries of the table. Without a shared list of initial members, this avoids a generator, because every exchange
-   * calls it and it must be fast.
+   * All entries of the table. Every anti-entropy exchange calls this method, so it must be fast. It returns the map's
+   * own iterator, and uses a slower generator only if the table is built on a shared list of initial members (`#base`).
    */
   entries(): Iterable<TableEntry> {
     return this.#base === undefined ? this.#entries.values() : this.#withBase(this.#base);
@@ -208,7 +208,7 @@ export class MembershipTable {
   hasRoomForMetadata(record: MemberRecord): boolean {
     if (record.metadata.size === 0) return true;
     const held = this.get(record.address)?.record;
-    // Many peers send us a copy of the record that we already hold. Skip hashing it.
+    // Accept a record that contains nothing newer than ours without hashing it. Many peers send us such copies.
     if (held !== undefined && mergeRecords(held, record) === held) return true;
     const { maxMembers, maxMetadataOfAllBytes } = this.#limits;
     const { payloadBytes: metadataBytes } = hashOf(record);
@@ -298,8 +298,8 @@ export class MembershipTable {
   }
 
   /**
-   * Whether this tombstone would be evicted immediately, in which case we do not accept it from peers that still hold
-   * it. The decision must not depend on what we evicted earlier, or peers with different histories would hold different
+   * Whether this tombstone would be evicted immediately because of `maxDeadMembers`. If so, `merge` rejects it. The
+   * decision must not depend on what we evicted earlier, or peers with different histories would hold different
    * tombstones indefinitely.
    */
   #isExcess(record: MemberRecord): boolean {
@@ -313,8 +313,9 @@ export class MembershipTable {
   }
 
   /**
-   * The members that we link to: our ring neighbours among the unsuspected members. While any of them is unproven (it
-   * has not answered us yet), we also keep the neighbours that we would have without the unproven members.
+   * The members that we link to: our ring neighbours among the unsuspected members. If any of these neighbours has not
+   * answered us yet, it may not exist. The set then also includes the ring neighbours computed without such unproven
+   * members.
    */
   neighbours(): ReadonlySet<string> {
     const own = this.get(this.#own);

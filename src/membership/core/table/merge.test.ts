@@ -115,7 +115,7 @@ describe("the precedence of member records, for every pair of cases", () => {
     }
   });
 
-  test("a member record with a later generation entirely replaces an earlier generation's record, even if that record is a tombstone or has higher counters", () => {
+  test("a member record with a later generation wins the merge, even against a tombstone or a record with higher counters", () => {
     for (const [earlier, later] of pairs(GENERATIONS)) {
       if (earlier === later) continue;
       for (const [life, higherLife] of pairs(LIVES)) {

@@ -26,7 +26,7 @@ function full(): { lone: LoneNode; liar: ReturnType<LoneNode["meets"]> } {
   return { lone, liar };
 }
 
-test("when the unreserved half of maxMetadataOfAllBytes is used up, a new member is listed only if its metadata fits the part reserved for each member", () => {
+test("a peer lists a new member only if its metadata fits the per-member reserve, after the shared half of maxMetadataOfAllBytes is used up", () => {
   const { lone, liar } = full();
   liar.tells(forged(addressOf(13), { metadata: metadataOf(SHARE_BYTES + 1) }));
   expect(lone.core.lists(addressOf(13))).toBe(false);

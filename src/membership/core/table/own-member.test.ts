@@ -81,7 +81,7 @@ describe("a write of the peer's own info", () => {
     ]);
   });
 
-  test("a write of a peer's own metadata that would exceed the maximum version starts a new generation, and sends the complete record", () => {
+  test("a peer starts a new generation and sends its complete record when a metadata write would exceed the maximum version", () => {
     const own = {
       ...nativeRecord(ADDRESS, { version: MAX_COUNTER, metadata: { k: "1" } }),
       incarnation: 3,
@@ -110,7 +110,7 @@ describe("the delta or complete record that is sent when a peer writes its own i
     );
   });
 
-  test("a metadata write that follows version 0 sends the complete record rather than a delta, because a sinceVersion of 0 means a complete record", () => {
+  test("a peer at version 0 sends its next metadata write as a complete record instead of a delta", () => {
     const own = firstRecord(ADDRESS, { name: "a", metadata: { k: "1", l: "1" } }, 1_000, 0);
     const { record, sent } = writeInfo(own, { name: "b", metadata: { k: "1", l: "2" } });
     expect(sent.sinceVersion).toBe(0);
@@ -130,7 +130,7 @@ describe("the delta or complete record that is sent when a peer writes its own i
     expect(completedRecord(third.sent, second.record)).toEqual(third.record);
   });
 
-  test("applying a metadata delta to a record with a later version keeps that version, but takes the delta's later incarnation", () => {
+  test("a stale metadata delta with a later incarnation raises the stored record's incarnation, but leaves its newer version and info unchanged", () => {
     const [, writes] = written([{ name: "a" }, { name: "b", metadata: { k: "1" } }, { name: "c" }]);
     const [second, third] = writes;
     if (second === undefined || third === undefined) throw new Error("two were written");
@@ -157,7 +157,7 @@ describe("the delta or complete record that is sent when a peer writes its own i
     expect([...record.metadata.keys()]).toEqual(["k"]);
   });
 
-  test("a complete member record is accepted whatever earlier record the receiver holds, or if it holds none", () => {
+  test("a complete member record can be applied without a base record, and regardless of any stored record", () => {
     const record = nativeRecord(ADDRESS, { version: 3, metadata: { k: "1" } });
     const whole = wholeRecord(record);
     expect(wholeRecord(record)).toBe(whole);
@@ -209,16 +209,13 @@ describe("refuting a claim about ourselves", () => {
       { generation: 1_001, incarnation: 0 },
     ],
     ["the version just below the maximum", { version: MAX_COUNTER - 1 }, { version: MAX_COUNTER }],
-  ])(
-    "a peer writes a record that supersedes another peer's record of it with %s",
-    (_, claim, expected) => {
-      const said = { ...own, ...claim };
-      const risen = superseding(own, said);
-      expect(risen).toEqual({ ...own, ...expected });
-      // A peer that receives both the claim and our refutation keeps our refutation.
-      expect(mergeRecords(said, risen ?? own)).toEqual(risen);
-    },
-  );
+  ])("a peer's refutation supersedes a claim about the peer that has %s", (_, claim, expected) => {
+    const said = { ...own, ...claim };
+    const risen = superseding(own, said);
+    expect(risen).toEqual({ ...own, ...expected });
+    // A peer that receives both the claim and our refutation keeps our refutation.
+    expect(mergeRecords(said, risen ?? own)).toEqual(risen);
+  });
 
   test("a peer's refutation wins the merge against any record that another peer holds of it", () => {
     const claims = fc.record({

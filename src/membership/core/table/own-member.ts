@@ -9,8 +9,8 @@ import { compareInfo, compareLiveness } from "./merge.js";
 export const MAX_COUNTER = 2 ** 30;
 
 /**
- * When legacy peers record a dead peer as deleted, the recorded version may exceed that peer's last version by up to
- * this much. Each legacy peer that finds it dead adds one to the version.
+ * The most by which a dead peer's version in the legacy peers' deletion records may exceed the last version that the
+ * peer itself published. Each legacy peer that finds the peer dead adds one to the version.
  */
 const DELETED_ABOVE = 2;
 /**
@@ -84,8 +84,8 @@ export function writeInfo(own: MemberRecord, info: PeerInfo): OwnWrite {
   }
   const deletedKeys = Array.from(own.metadata.keys()).filter((key) => !metadata.has(key));
   const record = { ...own, name: info.name, version, metadata };
-  // Send the complete record in these two cases: a `sinceVersion` of 0 already means "complete", and other peers cannot
-  // apply a delta to a tombstone.
+  // Send the complete record if our previous version is 0, because a `sinceVersion` of 0 already means "complete". Also
+  // send it if we are declared dead, because other peers cannot apply a delta to a tombstone.
   if (own.version === 0 || own.status !== "live") return { record, sent: wholeRecord(record) };
   const sent = { ...record, metadata: changed, sinceVersion: own.version, deletedKeys };
   return { record, sent };
@@ -115,8 +115,9 @@ export function superseding(own: MemberRecord, claim: MemberRecord): MemberRecor
 }
 
 /**
- * The version that legacy peers will accept from us if they have recorded an earlier process instance as deleted.
- * `former` is that instance's last record. Returns undefined if our version is already high enough.
+ * Returns the version that this peer needs in order to override the legacy peers' deletion of an earlier process
+ * instance at our address. `former` is that instance's last record. Returns undefined if our version is already high
+ * enough, if `former` is of our own generation, or if its version exceeds `MAX_FORMER_VERSION`.
  */
 export function versionAboveFormer(own: MemberRecord, former: MemberRecord): number | undefined {
   if (former.generation === own.generation || former.version > MAX_FORMER_VERSION) return undefined;

@@ -16,18 +16,14 @@ function deadAt(nowMs: number, limit = 10): RecentlyDead {
 
 describe("a record, compared with a recently dead process instance", () => {
   test.each([
-    ["a record with the same generation and incarnation does", DEAD, true],
-    ["a record with an earlier incarnation does", { ...DEAD, incarnation: 1 }, true],
-    ["a record with a later incarnation does not", { ...DEAD, incarnation: 3 }, false],
-    ["a record with an earlier generation does", { ...DEAD, generation: 99, incarnation: 9 }, true],
-    [
-      "a record with a later generation does not",
-      { ...DEAD, generation: 101, incarnation: 0 },
-      false,
-    ],
-    ["a record of another member does not", { ...DEAD, address: "10.0.0.2:7946" }, false],
+    ["true for the same generation and incarnation", DEAD, true],
+    ["true for an earlier incarnation", { ...DEAD, incarnation: 1 }, true],
+    ["false for a later incarnation", { ...DEAD, incarnation: 3 }, false],
+    ["true for an earlier generation", { ...DEAD, generation: 99, incarnation: 9 }, true],
+    ["false for a later generation", { ...DEAD, generation: 101, incarnation: 0 }, false],
+    ["false for another member's record", { ...DEAD, address: "10.0.0.2:7946" }, false],
   ])(
-    "isBeforeEnd decides whether a record predates a member's recent death: %s",
+    "isBeforeEnd reports whether a record predates a member's recent death (%s)",
     (_, record, isBefore) => {
       expect(deadAt(0).isBeforeEnd(record)).toBe(isBefore);
     },

@@ -9,12 +9,12 @@ const LIVE = firstRecord("a:1", { name: "a" }, 1, 1);
 const BARE = deadRecord(LIVE, "failed", 9);
 const EXPLAINED = deadRecord(LIVE, "failed", 9, { cause: "silent", by: "b:1" });
 
-test("the reason for a member's removal names who declared the failure and why, or else names the record's sender and says that the cause is missing", () => {
+test("removalReason names the declaring member and the cause of a failure, or the record's sender if the cause is missing", () => {
   expect(removalReason(EXPLAINED, "c:1")).toBe("b:1 says so: it does not answer");
   expect(removalReason(BARE, "c:1")).toBe("c:1 says so, but an older release left out the cause");
 });
 
-test("a failed member's record equals a copy of it that an older release relayed without the cause of the failure", () => {
+test("two records of a failed member compare and hash as equal even if an older release dropped the failure's cause from one", () => {
   expect(sameMemberRecord(BARE, EXPLAINED)).toBe(true);
   expect(hashOf(BARE)).toEqual(hashOf(EXPLAINED));
 });

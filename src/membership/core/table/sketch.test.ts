@@ -155,7 +155,7 @@ describe("a forged sketch", () => {
     fc.tuple(items, fc.constantFrom(1, -1)).map(([item, count]) => ({ ...item, count })),
   );
 
-  test("a forged set-reconciliation sketch makes the decoder neither loop nor throw, and yields no more elements than the sketch's length", () => {
+  test("decoding a forged set-reconciliation sketch terminates without throwing, and yields at most one element per coded symbol", () => {
     fc.assert(
       fc.property(sets, fc.array(forged, { maxLength: 128 }), (ours, symbols) => {
         const difference = differenceOf(sketchOf(ours, symbols.length).symbols, symbols);

@@ -151,8 +151,8 @@ function eachSymbolOf(
     let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
     mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed);
     const uniform = ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-    // Skip ahead by a random distance, distributed so that the element maps to symbol i with probability 1 / (1 + i /
-    // 2).
+    // Skip ahead by a random distance. Its distribution is chosen so that the probability of the element mapping to
+    // symbol i is `1/(1+i/2)`.
     index += Math.max(1, Math.ceil((index + 1.5) * (1 / Math.sqrt(1 - uniform) - 1)));
   }
 }

@@ -15,7 +15,7 @@ test("a link is probed when its member restarts, but not when only the member's 
   expect(framesOn(parts, link)).toMatchObject([{ type: "probe" }]);
 });
 
-test("a failed member that once answered is redialled, even if the tombstone limit evicts its record", () => {
+test("a peer keeps redialling a failed member that has answered before, even after maxDeadMembers evicts the member's tombstone", () => {
   const lone = new LoneNode({ limits: { maxDeadMembers: 0 } });
   const member = lone.meets(ALICE);
   member.tells(forged(ALICE));

@@ -26,8 +26,8 @@ export function noteChange(context: TableChangesContext, change: TableChange, no
 }
 
 /**
- * Remembers an evicted failed member that once answered us, so that we keep dialling it until its tombstone would have
- * expired, however many other members are dead.
+ * Called when a record is evicted from the table. If the member had failed and has ever answered us, adds it to the
+ * former members. We then keep dialling it until its tombstone would have expired, however many other members are dead.
  */
 function onForgotten(context: TableChangesContext, record: MemberRecord, now: number): void {
   const { address, status, expiresAt } = record;

@@ -30,7 +30,7 @@ export class Tombstones {
     return first === undefined || compareExpiry(record, first) <= 0;
   }
 
-  /** The tombstones that have expired by that minute. */
+  /** The tombstones that have expired by the time `minutes`, given in minutes since 2024. */
   expiredBy(minutes: number): MemberRecord[] {
     const end = this.#byExpiry.findIndex(({ expiresAt }) => expiresAt > minutes);
     return this.#byExpiry.slice(0, end < 0 ? undefined : end);

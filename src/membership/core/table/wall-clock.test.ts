@@ -29,7 +29,7 @@ describe("other members' clocks", () => {
       3 * DAY_MS,
     ],
     [
-      "two of three clocks that are days ahead are ignored, being only half when the system clock is counted",
+      "two of three clocks that are days ahead are ignored, because the peer's system clock makes it two of four",
       [0, 3 * DAY_MS, 4 * DAY_MS],
       false,
       0,
@@ -81,7 +81,7 @@ describe("other members' clocks", () => {
     ["two reported clocks disagree with the system clock", 0, [3, 3], 0],
     ["no clock is reported", 3, [], 3],
   ])(
-    "untrusted clocks of other members correct a peer's time only if its system clock agrees with them: %s",
+    "a peer adopts the time that untrusted members report only if its own system clock agrees with that time (%s)",
     (_, day, toldDays, expected) => {
       const days = new WallClock(START + day * DAY_MS, START, DAY_MS, 0);
       days.confirm(toldDays.map((told) => START + told * DAY_MS));
@@ -107,7 +107,7 @@ describe("other members' clocks", () => {
   });
 });
 
-test("a peer validates a record of its own address against the majority's time, if that time is hours from its own", () => {
+test("a peer validates a claim about itself against the other members' median time instead of its own clock", () => {
   const days = wallClock();
   const faultOf = (leadMs: number) =>
     days.ownFaultOf(nativeRecord("10.0.0.1:7946", { generation: START + leadMs }), 0);
@@ -127,31 +127,31 @@ test("a peer validates a record of its own address against the majority's time, 
 describe("a jump of the system clock", () => {
   test.each([
     [
-      "a peer's time follows a jump of the system clock of more than a day forwards",
+      "a peer's time follows the system clock when that clock jumps forwards by more than a day",
       [25 * HOUR_MS],
       false,
       25 * HOUR_MS,
     ],
     [
-      "a peer's time ignores a jump of the system clock of eleven hours forwards",
+      "a peer's time does not follow the system clock when that clock jumps forwards by only eleven hours",
       [11 * HOUR_MS],
       false,
       0,
     ],
     [
-      "a peer's time follows two jumps of the system clock of eight hours forwards each, because they add up",
+      "a peer's time follows the system clock when two forward jumps of eight hours add up to sixteen",
       [8 * HOUR_MS, 8 * HOUR_MS],
       false,
       16 * HOUR_MS,
     ],
     [
-      "the time of a peer that is not alone ignores a jump of the system clock of more than a day backwards",
+      "a peer with other members keeps its time when the system clock is set back by more than a day",
       [-25 * HOUR_MS],
       false,
       0,
     ],
     [
-      "the time of a peer that is alone follows a jump of the system clock of more than a day backwards",
+      "a lone peer's time follows the system clock when that clock is set back by more than a day",
       [-25 * HOUR_MS],
       true,
       -25 * HOUR_MS,
@@ -163,7 +163,7 @@ describe("a jump of the system clock", () => {
       0,
     ],
     [
-      "a peer's time follows a large jump of the system clock forwards, but not a later, larger jump backwards",
+      "a peer's time follows the system clock 25 hours forwards, but does not then follow it 50 hours backwards",
       [25 * HOUR_MS, -50 * HOUR_MS],
       false,
       25 * HOUR_MS,
@@ -214,7 +214,7 @@ describe("a jump of the system clock", () => {
   });
 });
 
-test("the time against which a peer validates records is the median of the clocks near its own, and ignores clocks that are days away", () => {
+test("a peer validates records against the median of nearby clocks, and ignores clocks that are days away from its own", () => {
   const clock = wallClock();
   clock.hear(
     [HOUR_MS, HOUR_MS, 3 * DAY_MS, 3 * DAY_MS, 3 * DAY_MS].map((leadMs) => START + leadMs),

@@ -35,7 +35,10 @@ export class WallClock {
   #offsetMs: number;
   /** The system clock's time minus the core's monotonic time, even if the system clock is wrong. */
   #systemOffsetMs: number;
-  /** The known error of the machine's clock: how far ahead it was when we last adopted another time, or 0. */
+  /**
+   * The known error of the system clock: how far it was ahead of our time (negative if behind) when we last adopted
+   * another time. 0 if the two were near.
+   */
   #systemErrorMs: number;
   /**
    * The value of `#offsetMs` before we followed a forward jump of the system clock. Undefined if we have not followed
@@ -94,7 +97,10 @@ export class WallClock {
     return Math.floor(this.commonMs(now) / MINUTE_MS);
   }
 
-  /** The time until that minute; negative if it has passed. */
+  /**
+   * The milliseconds from `now` until the time `minutes`, which is given in minutes since 2024. Negative if that time
+   * has passed.
+   */
   untilMinuteMs(minutes: number, now: number): number {
     return minutes * MINUTE_MS - this.commonMs(now);
   }

@@ -33,7 +33,7 @@ test("a peer's warning expires unless it recurs or is raised as permanent", () =
   expect(warnings.messages(WARNING_LASTS_MS)).toEqual(["the clock"]);
 });
 
-test("a warning about a problem that may resolve itself is reported only after the problem has lasted ten seconds, also when it recurs after expiring", () => {
+test("a warning about a possibly transient problem is reported only after ten seconds, and the delay applies again after the warning expires", () => {
   const { warnings, told } = newWarnings();
   const see = (now: number) => warnings.raise("other-cluster", "a", "of a", now, "may-settle");
   see(0);

@@ -31,7 +31,7 @@ test("changes of small metadata are not rate limited", () => {
   for (let count = 0; count < 10_000; count += 1) expect(rates.allows(short, NOW)).toBe(true);
 });
 
-test("when the rate limiter for metadata changes tracks too many members, it evicts the least recently changed member, whose limit then starts afresh", () => {
+test("the rate limiter for metadata changes forgets the least recently changed member when it tracks too many members", () => {
   const rates = new ChangeRates();
   const first = recordOf("10.0.0.2:7946", 260_000);
   for (const isAllowed of [true, true, false]) expect(rates.allows(first, NOW)).toBe(isAllowed);

@@ -58,7 +58,7 @@ test("a member's repeatedly reverted name stops counting as disputed DISPUTE_MS 
   expect(disputed.has(MEMBER, NOW + 10 + DISPUTE_MS)).toBe(false);
 });
 
-test("a member whose name was repeatedly reverted stops counting as disputed after 300 other members have become disputed, because the tracker is bounded", () => {
+test("the bounded tracker of disputed names forgets a member after 300 other members have become disputed", () => {
   const disputed = takenBack(3, 10);
   for (let index = 0; index < 300; index += 1) {
     const other = { ...TRUE, address: `10.1.0.${index}:7946` };
@@ -74,7 +74,7 @@ test.each([
   [255, true],
   [256, false],
 ])(
-  "after %i other members change their name, a revert of a member's last name change is still detected: %s",
+  "a peer detects a reverted name change only if fewer than 256 other members changed their names in between (%i others, detected: %s)",
   (others, isRemembered) => {
     const disputed = takenBack(2, 10);
     const atMs = NOW + 6_000;

@@ -1,5 +1,5 @@
-// Detects disputes over a member's name and metadata: another peer keeps claiming other values, and the member
-// keeps refuting them. Records are unsigned, so this pattern is how a lie shows.
+// Detects disputes over a member's name and metadata: another peer keeps claiming other values, and the member keeps
+// refuting them. Records are unsigned, so this pattern is the only sign of a forged record.
 
 import { setLatest } from "../../../base/core/collections/latest-entries.js";
 import { RecentCounts } from "../../../base/core/collections/recent-counts.js";

@@ -83,7 +83,7 @@ test("a stall of this process does not count towards a failure report's grace pe
   expect(failureReports.takeDue(NOW + 30_000 + GRACE_MS)).toHaveLength(1);
 });
 
-test("the pending failure reports from one peer are capped, and that peer may report more after they become due", () => {
+test("a peer accepts only a limited number of pending failure reports per sender, and accepts more after those reports become due", () => {
   const failureReports = new FailureReports(GRACE_MS, LIMIT);
   const failed = (index: number) => ({ ...FAILED, address: addressOf(index) });
   const hold = (index: number, from: string | undefined, now: number) =>

@@ -23,8 +23,9 @@ export class RecordAdmission {
   admits(record: MemberRecord, from: string, now: number): boolean {
     const { table, newcomers, rejections, wallClock } = this.#context;
     const { address } = record;
-    // If the record comes from the member itself, allow its start time to lie a little further in the future, so that
-    // we accept any generation that the member takes to refute a claim.
+    // If the record comes from the member itself, allow its start time to lie a little further in the future. A member
+    // may have had to raise its generation above a claim that was just within the limit, and we must accept that
+    // refutation.
     let fault = wallClock.faultOf(record, now + (from === address ? OWN_WORD_SLACK_MS : 0));
     if (fault === undefined) {
       if (record.status !== "live" && record.expiresAt <= wallClock.minutes(now)) return false;

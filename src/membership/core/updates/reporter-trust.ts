@@ -13,8 +13,8 @@ import {
 import type { MemberRecord } from "../table/member-record.js";
 
 /**
- * The maximum number of entries in each of two records: the failure declarations that we applied immediately, and the
- * peers whose declarations were refuted.
+ * The size limit of both `#believed` (the failure declarations that we applied immediately) and `#wrong` (the counts of
+ * refuted declarations per sender).
  */
 const MAX_REMEMBERED = 1_024;
 
@@ -77,8 +77,8 @@ export class ReporterTrust {
     this.#believed.delete(address);
     if (!isSameBoot || now - believed.atMs > this.#timing.graceMs) return;
     this.#wrong.add(`${believed.from} ${address}`, now);
-    // If our own probes also went unanswered recently, a split may just have healed. In that case, keep trusting that
-    // peer's declarations about other members.
+    // Count the refutation against the reporter in general only if none of our own probes went unanswered recently.
+    // Otherwise a split may just have healed, so we keep trusting the reporter's declarations about other members.
     if (now - this.#missedAtMs > this.#timing.maxSuspicionMs) this.#wrong.add(believed.from, now);
   }
 
