@@ -7,7 +7,7 @@ import type { Peer } from "../peer/peer.js";
 import { refusePromise } from "../peer/pending-start.js";
 import { OwnerChecks } from "./cron/owner-checks.js";
 
-/** The interface that node-cron consults each time a job is due, to decide whether this process executes the job. */
+/** The interface that node-cron calls whenever a job is due, to decide whether this process executes the job. */
 export interface RunCoordinator {
   /**
    * Returns whether this process should execute this run. The key is the job's name with the due time, as in
@@ -29,8 +29,9 @@ export interface RunCoordinatorOptions {
 const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 const CLAIM = "gossip/cron";
 /**
- * The number of members that must grant each execution of a job: the job's owner and the next two members in ownership
- * order. When the job moves to another member, its previous or next owner is among them.
+ * The number of members that must give permission before each execution of a job: the job's owner, and the two members
+ * that are next in line to own the job. While the job moves between members, these three include both the old and the
+ * new owner.
  */
 const WITNESSES = 3;
 /**
@@ -66,8 +67,8 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
   if (!(WITNESSING in peer)) witnessClaims(peer);
   const checks = new OwnerChecks(peer, {
     ownerOf: (job) => peer.owners(job, { count: 1, where })[0]?.address,
-    // This request only checks that the member has a handler. No job execution has an empty key, so it reserves
-    // nothing.
+    // The request has an empty key, because it only checks whether the member has called `runCoordinator`. No job
+    // execution has an empty key, so the request reserves no execution.
     probe: (address) =>
       peer.request(address, CLAIM, Buffer.alloc(0), { timeoutMs: CLAIM_TIMEOUT_MS }),
   });

@@ -70,14 +70,14 @@ export class SessionStore extends EventEmitter {
   readonly #defaultTtlMs: number;
   readonly #backed: BackedSessions | undefined;
   /**
-   * For each result of `get`, and each session object created from such a result, the store entry that was read and the
-   * time of the read. Saving the session removes it from this map.
+   * Remembers which store entry each session was read from, and when. The keys are the results of `get` and the session
+   * objects created from those results. Saving a session removes it from this map.
    */
   readonly #reads = new WeakMap<object, SessionRead>();
   readonly #expiries = new SeenExpiries();
   /**
-   * For each session ID, the session that is currently being saved although its cookie has expired. Only the latest
-   * such save is recorded.
+   * The saves in progress of sessions whose cookie has already expired, by session ID. If several saves of one ID
+   * overlap, only the latest is recorded.
    */
   readonly #expiredSaves = new Map<string, HostObject>();
   #classes: SessionClasses | undefined;
@@ -261,8 +261,9 @@ export class SessionStore extends EventEmitter {
 
   #defer(id: string, session: HostObject): boolean {
     const read = this.#reads.get(session);
-    // Do not defer the touch if the application itself passes a result of `get` to `touch`, because the application may
-    // rely on the new lifetime being stored.
+    // Do not defer the touch if the session was not read from this store under this ID, or has been saved since. Nor
+    // defer it if the application passes a result of `get` directly to `touch`, because the application may rely on the
+    // new lifetime being stored.
     if (read === undefined || read.key !== id || read.entry.value === session) return false;
     const ttlMs = ttlOf(session) ?? this.#defaultTtlMs;
     const backed = this.#backed;
@@ -275,12 +276,14 @@ export class SessionStore extends EventEmitter {
     const ttlMs = ttlOf(session) ?? this.#defaultTtlMs;
     if (ttlMs <= 0) return await this.destroy(id);
     const forwarded = this.#backed?.forwardTouch(id, session);
-    // Processes that use only the backing store need the touch to complete there before the user's next request.
+    // With `readFrom: "backing"`, wait until the backing store has extended the session. The user's next request may
+    // reach a process that uses only the backing store.
     if (this.#backed?.readFrom === "backing") await forwarded;
     const [entry] = await Promise.all([this.store.entry(key), this.store.touch(key, ttlMs)]);
     if (entry === undefined || !changesMaxAge(entry.value, session)) return;
-    // This touch changes the cookie's `maxAge`, so rewrite the session. A new store version with a different expiry
-    // invalidates the touches that any member has deferred, which would otherwise restore the previous lifetime.
+    // This touch changes the cookie's `maxAge`, so write the session again instead of only extending its lifetime. The
+    // write gives the entry a new version and expiry. That invalidates the touches that members have deferred, which
+    // would otherwise restore the previous lifetime.
     await this.store.set(key, entry.value, { ttlMs, ifVersion: entry.version }).catch((error) => {
       if (error.code !== "STORE_FULL") throw error;
     });

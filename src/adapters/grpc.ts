@@ -22,7 +22,10 @@ import { checkOption } from "./common/option-checks.js";
 
 /** Options of {@link registerGossipResolver}. */
 export interface GossipResolverOptions {
-  /** The targets' URI scheme. Default `gossip`. Each peer in a process needs its own. */
+  /**
+   * The URI scheme of the gRPC targets that this resolver handles. Default `gossip`. Each peer in a process needs its
+   * own scheme.
+   */
   readonly scheme?: string | undefined;
 }
 
@@ -32,9 +35,9 @@ export interface GossipResolverOptions {
  */
 const REPEAT_MS = 1_000;
 /**
- * A prefix that makes a target's path unparsable as a host name. Without it, a new gRPC channel would dial the HTTP
- * proxy that the environment variables name. The prefix is removed when the channel creates its resolver. After that
- * the path must not change, because connections are pooled by target.
+ * A prefix that stops grpc-js from parsing a target's path as a host name. If the path parsed as a host name, a new
+ * gRPC channel would connect to the HTTP proxy set in the environment. The prefix is removed when the channel creates
+ * its resolver. After that the path must not change, because connections are pooled by target.
  */
 const NO_HOST = "[";
 const RESOLVED = new WeakSet<experimental.GrpcUri>();
@@ -93,8 +96,8 @@ class PeerResolver implements experimental.Resolver {
   readonly #backends: BackendOptions;
   readonly #hasOwnConfig: boolean;
   /**
-   * Whether the channel uses the `gossip_round_robin` balancer. Only that balancer limits degraded members to
-   * occasional trial calls, so other balancers are not given degraded members at all.
+   * Whether the channel uses the `gossip_round_robin` balancer. Only that balancer sends a degraded member just an
+   * occasional trial call. For any other balancer, the resolver leaves degraded members out of the endpoint list.
    */
   readonly #hasOurBalancer: boolean;
   readonly #trials: TrialCalls;
@@ -169,16 +172,17 @@ class PeerResolver implements experimental.Resolver {
     if (!isAsked && text === this.#lastUpdate) return;
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
-    // While the peer is leaving, the channel keeps its last endpoints so that the remaining calls can use them.
+    // Detect that the channel has just lost its last endpoint, so that its endpoints are cleared below. A peer that is
+    // shutting down does not clear them, so that the remaining calls can still use them.
     const hasLostLast = !result.ok && this.#lastUpdate.length > "[]".length && !this.#peer.isEnding;
     this.#lastUpdate = text;
     this.#lastUpdateAtMs = this.#peer.environment.now();
     const config = { loadBalancingConfig: [{ [BALANCER_NAME]: {} }], methodConfig: [] };
     const ourConfig = experimental.statusOrFromValue(config);
     const attributes = { [ROUTES_KEY]: { backends, trials: this.#trials } satisfies Routes };
-    // After a resolver error, every balancer keeps its old endpoints. An empty list drops them, but then `round_robin`
-    // queues calls and `pick_first` keeps its connection. So send the empty list with our balancer's config first, and
-    // then the error.
+    // When the last endpoint is gone, send an empty list with our balancer's config, and then the error. The error
+    // alone would leave every balancer with its old endpoints. An empty list alone would make `round_robin` queue calls
+    // and `pick_first` keep its connection.
     if (hasLostLast)
       this.#listener(
         experimental.statusOrFromValue([]),

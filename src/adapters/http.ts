@@ -13,9 +13,12 @@ export { shutDownOnSignal } from "./shutdown/signals.js";
 
 /** The URL paths that {@link healthHandler} serves. */
 export interface HealthHandlerOptions {
-  /** Always answers 200. Default `/livez`. */
+  /** The path of the liveness check, which always answers 200. Default `/livez`. */
   readonly livePath?: string | undefined;
-  /** Answers 200 while the peer takes work, and otherwise 503 with the reason. Default `/readyz`. */
+  /**
+   * The path of the readiness check, which answers 200 while the peer takes work, and otherwise 503 with the reason.
+   * Default `/readyz`.
+   */
   readonly readyPath?: string | undefined;
 }
 

@@ -60,8 +60,8 @@ export class KeyvStore extends EventEmitter {
   }
 
   /**
-   * Writes a value. `ttl` is in milliseconds, and defaults to the store's lifetime. If the write fails in a store that
-   * evicts when full, the key is deleted.
+   * Writes a value. `ttl` is in milliseconds, and defaults to the store's `ttlMs`. If the write fails, the key's old
+   * value is deleted, unless the store has `whenFull: "refuse"`.
    */
   async set(key: string, value: KeyvData, ttl?: number): Promise<boolean> {
     if (ttl !== undefined && ttl < 0) return await this.delete(key).then(() => true);

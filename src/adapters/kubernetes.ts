@@ -1,4 +1,5 @@
-// `gossip/kubernetes`: keeps the lease of each singleton in a Lease object, and finds pods as seeds.
+// `gossip/kubernetes`: stores the lease of each singleton in a Kubernetes Lease object, and discovers pods to use as
+// seeds.
 
 import { createHash } from "node:crypto";
 import { GossipError } from "../base/core/errors.js";
@@ -89,8 +90,8 @@ export function kubernetesLease(options: KubernetesLeaseOptions = {}): Lease {
       };
     },
     async write(name, record, revision, signal) {
-      // An update replaces the whole object, so read the stored object first. Without the stored `uid`, an update would
-      // also recreate a deleted Lease, regardless of the revision.
+      // Read the stored Lease first, because an update replaces the whole object. The update must also carry the stored
+      // `uid`. Otherwise Kubernetes would recreate a deleted Lease without checking the revision.
       const stored = revision === undefined ? undefined : await get(name, signal);
       if (stored?.metadata.resourceVersion !== revision) return undefined;
       const metadata = {

@@ -69,8 +69,8 @@ interface Statement {
   readonly text: string;
   readonly values: unknown[];
   /**
-   * A statement that runs before `text`, and fails if the table lock is not available in time. It is needed because the
-   * statement in `text` cannot set a timeout for its own table lock.
+   * An optional statement that runs before `text`, and fails if the table cannot be locked in time. It is needed
+   * because `text` waits for its table lock before it can set its own lock timeout.
    */
   readonly probe?: string;
 }

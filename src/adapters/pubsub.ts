@@ -70,18 +70,18 @@ export interface PubSubEvents {
   pmessage: [pattern: string, channel: string, message: string];
   /** Like `pmessage`, with the channel and the message as buffers. */
   pmessageBuffer: [pattern: string, channel: Buffer, message: Buffer];
-  /** This client has missed messages, or may have missed some. */
+  /** Emitted when this client has missed messages, or may have missed some. */
   gap: [gap: PubSubGap];
-  /** The peer has started. */
+  /** Emitted when the client's peer has started. */
   connect: [];
   /** Emitted right after `connect`. */
   ready: [];
   /**
-   * The peer failed to start, or cannot be used. Unlike a usual `error` event, it does not crash the process if there
-   * is no listener.
+   * Emitted if the peer failed to start, or cannot be used for pub/sub. Unlike a usual `error` event, it does not crash
+   * the process if there is no listener.
    */
   error: [error: Error];
-  /** The client was closed, or its peer has stopped. */
+  /** Emitted when the client is closed, or when its peer has stopped. */
   close: [];
   /** Emitted right after `close`. */
   end: [];
@@ -352,7 +352,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
 
   #withHub<Result>(call: (hub: ChannelHub) => Promise<Result>): Promise<Result> {
     if (this.#quitting !== undefined) {
-      // Libraries match on the error text of ioredis, "Connection is closed."
+      // Keep the opening words "Connection is closed." They are the error text of ioredis, which libraries match on.
       throw new GossipError("STOPPED", "Connection is closed. Use duplicate() for a new client.");
     }
     return this.#withPeer((peer) => {

@@ -17,8 +17,8 @@ import { checkDuration } from "./common/option-checks.js";
 import { type Receiver, SocketServers } from "./sockets/socket-servers.js";
 
 /**
- * Events that a namespace emits itself. socket.io rejects them only at the sender, so they must also be filtered on
- * receipt.
+ * Event names that a socket.io namespace reserves for itself. Server-side events with these names are dropped on
+ * receipt, because socket.io checks for them only at the sender.
  */
 const RESERVED_EVENTS: ReadonlySet<unknown> = new Set(["connect", "connection", "new_namespace"]);
 
@@ -72,8 +72,8 @@ interface Call {
 
 /**
  * The socket.io adapter of one namespace. It inherits the handling of incoming messages from `ClusterAdapter`, but
- * replaces the sending side. `ClusterAdapter` acts on local sockets only after a delay, which reorders events, and
- * counts responses without tracking which servers have replied.
+ * overrides the methods that send, for two reasons. `ClusterAdapter` acts on local sockets only after a delay, which
+ * reorders events. It also counts responses without tracking which servers have replied.
  */
 class GossipAdapter extends ClusterAdapter implements Receiver {
   readonly #servers: SocketServers;
@@ -268,8 +268,8 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
   }
 
   /**
-   * Sends a request to the other socket.io servers, and collects one answer from each server that does not leave or
-   * fail first. After the timeout, resolves with an error and the answers so far.
+   * Sends a request to the other socket.io servers, and collects one answer from each. A server that leaves or fails is
+   * not waited for. After the timeout, resolves with an error and the answers so far.
    */
   #gather(
     type: MessageType,

@@ -8,8 +8,8 @@ import type { TrialCalls } from "./trial-calls.js";
 /** The name that selects this balancer in a gRPC service config. */
 export const BALANCER_NAME = "gossip_round_robin";
 /**
- * The attribute in which the resolver passes its {@link Routes} to the balancer. The prefix excludes the attribute from
- * the subchannel options, so a new value causes no reconnect.
+ * The name of the attribute through which the resolver passes its {@link Routes} to the balancer. The name's prefix
+ * makes grpc-js leave the attribute out of the subchannel options, so changing the routes causes no reconnect.
  */
 export const ROUTES_KEY: string = `${experimental.SUBCHANNEL_ARGS_EXCLUDE_KEY_PREFIX}.gossip_routes`;
 

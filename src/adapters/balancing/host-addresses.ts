@@ -1,5 +1,5 @@
-// Resolves members' host names with the peer's own DNS lookup. Node's default handling of a host name uses the
-// process-wide thread pool, and allows only 250 ms to connect to each address.
+// Resolves members' host names with the peer's own DNS lookup. If Node were given a host name instead, it would resolve
+// the name on the process-wide thread pool, and allow only 250 ms to connect to each address.
 
 import { isIP } from "node:net";
 import type { Peer } from "../../peer/peer.js";

@@ -10,8 +10,9 @@ import { TRIAL_PERIOD_MS } from "../../routing/core/routing-timing.js";
 /** A request name that no member handles. A "no handler" reply proves that the member's event loop is running. */
 const PING = "gossip/ping";
 /**
- * The reasons for a failed ping after which a degraded member may still receive a trial call: the member replied that
- * it has no handler, or it does not support requests.
+ * A degraded member is pinged before it receives a trial call. These ping failures do not mean that the member is
+ * unresponsive, so the trial call is still allowed: the member has no handler for the ping, or does not support
+ * requests.
  */
 const NOT_SILENT: ReadonlySet<FailureReason | undefined> = new Set(["no-handler", "unsupported"]);
 
@@ -46,8 +47,8 @@ export class TrialCalls {
   }
 
   /**
-   * Reports the outcome of a call to the peer, whether or not the called member is degraded. After a success, a
-   * degraded member may receive its next trial call immediately.
+   * Passes the outcome of any call to `peer.report`, whether or not the called member is degraded. If the call
+   * succeeded, a degraded member may receive its next trial call immediately.
    */
   report(address: string, outcome: CallOutcome): void {
     this.#peer.report(address, outcome);

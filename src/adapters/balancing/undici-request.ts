@@ -28,7 +28,7 @@ const CALLERS_CODES: ReadonlySet<string | undefined> = new Set([
 
 /**
  * undici's wrapper that converts a handler from the older callback interface (`onConnect`, `onHeaders`) to the newer
- * interface. Only undici 8 exports and requires it.
+ * interface. It exists only in undici 8, which does not accept the older interface without it.
  */
 const WRAPPER = Reflect.get(undici, "Dispatcher1Wrapper") as
   | { wrapHandler(handler: Handler): Handler }

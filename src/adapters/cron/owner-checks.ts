@@ -27,8 +27,8 @@ export class OwnerChecks {
   readonly #coordinator: CoordinatorView;
   readonly #createdAtMs: number;
   /**
-   * For each job owner whose check is scheduled or in flight, the name of the latest job that this member left to that
-   * owner.
+   * The job owners whose check for a `runCoordinator` call is scheduled or in flight. Maps each owner's address to the
+   * name of its job that this member skipped most recently.
    */
   readonly #pending = new Map<string, string>();
   /** For each job owner that is known to have called `runCoordinator`, the start time of its process. */
@@ -63,8 +63,8 @@ export class OwnerChecks {
       setLatest(this.#confirmed, owner, startedAtMs, MAX_CONFIRMED);
     } catch (error) {
       if (!(error instanceof GossipError)) throw error;
-      // Other failures do not show whether the owner has a coordinator, so the check is repeated when a job is next
-      // due.
+      // Only these two reasons prove that the job's owner has not called `runCoordinator`. After any other failure, the
+      // check is repeated when a job is next due.
       if (error.reason === "no-handler" || error.reason === "unsupported")
         this.#onMissing(owner, startedAtMs);
     }
@@ -83,7 +83,8 @@ export class OwnerChecks {
     const { environment, address } = this.#peer;
     if (startedAtMs <= this.#startOf(address))
       return Math.max(0, this.#createdAtMs + GRACE_MS.older - environment.now());
-    // The owner's clock may differ from ours, so grant the full grace period regardless of its start time.
+    // The job's owner started after this peer, so it may still be starting. Allow it the full grace period from now,
+    // instead of counting from its start time, because its clock may differ from ours.
     return GRACE_MS.newer;
   }
 

@@ -8,7 +8,7 @@ import { clearTimeout, setTimeout } from "../../base/platform-timers.js";
 export interface PostgresClient {
   /** Runs one statement. */
   query(text: string, values: unknown[]): Promise<{ rows: Record<string, unknown>[] }>;
-  /** Returns the connection to its pool, or closes it. */
+  /** Releases the connection back to its pool, or closes the connection if `destroy` is true. */
   release(destroy?: boolean): void;
   /** Listens for the loss of the connection. */
   on(event: "error", listener: () => void): unknown;
@@ -64,7 +64,8 @@ export async function anySession(pool: PostgresPool, patienceMs: number): Promis
     }, ignore);
   const client: PgClient = await first;
   if (client.getTransactionStatus?.() !== "T") return client;
-  // The application has left a transaction open, whose rollback would undo the lease's write.
+  // The application left a transaction open on this connection, and a rollback would undo the lease's write. Use a
+  // fresh connection instead.
   client.release();
   return await freshSession(pool);
 }
@@ -88,9 +89,9 @@ export async function untilPrepared(client: PgClient): Promise<void> {
 }
 
 /**
- * Returns a one-connection pool with the options and listeners of the given `pg.Pool`. It closes its connection after
- * each use, so it needs no cleanup. Returns undefined for a pool with a different `connect` method, even in a subclass,
- * because that method may set up sessions in ways that cannot be copied.
+ * Returns a spare pool of one connection, with the options and listeners of the given `pg.Pool`. The spare pool closes
+ * its connection after each use, so it needs no cleanup. Returns undefined if the given pool is not a `pg.Pool` or
+ * overrides `connect`, because a custom `connect` may set up sessions in ways that cannot be copied.
  */
 function spareOf(pool: PostgresPool): PostgresPool | undefined {
   if (SPARES.has(pool)) return SPARES.get(pool);

@@ -26,13 +26,14 @@ import { RecentBlocks } from "./recent-blocks.js";
  */
 export interface RateLimitOptions extends Omit<StoreAdapterOptions, "ttlMs"> {
   /**
-   * Limiters with the same prefix share their counters. Without a prefix, a limiter's keys depend on its settings, such
-   * as its window, and on the peer's other limiters.
+   * Limiters with the same prefix share their counters. Without a prefix, a limiter's keys are derived from its
+   * settings, such as its window, and may also depend on which other limiters use the same peer.
    */
   readonly prefix?: string | undefined;
   /**
-   * The fraction of the limit, from 0 to 1, by which a client may be admitted too often or rejected too early. With a
-   * tolerance, most hits need no write to the store. Default: 0, which counts exactly.
+   * The permitted counting error, as a fraction of the limit from 0 to 1. A client may be admitted that far over the
+   * limit, or be rejected that far below it. With a tolerance, most hits need no write to the store. Default: 0, which
+   * counts exactly.
    */
   readonly tolerance?: number | undefined;
 }
@@ -160,8 +161,8 @@ export class Counters {
   }
 
   /**
-   * Refunds one hit. The decrement is undone if the counter went negative, which happens if the window expired after
-   * the read or concurrent refunds came first.
+   * Refunds one hit by decrementing the counter. If the counter becomes negative, the decrement is undone. That happens
+   * if, between the read and the decrement, the window expires or other refunds are applied.
    */
   async refund(key: string): Promise<Hits> {
     const local = this.#local?.counts.refund(toStoreKey(key));

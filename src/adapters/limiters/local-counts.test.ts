@@ -68,7 +68,7 @@ async function randomRun(seed: number) {
   return { rounds, windows, limit, error: limit * tolerance };
 }
 
-test("a rate limiter on 1 to 20 processes stays within its tolerance in every window, both in hits admitted over the limit and in hits rejected too early", async () => {
+test("a rate limiter shared by 1 to 20 processes neither admits too many hits nor rejects hits too early by more than its tolerance", async () => {
   for (let seed = 0; seed < 200; seed += 1) {
     const { rounds, windows, limit, error } = await randomRun(seed);
     const sum = (name, fromMs, toMs) =>
@@ -89,7 +89,7 @@ test("a rate limiter on 1 to 20 processes stays within its tolerance in every wi
   }
 });
 
-test("hits that a rate limiter never sent to the store expire with their window, but still reduce how many hits it admits locally at the start of the next window", async () => {
+test("a rate limiter starts a new window at a count of zero, but admits fewer hits locally if the previous window's hits were never sent to the store", async () => {
   const { clock, store, steps } = world();
   const counts = new LocalCounts(clock);
   const seen = [];
@@ -110,7 +110,7 @@ test("while every store call fails, a rate limiter admits only as many hits as i
   expect((await all).filter(({ status }) => status === "fulfilled")).toHaveLength(RULE.allowance);
 });
 
-test("a rate limiter that tracks 50,000 clients locally keeps their counts, and tracks a new client only after a window has expired", async () => {
+test("a rate limiter counts at most 50,000 clients locally, and accepts another client only after an existing client's window has expired", async () => {
   const { clock, store } = world();
   const counts = new LocalCounts(clock);
   for (let client = 0; client < 50_000; client += 1) void counts.hit(store, `${client}`, RULE);

@@ -22,7 +22,7 @@ interface WaitingHit {
 export class LocalCounts {
   readonly #clock: Clock;
   readonly #tallies = new Map<string, HitTally>();
-  /** For each client's count that has a store call in flight, the hits that are waiting for that call to complete. */
+  /** The hits that are queued behind a store call in flight, keyed by the client's `HitTally`. */
   readonly #waiting = new Map<HitTally, WaitingHit[]>();
   #sweep = this.#tallies.entries();
 
@@ -95,8 +95,9 @@ export class LocalCounts {
     const waiting: WaitingHit[] = [];
     this.#waiting.set(tally, waiting);
     try {
-      // If the store has no counter for the key, this call starts a new rate-limit window. A window that was backdated
-      // to the first local hit could overlap the previous window and grant the limit twice.
+      // Use the full window length as the lifetime of a new counter, so that the rate-limit window starts now. If the
+      // window were backdated to the first locally counted hit, it could overlap the previous window and grant the
+      // limit twice.
       const ttlMs = first.rule.windowMs;
       const by = tally.startCall(this.#clock.now()) + batch.length;
       const { value, expiresAt } = await store.increment(key, by, { ttlMs });

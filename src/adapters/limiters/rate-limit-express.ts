@@ -6,7 +6,10 @@ import { reporter } from "../stores/adapter-store.js";
 import type { Hits } from "./core/hit-tally.js";
 import { Counters, type RateLimitOptions, ruleOf } from "./counters.js";
 
-/** The options that decide what a limiter counts. */
+/**
+ * The express-rate-limit options that determine which requests a limiter counts. Limiters without a prefix get separate
+ * counters if they differ in these options.
+ */
 const RULE = [
   "keyGenerator",
   "skip",

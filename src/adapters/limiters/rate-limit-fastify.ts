@@ -5,7 +5,10 @@ import { callBack } from "../stores/store-keys.js";
 import type { Hits } from "./core/hit-tally.js";
 import { Counters, type RateLimitOptions } from "./counters.js";
 
-/** The options that decide what a limiter counts, and for how long. */
+/**
+ * The @fastify/rate-limit options that determine which requests a limiter counts, and for how long. They are hashed to
+ * tell limiters apart.
+ */
 const RULE = [
   "max",
   "timeWindow",

@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { RecentBlocks } from "./recent-blocks.js";
 
-test("a rate limiter caches that a client is blocked until the block ends, but caches neither a failed read nor that a client is not blocked", async () => {
+test('a rate limiter caches a client\'s block until it ends, but does not cache a failed read or a "not blocked" result', async () => {
   const clock = { ms: 0, now: () => clock.ms };
   const read = vi
     .fn(async () => ({ current: 1, ttl: 100 }))

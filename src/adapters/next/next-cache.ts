@@ -150,7 +150,8 @@ class SharedCache {
       await this.#write(key, entry);
     } catch (error) {
       this.#report("a write to the Next.js cache failed", error);
-      // Overwrite the stale entry with null. A delete would expose the page prerendered by the build again.
+      // The write failed, so overwrite the previous, stale entry with null. Deleting the key instead would make reads
+      // fall back to the even older page that the build prerendered.
       void kept(this.#write(key, null));
     }
   }
@@ -174,8 +175,8 @@ class SharedCache {
   }
 
   /**
-   * Whether the entry is older than `TAG_LIFETIME_MS`, or one of its tags has expired it. Next.js itself checks whether
-   * an entry is merely stale.
+   * Returns whether the entry is older than `TAG_LIFETIME_MS`, or has expired because one of its tags was revalidated.
+   * Next.js itself checks whether an entry is merely stale.
    */
   #hasExpired({ value, lastModified }: CacheEntry, { tags, softTags }: ReadContext): boolean {
     if (this.#nowMs() - lastModified > TAG_LIFETIME_MS) return true;

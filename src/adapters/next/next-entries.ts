@@ -6,7 +6,10 @@ import { brotliCompress, brotliDecompress, constants } from "node:zlib";
 import { MAX_VALUE_BYTES } from "../../store/core/model/store-frames.js";
 import type { CacheEntry } from "./next-host.js";
 
-/** Compresses an entry only if it exceeds the value size limit, because decompression slows down every cache hit. */
+/**
+ * Serializes a cache entry. The entry is compressed only if it exceeds the store's value size limit, because
+ * decompression slows down every cache hit.
+ */
 export async function encodeEntry(entry: CacheEntry | null): Promise<Uint8Array> {
   const bytes = serialize({ entry });
   if (bytes.length <= MAX_VALUE_BYTES) return bytes;

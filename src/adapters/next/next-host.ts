@@ -45,7 +45,10 @@ export interface TagManifest {
 
 interface TagModule {
   readonly tagsManifest: Map<string, TagTimes>;
-  /** Returns whether any of the tags has expired an entry. Exists in Next.js 16 and later. */
+  /**
+   * Returns whether a cache entry has expired because one of the given tags was revalidated. Exists in Next.js 16 and
+   * later.
+   */
   readonly areTagsExpired: TagManifest["hasExpired"];
   /** The Next.js 15 equivalent of `areTagsExpired`. */
   readonly isStale: TagManifest["hasExpired"];

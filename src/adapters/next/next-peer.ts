@@ -13,8 +13,8 @@ import { isBuilding, isDeveloping } from "./next-host.js";
 import { warnOfMissing } from "./next-internals.js";
 
 /**
- * The `globalThis` key of the peer whose shutdown has been set up. It is global because each bundle evaluates this
- * module again.
+ * The `globalThis` key under which the server's peer is stored once its shutdown handling is installed. A module
+ * variable would not do, because each bundle evaluates this module again.
  */
 const RUNNING = Symbol.for("gossip.next.peer");
 const SIGNALS = ["SIGTERM", "SIGINT"] as const;
@@ -35,7 +35,7 @@ export function nextPeer(
       "no peer runs while Next.js builds: await connection() from next/server before you use it";
     return kept(pendingStart(Promise.reject(new GossipError("NOT_READY", message))));
   }
-  // `next dev` kills its server process, so no graceful shutdown is set up.
+  // Do not set up a graceful shutdown under `next dev`, which kills its server process.
   if (isDeveloping()) return sharedPeer(options);
   const running: Promise<Peer> | undefined = Reflect.get(globalThis, RUNNING);
   if (running !== undefined) return running;

@@ -23,8 +23,8 @@ interface Revalidation {
 /** Keeps this process's tag manifest in sync with the manifests of the other members. */
 export class SharedTags {
   /**
-   * False until the revalidations from before this process started have arrived. Until then, any cached entry may be
-   * stale.
+   * Whether this process has received the revalidations that were made before it started. While this is false, any
+   * cached entry may be stale.
    */
   isCurrent = false;
   /** Resolves once `isCurrent` is true, or after a timeout. */

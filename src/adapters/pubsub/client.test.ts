@@ -35,7 +35,7 @@ function rig() {
   return { peer, client: pubSubClient(peer), after, receive };
 }
 
-test("the pub/sub client counts a repeated subscription only once, and the peer announces each channel's subscriber count in the registry", async () => {
+test("the pub/sub client ignores a repeated subscription, and its peer announces how many local clients subscribe to each channel", async () => {
   const { peer, client, after } = rig();
   const calls = [
     client.subscribe(["a", "b"], "a", "c"),
@@ -54,7 +54,7 @@ test("the pub/sub client counts a repeated subscription only once, and the peer 
 });
 
 test.each(["local", "remote"])(
-  "the pub/sub client delivers a %s message to each matching subscription in a separate buffer",
+  "the pub/sub client delivers a %s message to every matching subscription, each with its own copy of the bytes",
   async (origin) => {
     const { peer, client, after, receive } = rig();
     const events = eventsOf(client, ["message", "pmessage", "gap", ...BUFFERS]);
@@ -85,7 +85,7 @@ test.each([
   ["quit", ["message news early"]],
   ["disconnect", []],
 ])(
-  "after %s() is called on a pub/sub client with a message in flight, the client emits the events %j",
+  "a pub/sub client that calls %s() while a message is in flight emits only these message events: %j",
   async (method, expected) => {
     const { peer, client, after, receive } = rig();
     const events = eventsOf(client, ["message"]);
@@ -101,9 +101,9 @@ test.each([
 test.each([
   ["quit", ({ client }) => client.quit(), "Connection is closed"],
   ["disconnect", ({ client }) => client.disconnect(), "Connection is closed"],
-  ["the end of its peer", ({ peer }) => peer.inbox.end(), "stop"],
+  ["its peer stops", ({ peer }) => peer.inbox.end(), "stop"],
 ])(
-  "a pub/sub client is ready until %s, and then emits close and end exactly once",
+  "a pub/sub client emits close and end exactly once, and cannot connect again (closed by: %s)",
   async (_, end, words) => {
     const { peer, client, after } = rig();
     const events = eventsOf(client, LIFE);
@@ -169,7 +169,7 @@ test("the pub/sub client logs a failed call that has no callback, and logs nothi
   expect(peer.errors).toEqual([expect.stringContaining("give at least one")]);
 });
 
-test("an unsupported Redis command fails with an error that names its replacement, and libraries can overwrite the command's method on the pub/sub client", async () => {
+test("an unsupported Redis command fails with an error that names its replacement, and its method on the pub/sub client can be overwritten", async () => {
   const { client } = rig();
   for (const [name, refuse] of unsupportedCommands())
     expect(refuse, name).toThrow(/has no \w+: use \w/);
@@ -193,7 +193,7 @@ test.each([
   ["publisher-restarted", 0, [], []],
   ["publisher-restarted", 1, ["have missed"], []],
 ])(
-  "the pub/sub client emits a gap event for a gap between two fragments of a message (reason %s, %i missed)",
+  "the pub/sub client emits a gap event when its topic reports a gap in the middle of a fragmented message (reason %s, %i missed)",
   async (reason, missed, losses, messages) => {
     const { peer, client, after, receive } = rig();
     const [events, onGap] = [eventsOf(client, ["message"]), vi.fn()];

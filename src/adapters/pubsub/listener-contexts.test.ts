@@ -12,7 +12,7 @@ function wrappingEmitter() {
 }
 
 test.each(["on", "addListener", "prependListener", "once"])(
-  "an emitter that preserves async contexts wraps a listener added with %s(), but lists and removes it as the original function",
+  "an emitter that wraps listeners to preserve their async context still lists and removes the original function that was passed to %s()",
   (add) => {
     const [emitter, listener] = [wrappingEmitter(), vi.fn()];
     for (const event of ["a", "b"]) emitter[add](event, listener);

@@ -7,9 +7,8 @@ import { keepContext } from "../../base/empty-context.js";
 type Listener = ((...given: unknown[]) => void) & { readonly listener?: Listener };
 
 /**
- * `EventEmitter.once` wraps a listener, and this module wraps that wrapper again. This map leads from the inner wrapper
- * to the outer wrapper, because `once` later asks to remove the inner wrapper, while the emitter holds the outer
- * wrapper.
+ * Maps the wrapper that `EventEmitter.once` puts around a listener to this module's wrapper around it. After the event,
+ * `once` removes its own wrapper, but the emitter holds this module's wrapper, so the removal has to be translated.
  */
 const OUTER_WRAPPERS = new WeakMap<Listener, Listener>();
 

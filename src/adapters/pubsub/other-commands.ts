@@ -23,7 +23,10 @@ const COMMANDS_BY_COUNTERPART: Readonly<Record<string, string>> = {
   "the options and stats() of the peer": "auth select config client info",
 };
 
-/** In ioredis these commands return no promise, so the client throws instead of rejecting. */
+/**
+ * The unsupported commands for which the pub/sub client throws instead of returning a rejected promise, because they
+ * return no promise in ioredis.
+ */
 export const SYNCHRONOUS_COMMANDS: readonly string[] = [
   "multi",
   "pipeline",

@@ -100,8 +100,8 @@ export class BackedSessions implements SessionStorage {
   }
 
   /**
-   * Extends the session's row in the backing store. A failure is reported, not thrown. Some stores rewrite the row on a
-   * touch, so touches are queued like writes.
+   * Extends the session's lifetime in the backing store. A failure is reported, not thrown. The touch is queued with
+   * the session's writes, because some backing stores implement a touch by rewriting the row.
    */
   forwardTouch(id: string, session: HostObject): Promise<void> {
     const touch = async (): Promise<void> => {
@@ -144,8 +144,9 @@ export class BackedSessions implements SessionStorage {
       return stored.version === undefined || (await this.#setCopy(id, session, stored.version));
     }
     if (await this.#replaceUnlessEnded(id, session, stored.version)) return true;
-    // The session changed concurrently. If it was regenerated, this save will not be retried, and has left the old
-    // session in the backing store. So bring the backing store back in sync with the cluster here.
+    // The save lost against a concurrent change, but has already written the old session to the backing store. If that
+    // change regenerated the session, the save will not be retried, so bring the backing store back in sync with the
+    // cluster here.
     const copy = await this.#store.get(toStoreKey(id));
     if (copy && generationOf(copy, id) !== generationOf(stored.value, id)) await this.#repair(id);
     return false;
@@ -185,7 +186,8 @@ export class BackedSessions implements SessionStorage {
       return (await this.#fill(id, writeRow)).isStored;
     } catch (error) {
       if (hasRow) return await this.#dropCopy(id, error);
-      // The error came from a concurrent load that this call waited for, so treat it as a conflict and retry.
+      // This call's own write has not run, so STORE_FULL came from a concurrent load of the session that this call
+      // waited for. Return false, so that the caller retries.
       if (thrownCode(error) === "STORE_FULL") return false;
       throw error;
     }
@@ -242,8 +244,8 @@ export class BackedSessions implements SessionStorage {
   }
 
   /**
-   * Deletes a session from the cluster's store. Returns false if the stored entry differed from `expected`. In that
-   * case a concurrent save replaced it, and may also have written the session to the backing store again.
+   * Deletes a session from the cluster's store. Returns false if the stored entry was not `expected`, which means that
+   * a concurrent save may have written the session to the backing store again.
    */
   async #deleteCopy(key: string, expected: Entry | undefined): Promise<boolean> {
     if (expected !== undefined && (await this.#store.deleteIf(key, expected.version))) return true;
@@ -281,8 +283,8 @@ export class BackedSessions implements SessionStorage {
     const row = await this.backing.get(id);
     if (row === undefined) return undefined;
     if (await this.#hasLogoutMarker(id)) {
-      // The backing store still has a session that was logged out. That logout may have failed in a process that has
-      // since exited, so this process deletes the session.
+      // The backing store still has a session that was logged out. Schedule its deletion here, because the process that
+      // handled the logout may have failed to delete it and then exited.
       this.#repairs.add(id);
       this.#repairs.start();
       return undefined;
@@ -304,8 +306,8 @@ export class BackedSessions implements SessionStorage {
       const value = await load();
       return value && { value, ...lifetimeOf(value) };
     };
-    // Allow twice the backing store's timeout. The loader makes one call to the backing store and one to the cluster,
-    // and the timeout errors of those calls identify the cause better.
+    // Give the load twice the backing store's timeout, because it makes one call to the backing store and one to the
+    // cluster. Those calls then time out first, with errors that identify the cause better.
     return this.#store.fill(toStoreKey(id), loadEntry, 2 * this.backing.timeoutMs);
   }
 

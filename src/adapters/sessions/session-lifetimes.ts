@@ -22,15 +22,15 @@ export function maxAgeOf(session: unknown): number {
   return Number(Object(session).cookie?.originalMaxAge);
 }
 
-/** Returns the milliseconds until the cookie expires, or undefined if it has no expiry. */
+/** Returns the milliseconds until the session's cookie expires, or undefined if it has no expiry. */
 export function ttlOf(session: unknown): number | undefined {
   const ttlMs = expiryOf(session) - Date.now();
   return Number.isNaN(ttlMs) ? undefined : ttlMs;
 }
 
 /**
- * Whether the application changed the cookie's `maxAge`. express-session reports a change to the cookie alone as a
- * touch, not as a save.
+ * Whether the cookie's `maxAge` differs between the stored session and `session`. If the application changes nothing
+ * but the cookie, express-session calls `touch` instead of `set`.
  */
 export function changesMaxAge(stored: unknown, session: unknown): boolean {
   return areMaxAgesApart(maxAgeOf(stored), maxAgeOf(session));

@@ -76,7 +76,7 @@ export class SessionSaves {
       if (entry && last && !(await this.#storage.write(id, last.session, entry))) return batch;
     } catch (error) {
       if (!(error instanceof GossipError && error.code === "INVALID_VALUE")) throw error;
-      // A session that is too large fails only its own request.
+      // The session is too large. Reject only the save that supplied it, and retry the rest of the batch.
       last?.reject(error);
       return batch.filter((save) => save !== last);
     }

@@ -16,11 +16,14 @@ const DELAY_MS = 900;
  * queued behind it.
  */
 const MAX_BATCH = 1_000;
-/** A touch is deferred only if the session has this much time left, enough to outlast the delay and a failover. */
+/**
+ * A touch is deferred only if the session has at least this long until it expires. That outlasts both the deferral and
+ * a store failover.
+ */
 const MIN_LEFT_MS = 30_000;
 /**
- * A touch is not deferred if its request read the session longer ago than this. The session may have been saved since
- * that read, and the deferred touch would then fail to extend it.
+ * A touch is sent immediately, not deferred, if its request read the session more than this many milliseconds ago. The
+ * session may have been saved since that read, and a deferred touch would then fail to extend it.
  */
 const MAX_READ_AGE_MS = 1_000;
 /**
@@ -105,8 +108,9 @@ export class SessionTouches {
   }
 
   /**
-   * Extends a session by `ttlMs` again after a save has replaced it, provided that the stored session still has the
-   * expiry and `maxAge` in `untouched`. Returns true if the session was extended.
+   * Repeats a touch that a concurrent save has undone or outdated: makes the session expire `ttlMs` from now. Does
+   * nothing if the stored session's expiry or `maxAge` differs from `untouched`. Returns true if the session was
+   * extended.
    */
   async repeat(key: string, untouched: Lifetime, ttlMs: number): Promise<boolean> {
     const expiresAt = Date.now() + ttlMs;

@@ -83,7 +83,7 @@ test("a shutdown waits until the last of several pipelined HTTP requests has fin
   expect(await isWaiting()).toBe(false);
 });
 
-test("a shutdown does not wait for requests to a server that never listens itself and is handed its connections, like the admin server", async () => {
+test("a shutdown does not wait for requests to an HTTP server that never listens on a port itself, such as the admin server", async () => {
   const server = createServer();
   const listener = createListener((socket) => server.emit("connection", socket));
   const { begin, isWaiting } = await serve(server, listener);
@@ -101,7 +101,7 @@ test("the tracker of running HTTP requests unsubscribes from Node's diagnostics 
   expect(hasSubscribers("http.server.request.start")).toBe(false);
 });
 
-test("a shutdown waits for a connection's first request even if the request arrives after the server was closed", async () => {
+test("a shutdown waits for a request whose headers finish arriving only after the server was closed", async () => {
   const { server, port, isWaiting } = await serve();
   const client = connect(port, "127.0.0.1").on("error", () => {});
   client.write("GET / HTTP/1.1\r\n");

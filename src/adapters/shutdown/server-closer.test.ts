@@ -35,7 +35,7 @@ test.each([
   ["a socket.io long poll", "/socket.io/?EIO=4&transport=polling&t=1", {}],
   ["a stream of server-sent events", "/events", { accept: "text/event-stream" }],
 ])(
-  "draining a server does not wait for %s, and leaves it open for a final message",
+  "draining a server does not wait for %s, and leaves the connection open for a final message",
   async (_, path, headers) => {
     const { server, closer, request } = await serve(() => {});
     const answered = request(path, headers);
@@ -55,7 +55,7 @@ test("a server's responses have Connection: close after ServerCloser.endKeepAliv
   await closer.drain();
 });
 
-test("draining a server leaves a response open for a final message if it becomes an event stream during the drain", async () => {
+test("a response that becomes an event stream while its server is draining stays open for a final message", async () => {
   const { server, closer, request } = await serve(() => {});
   const answered = request();
   const [, response] = await once(server, "request");

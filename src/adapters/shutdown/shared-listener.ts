@@ -30,7 +30,7 @@ export class SharedListener {
     const isInstalled = process.listeners(this.#signal).includes(this.listener);
     process.prependListener(this.#signal, this.listener);
     // If the listener was already installed, it is now registered twice, so remove the older registration. If it was
-    // not, the application may have removed it, so drop the previous handlers too.
+    // not installed, discard any earlier handlers: they can remain only if the application removed the listener itself.
     if (isInstalled) process.removeListener(this.#signal, this.listener);
     else this.#handlers.clear();
     this.#handlers.add(handler);

@@ -19,13 +19,13 @@ import { type ClosableServer, ServerCloser } from "./server-closer.js";
  */
 const DEADLINES_MS = { requests: 13_000, handOver: 17_000, onShutdown: 21_000, leave: 28_000 };
 /**
- * If the option `timeoutMs` is set, the fraction of it for which the hand-over of shards waits for running request
- * handlers.
+ * The fraction of the option `timeoutMs` for which the hand-over of shards waits for running request handlers before it
+ * abandons them. It applies only if `timeoutMs` is set.
  */
 const HANDLERS_SHARE = 0.75;
 /**
- * The maximum wait for running HTTP requests if the option `servers` is not set and some store keys would be lost
- * unless the peer leaves before it is killed. It fits in a termination grace period of 5 s.
+ * The shortened wait for running HTTP requests when store keys would be lost if the process were killed before the peer
+ * leaves. It fits in a termination grace period of 5 s, and applies only if the option `servers` is not set.
  */
 const URGENT_REQUESTS_MS = 2_500;
 const OPTIONS = ["servers", "noticeMs", "timeoutMs", "onShutdown"];
@@ -110,7 +110,10 @@ export class Shutdown {
     return this.peer?.callOut(what, call) ?? new Callbacks().run(what, call, SILENT_LOGGER);
   }
 
-  /** Runs the shutdown. If the application listed no servers, `requests` is used to wait for its running requests. */
+  /**
+   * Runs the shutdown. `requests` is passed if the application listed no servers; the shutdown then waits for the HTTP
+   * requests that it tracks.
+   */
   async run(requests?: RunningRequests): Promise<void> {
     const isHurried =
       this.peer !== undefined &&
@@ -136,8 +139,8 @@ export class Shutdown {
     await this.#withDeadline(cleanUp, DEADLINES_MS.onShutdown);
     const left = this.peer?.leave() ?? Promise.resolve();
     await (timeoutMs === undefined ? this.#withDeadline(left, DEADLINES_MS.leave) : left);
-    // If the leave timed out, `stop` reports the shards that were not handed over. Process warnings need one more
-    // event-loop iteration to be printed.
+    // Call `stop`, which warns of any shards that were not handed over if the leave timed out. Then wait one event-loop
+    // iteration, so that Node prints the warning.
     void this.peer?.stop();
     await nextTurn();
   }
@@ -168,7 +171,8 @@ export class Shutdown {
     if (!(await this.#withDeadline(peer.handlersSettled(), DEADLINES_MS.requests)))
       host.abandonShardHandlers();
     const handedOver = peer.handOver();
-    // Shards accept requests until they move, so new handlers may have started since the previous wait.
+    // Wait for request handlers again, and abandon those that take too long. Shards accept requests until they move, so
+    // new handlers may have started since the previous wait.
     if (!(await this.#withDeadline(handedOver, DEADLINES_MS.requests, HANDLERS_SHARE)))
       host.abandonShardHandlers();
     await this.#withDeadline(handedOver, DEADLINES_MS.handOver, 1 - HANDLERS_SHARE);

@@ -13,13 +13,14 @@ import { SharedListener } from "./shared-listener.js";
 import { Shutdown, type ShutdownOptions } from "./shutdown.js";
 
 /**
- * A repeated SIGINT within this time is ignored: npm and `node --watch` forward Ctrl-C, so the process receives it
- * twice.
+ * After a SIGINT has started the shutdown, any further signal within this many milliseconds is ignored instead of
+ * ending the process. npm and `node --watch` forward Ctrl-C, so the process receives it twice.
  */
 const ECHO_MS = 500;
 /**
- * If another library's timer raises the signal again sooner than this, the timer is not a watchdog that means to kill a
- * hung process. It has only waited for a clean-up, such as flushing the logs.
+ * The shortest delay after which another library's timer that raises the shutdown signal again is taken for a watchdog,
+ * and may kill the process. A signal from an earlier timer is suppressed, because such a timer has only waited for a
+ * clean-up, such as flushing logs.
  */
 const SHORTEST_WATCHDOG_MS = 1_500;
 /**
@@ -32,8 +33,9 @@ const REMOVERS = Symbol.for("gossip.shutdown.removers");
 const runningShutdowns = new Set<Promise<void>>();
 const sharedListeners = new Map<NodeJS.Signals, SharedListener>();
 /**
- * The SIGINT listener that is used if the option `signals` is not set. If SIGINT has other listeners, this listener
- * runs first and removes itself, so that they behave as if it had never been installed.
+ * The SIGINT listener that is used if the option `signals` is not set. If the program has other SIGINT listeners when
+ * the signal arrives, this listener removes itself and starts no shutdown. It runs first, so the other listeners behave
+ * as if it had never been installed.
  */
 const defaultInterrupt = new SharedListener("SIGINT", () => process.listenerCount("SIGINT") > 1);
 const runningRequests = new RunningRequests();
@@ -42,9 +44,9 @@ let expectedRepeat: NodeJS.Signals | undefined;
 /**
  * Shuts down gracefully on a signal. It cordons the peer, waits `noticeMs`, closes the servers, waits for running
  * requests and handlers, leaves the cluster, and ends the process with that signal. A second signal ends the process
- * immediately, unless it is a framework in this process re-raising the first. For a `sharedPeer` with `dev`, the call
- * replaces an earlier call with the same signals and the same number of servers. Returns a function that removes the
- * signal listeners.
+ * immediately, unless it arrives within 500 ms of an initial SIGINT, or a framework in this process is re-raising the
+ * first signal. For a `sharedPeer` with `dev`, the call replaces an earlier call with the same signals and the same
+ * number of servers. Returns a function that removes the signal listeners.
  *
  * @throws GossipError INVALID_OPTION
  */
@@ -112,10 +114,13 @@ function listenerFor(signal: NodeJS.Signals): SharedListener {
 }
 
 /**
- * Suppresses the signal that frameworks such as Nest raise again after their shutdown hooks have run. A listener cannot
- * tell who sent a signal, so this function wraps `process.kill`. A `process.kill` call is suppressed if another
- * listener has removed itself, as a framework does to get the signal's default action. A call from a timer is judged by
- * its delay instead: a late call comes from a watchdog, and is let through.
+ * Frameworks such as Nest raise the signal again after their shutdown hooks have run, which would end the process
+ * early. This function suppresses that repeat by wrapping `process.kill`, because a listener cannot tell who sent a
+ * signal.
+ *
+ * A `process.kill` call from a timer is suppressed only before `SHORTEST_WATCHDOG_MS` has passed; a later call is taken
+ * for a watchdog. Any other call is suppressed if another signal listener has removed itself, as a framework does
+ * before it raises the signal again.
  */
 function dropRepeat(signal: NodeJS.Signals): void {
   const own: unknown[] = [listenerFor(signal).listener, defaultInterrupt.listener];

@@ -60,7 +60,10 @@ export interface Receiver {
 
 /** Connects one socket.io server to the servers of the other members. */
 export class SocketServers {
-  /** Resolves when this server and the other servers know of each other. Undefined after that. */
+  /**
+   * Resolves when this socket.io server and the other servers know of each other, or after `START_TIMEOUT_MS`. The
+   * property is then set to undefined.
+   */
   starting: Promise<void> | undefined;
   readonly #peer: Peer;
   readonly #host: AdapterHost;
@@ -201,8 +204,8 @@ export class SocketServers {
   }
 
   #announce(key: string, isPresent: boolean): void {
-    // A socket.io server that a newer server on this peer has replaced must not remove the newer server's namespaces
-    // from the registry.
+    // Leave the registry unchanged if the peer is stopping, or if a newer socket.io server has replaced this server on
+    // the peer. A replaced server must not remove the newer server's namespaces.
     if (this.#peer.isEnding || this.#host.getShared(LATEST) !== this) return;
     if (isPresent) this.#namespaces.set(key, NOTHING);
     else this.#namespaces.delete(key);

@@ -23,7 +23,10 @@ const REPORT_PERIOD_MS = 60_000;
 
 const USE_NAME = "give name, which selects a store with keys of its own";
 const USE_PEER = "remove it, because the peer replaces the Redis client";
-/** Options of the usual Redis stores and of connect-mongo, each with advice on what to use instead. */
+/**
+ * Options of the common Redis stores and of connect-mongo that the adapters ignore. Each maps to the advice that is
+ * logged if a user passes it.
+ */
 const REDIS_OPTIONS = new Map([
   ["prefix", USE_NAME],
   ["keyPrefix", USE_NAME],

@@ -149,8 +149,8 @@ function memberMethods({ peer, members, reach, events, slots }: AdminServicePart
   return {
     listMembers(request, { protocolName }) {
       const { limit, after } = request;
-      // Only gRPC clients limit the size of a response, so only they get a long member list in pages. Other clients get
-      // the whole list, unless they use an RPC protocol and set `after` to request a further page.
+      // Limit the response's size for gRPC clients, which reject large responses. Clients of other RPC protocols get
+      // that limit only if they set `after` to request a further page. The plain HTTP API has no size limit.
       const isLimited = protocolName === "grpc" || (protocolName !== undefined && after !== "");
       const maxBytes = isLimited ? MAX_LIST_BYTES : Number.POSITIVE_INFINITY;
       const all = peer.details();
@@ -367,8 +367,8 @@ async function dialSeed(
     await peer.addSeed(address);
     return { address, answered: true };
   } catch (error) {
-    // Prefer the seed's recorded failure reason. The thrown error adds advice for programmers, which does not belong in
-    // the command's result table.
+    // Report the failure reason recorded for the seed, if there is one, instead of the thrown error's text. That text
+    // adds advice for programmers, which does not belong in the table that `gossip join` prints.
     const ended = peer.seeds().find(({ seed }) => seed === address)?.ended;
     const reason = ended?.type === "failed" ? ended.reason : thrownText(error);
     return { address, answered: false, reason };

@@ -11,19 +11,19 @@ function answered(current: number, tally = new HitTally()) {
 }
 
 test.each([59, -100, Infinity, Number.NaN])(
-  "with a rate limit of %d and three members, a member may admit no hits without calling the store",
+  "a rate limiter on three members admits no hit without calling the store when its limit is %d",
   (limit) => {
     expect(allowanceOf(limit, 0.05, 3)).toBe(0);
   },
 );
 
-test("a rate limiter with a tolerance sends the first hit over the limit to the store instead of rejecting it locally", () => {
+test("a rate limiter that counts hits locally leaves the first hit over the limit for the store to decide", () => {
   const tally = answered(99);
   expect(tally.count(RULE, 1)).toEqual({ current: 100, ttl: 9_999 });
   expect(tally.count(RULE, 1)).toBeUndefined();
 });
 
-test("a rate limiter rejects a hit locally if the store recently reported that the limit is reached, unless the rejection would block the client", () => {
+test("a rate limiter rejects hits locally just after the store reports the limit as reached, unless it is configured to block such clients", () => {
   const tally = answered(100);
   expect(tally.count({ ...RULE, isBlocking: true }, 0)).toBeUndefined();
   expect(tally.count(RULE, REFUSAL_MS - 1).current).toBe(101);
@@ -41,7 +41,7 @@ test.each([
   ["admitted", 50],
   ["refused", 100],
 ])(
-  "a rate limiter refunds a locally %s hit without calling the store, and leaves a second refund to the store",
+  "a rate limiter refunds a hit that it %s locally without calling the store, but needs the store for a further refund",
   (_, stored) => {
     const tally = answered(stored);
     tally.count(RULE, 0);
@@ -53,7 +53,7 @@ test.each([
   },
 );
 
-test("a rate limiter does not send locally rejected hits to the store, but includes them in its local count until the store's counter is reset", () => {
+test("a rate limiter counts locally rejected hits only in its own process, and forgets them when the store's counter is reset", () => {
   const tally = answered(100);
   tally.count(RULE, 0);
   expect(tally.startCall(0)).toBe(0);

@@ -50,8 +50,8 @@ export class HitTally {
   #endsAtMs = -Infinity;
   #unsent = 0;
   /**
-   * The time until which the hits that were not yet sent to the store may still belong to the store's current
-   * rate-limit window.
+   * The latest time at which the store's rate-limit window for the unsent hits can end. Until then, those hits count
+   * against the hits that this process may admit locally, even if they are never sent.
    */
   #unsentMatterUntilMs = -Infinity;
   #sending = 0;
@@ -117,8 +117,9 @@ export class HitTally {
   }
 
   /**
-   * Estimates the client's total hits by adding the hits not yet sent to the store to a stored count. That count is
-   * `read` if it is given, and otherwise the store's last reply.
+   * Returns an estimate of the client's total hits: the store's count plus the hits not yet sent to the store. The
+   * store's count is taken from `read` if that is given. Otherwise it is taken from the store's last reply, and locally
+   * rejected hits are added too.
    */
   estimate(now: number, read?: Hits): Hits {
     this.#expire(now);

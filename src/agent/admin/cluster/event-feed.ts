@@ -33,8 +33,8 @@ export async function* watchEvents(
       yield gap(log, position, missing);
     }
     await log.reaches(position, signal);
-    // Read one event at a time, so that each gets its own cursor and a slow client is notified of any events that it
-    // missed.
+    // Read one event at a time, so that each event gets its own cursor. The loop also checks before each event whether
+    // the log has evicted events that a slow client has not yet received.
     const [event] = position < log.begin ? [] : log.since(position);
     if (event !== undefined) {
       position += 1;
@@ -46,8 +46,8 @@ export async function* watchEvents(
 }
 
 /**
- * Returns the log position of the oldest of the last `count` events that pass `isWanted`. If the log has fewer such
- * events, returns the position of the first.
+ * Returns the log position from which to read in order to get the last `count` events that pass `isWanted`, or all such
+ * events if there are fewer.
  */
 function startOfLatest(
   log: WatchBuffer<LoggedEvent>,

@@ -46,8 +46,8 @@ function workStateOf({ phase, health, reason = "" }: Availability): WorkState {
 /** Subscribes to the peer's events, and buffers them for all admin clients. */
 export class EventLog {
   /**
-   * A random ID that is part of each cursor. It identifies cursors that an earlier instance of the admin service
-   * issued, for example before a restart.
+   * A random ID of this instance of the admin service. Each cursor contains it, so that a cursor from an earlier
+   * instance, for example from before a restart, can be recognised.
    */
   readonly epoch = randomBytes(6).toString("hex");
   readonly changes: WatchBuffer<LoggedEvent>;

@@ -27,7 +27,7 @@ test.each([
   [0, true],
   [1, false],
 ])(
-  "when two members exceed the size limit of a WatchMembers response by %i bytes, the snapshot fits in one response: %s",
+  "a WatchMembers snapshot is split only if it exceeds the response size limit (%i bytes over, single response: %s)",
   async (more, isOne) => {
     const half = MAX_PART_BYTES / 2 - MEMBER_BYTES;
     const feed = feedOf([member(1, half), member(2, half + more)]);

@@ -169,8 +169,9 @@ class Selection {
   }
 
   /**
-   * Whether to report this member's removal to the client. Always true without a filter, because a resuming client may
-   * know any member.
+   * Returns whether to notify the client that this member was removed or has stopped matching its filter. With a
+   * filter, that is true only if the member was sent to the client. Without a filter it is always true, because a
+   * client that resumed from a cursor may know any member.
    */
   drops(address: string): boolean {
     return this.#isPicked === undefined || this.#sentAddresses.delete(address);

@@ -22,7 +22,7 @@ test.each([
   ["its start time", { startedAtMs: 1_001 }],
   ["the time since which it is known", { knownSinceMs: 2_001 }],
 ] as const)(
-  "the admin service builds a new protobuf message for a member after a change of %s",
+  "the admin service rebuilds a member's cached protobuf message when %s changes",
   (_what, change) => {
     const messages = new MemberMessages();
     const [first] = messages.ofList([MEMBER]);

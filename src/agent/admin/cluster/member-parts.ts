@@ -30,7 +30,10 @@ export function* inParts(
   yield part;
 }
 
-/** An upper bound on the member's size. Text is measured exactly only if it may be large. */
+/**
+ * Returns an upper bound on the member's encoded size in bytes. Short text is estimated from its length; only text that
+ * may be large is measured exactly.
+ */
 function sizeOf({ info }: MemberDetail, maxBytes: number): number {
   const texts = [info.name];
   let bytes = MEMBER_BYTES;

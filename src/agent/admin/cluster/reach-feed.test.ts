@@ -52,7 +52,7 @@ test("WatchReach limits its queries to maxReachAsksPerSecond across all watching
   const feed = feedThat(ask, { maxReachAsksPerSecond: 4 });
   const watchers = [addresses(3), addresses(2)].map((asked) => feed.watch(asked, NEVER));
   for (const watcher of watchers) await watcher.next();
-  // Ignore the 2 s pause between one client's polls of all its members.
+  // Keep only the rate limiter's delays: filter out the 2 s pause between polling rounds.
   const waits = delaysMs.filter((delayMs) => delayMs !== 2_000);
   expect(ask).toHaveBeenCalledTimes(5);
   expect(waits).toEqual([250, 500, 750, 1_000]);

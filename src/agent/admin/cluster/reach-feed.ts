@@ -59,7 +59,8 @@ export class ReachFeed {
    * limit.
    */
   async roundTrip(address: string): Promise<number> {
-    // Bound the backlog, because a caller that disconnects still uses its slot in the rate limit.
+    // Reject the call if it would wait too long for the rate limit. Otherwise the backlog could grow without bound,
+    // because a caller that disconnects still uses up its slot.
     if (this.#nextAskAtMs - monotonicMs() > MAX_RATE_LIMIT_WAIT_MS) {
       const message = `too many members are being asked (maxReachAsksPerSecond is ${this.#limits.maxReachAsksPerSecond}): try again`;
       throw new ConnectError(message, Code.ResourceExhausted);

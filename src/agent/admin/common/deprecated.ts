@@ -20,8 +20,8 @@ const FIRST_METHODS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The admin service, reduced to the methods of the first release. These methods ignore unknown JSON fields in a
- * request, while methods added later reject such fields.
+ * The admin service, reduced to the methods that the first release had. These methods ignore unknown JSON fields in a
+ * request, while newer methods reject such fields.
  */
 export const LENIENT_SERVICE: typeof AdminService = {
   ...AdminService,
@@ -29,8 +29,8 @@ export const LENIENT_SERVICE: typeof AdminService = {
 };
 
 /**
- * Returns renamed statistics under their old names, which `flatFigures` omits. Counters that are broken down by kind
- * are left out, because a client that sums all kinds would count them twice.
+ * Returns the statistics that were renamed, under their old names, which `flatFigures` omits. Old names of per-kind
+ * counters are not returned, because a client that sums all kinds would count the same events twice.
  */
 export function deprecatedFigures({ queues }: PeerStats): Record<string, number> {
   const { length, limit } = queues.deadMembers;

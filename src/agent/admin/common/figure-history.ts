@@ -7,13 +7,13 @@ import { WatchBuffer } from "./watch-buffer.js";
 
 /** The sampling period while a client is watching. */
 const SAMPLE_PERIOD_MS = 1_000;
-/** Ten minutes of samples. */
+/** The number of samples in the fine-grained history: ten minutes at one sample per second. */
 const MAX_SAMPLES = 600;
 /**
  * The sampling period while no client is watching. One sample per period is also kept in the longer, coarse history.
  */
 const COARSE_PERIOD_MS = 10_000;
-/** An hour of coarse samples. */
+/** The number of samples in the coarse history: one hour at one sample per ten seconds. */
 const MAX_COARSE_SAMPLES = 360;
 /** How long a client counts as watching after its last request. */
 const WATCHING_MS = 5_000;
@@ -41,8 +41,8 @@ export class FigureHistory {
   readonly #latest: WatchBuffer<FigureSample>;
   readonly #coarse: WatchBuffer<FigureSample>;
   /**
-   * The total time by which the wall clock has been set back. Stored timestamps exclude these jumps, so that a sample
-   * taken a minute ago is still reported as a minute old.
+   * The total time by which the wall clock has been set back. It is added to timestamps when they are stored and
+   * subtracted when they are reported, so that each sample keeps its true age.
    */
   #setBackMs = 0;
   #takenAtMs = Number.NEGATIVE_INFINITY;

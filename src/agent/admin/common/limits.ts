@@ -14,15 +14,24 @@ export interface AdminLimits {
    * there is none, it gets 503.
    */
   readonly maxCalls: number;
-  /** Concurrent streams (except `Handle`), `PollMessages` and `AskAll` calls. Default 64. */
+  /**
+   * The maximum number of concurrent streams, `PollMessages` calls and `AskAll` calls, in total. `Handle` streams do
+   * not count. Default 64.
+   */
   readonly maxWatchers: number;
   /** The size of one request in bytes. Default 1 MiB. A write to a store may be 7 MiB larger. */
   readonly maxRequestBytes: number;
   /** The total size in bytes of all partly received requests. Default 32 MiB. */
   readonly maxBodyBytes: number;
-  /** Member changes kept for watching clients that are slow or resume from a cursor. Default 4,096. */
+  /**
+   * The number of member changes that are kept, so that a watching client can catch up if it is slow or resumes from a
+   * cursor. Default 4,096.
+   */
   readonly maxLoggedChanges: number;
-  /** Events kept for watching clients that are slow or resume from a cursor. Default 1,024. */
+  /**
+   * The number of events that are kept, so that a watching client can catch up if it is slow or resumes from a cursor.
+   * Default 1,024.
+   */
   readonly maxLoggedEvents: number;
   /** The maximum number of addresses in one `Join` call. Default 64. */
   readonly maxJoinAddresses: number;
@@ -35,8 +44,8 @@ export interface AdminLimits {
   /** The longest time that a long poll may wait. Default 25,000. */
   readonly maxPollWaitMs: number;
   /**
-   * How long a request handler that a client registered through `PollRequests` stays registered while the client is
-   * neither polling nor working on a request. Default 30,000.
+   * How long a client may be inactive before the request handler that it registered through `PollRequests` is removed.
+   * A client is active while it is polling or working on a request. Default 30,000.
    */
   readonly handlerLeaseMs: number;
   /** The time a client has to send its first bytes. Default 10,000. */
@@ -92,7 +101,7 @@ export const POLL_BATCH_BYTES = 262_144;
 /** The maximum number of publishers that `GetTopic` lists. */
 export const MAX_LISTED_PUBLISHERS = 100;
 
-/** How much of a payload `GetTopic` shows. */
+/** The number of bytes of each message's payload that `GetTopic` shows. */
 export const PREVIEW_BYTES = 512;
 
 /** The number of sample keys whose owners `GetKeySpread` returns. */

@@ -177,8 +177,9 @@ function wireValue(value: MetadataValue): WireValue {
 }
 
 /**
- * Copies bytes into unshared memory for a message. The protobuf library makes the copy because it
- * recognizes bytes by its own `Uint8Array` class, which differs if it was loaded in another realm.
+ * Copies bytes into unshared memory, for use in a protobuf message. The copy is made by the protobuf library, because
+ * that library accepts only instances of its own `Uint8Array` class, which differs from ours if the library was loaded
+ * in another realm.
  */
 export function copiedBytes(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   return new BinaryWriter().raw(bytes).finish();

@@ -35,7 +35,7 @@ export function valueMessage(value: unknown): MessageInitShape<typeof ValueSchem
   }
 }
 
-/** The value in a message: bytes, a JSON value, or undefined. */
+/** Extracts the application's value from a protobuf `Value` message: bytes, a JSON value, or undefined. */
 export function sentValue(value: Value | undefined): unknown {
   if (value?.kind.case === "json") return toJson(JsonSchema, value.kind.value);
   return value?.kind.value;
@@ -58,8 +58,9 @@ export function timeoutMsOf(timeout: Duration | undefined): number | undefined {
 }
 
 /**
- * Returns a predicate for the members that a question addresses. A member must match the request's addresses (if any),
- * all of its metadata, and its filter.
+ * Returns a predicate that selects the members to which a question is sent. A member must be among the request's
+ * `addresses` (if any are given), have all the values in the request's `metadata`, and match the request's `where`
+ * filter.
  */
 export function isAskedBy(
   request: AskRequest | AskAllRequest,

@@ -5,7 +5,10 @@
 export class WatchBuffer<T> {
   readonly #epoch: string;
   readonly #maxEntries: number;
-  /** Holds up to twice the number of readable entries: see `append`. */
+  /**
+   * The stored entries, of which only the last `maxEntries` can be read. `append` trims the array when it reaches twice
+   * that length.
+   */
   #entries: T[] = [];
   /** The position of `#entries[0]`. */
   #first = 0;

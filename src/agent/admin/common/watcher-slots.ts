@@ -20,8 +20,8 @@ export class WatcherSlots {
       if (isHeld) this.taken -= 1;
       isHeld = false;
     };
-    // Release on abort too: if the client disconnects while a message is waiting to be sent, this generator is never
-    // resumed.
+    // Also release the slot on abort. If the client disconnects while a message is waiting to be sent, this generator
+    // is never resumed, so its `finally` block never runs.
     signal.addEventListener("abort", release, { once: true });
     try {
       yield* stream;

@@ -69,9 +69,8 @@ export class Diagnosis {
       listStores(this.#peer),
       this.#examineEach(live.slice(0, MAX_EXAMINED), examined),
     ]);
-    // Query again the members that rejoined during the diagnosis without having sent a report. A member with a blocked
-    // event loop is often declared failed during the diagnosis and is back by its end, and only its own report shows
-    // the cause.
+    // Request a report again from each member that rejoined during the diagnosis and has not reported. A member with a
+    // blocked event loop is often declared failed and then rejoins, and only its own report shows the cause.
     const incarnations = new Map(live.map(({ address, incarnation }) => [address, incarnation]));
     const returned = this.#liveMembers().filter(
       ({ address, incarnation }) =>

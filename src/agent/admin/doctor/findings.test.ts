@@ -70,7 +70,7 @@ test.each([
   ["warning lost-state", { report: { losses: [{ message: "lost", at: 0 }] } }],
   ["warning warning", { report: { warnings: ["a problem: a remedy"] } }],
 ])(
-  "gossip doctor reports one finding, with the severity and check name %s, when a healthy cluster is changed by %j",
+  'gossip doctor reports exactly one finding, "%s", for an otherwise healthy cluster with the fault %j',
   (finding, fault) => {
     expect(found(fault)).toEqual([`a:1 ${finding}`]);
   },
@@ -98,7 +98,7 @@ const UNDIALABLE = {
   third: { unreachable: ["a:1", "b:1"] },
 };
 
-test("gossip doctor reports one warning for each member that holds no store and can dial out but cannot be dialled", () => {
+test("gossip doctor only warns about members that can dial out but cannot be dialled, provided that they hold no store", () => {
   const findings = found({ ...UNDIALABLE, holders: ["c:1"] });
   expect(findings).toEqual(["a:1 warning one-way", "b:1 warning one-way"]);
 });

@@ -75,8 +75,8 @@ interface AgentView {
 }
 
 /**
- * Returns the findings for all members. `notJoined` is set if the agent's own peer has not joined a cluster, and gives
- * the reason.
+ * Returns the findings for all members. If the agent's own peer has not joined a cluster, pass the reason as
+ * `notJoined`.
  */
 export function findingsOf(
   members: readonly MemberDetail[],
@@ -234,7 +234,8 @@ function clockOf({ report, sentAt, receivedAt }: Reported): ClockReading {
 }
 
 /**
- * Returns the median clock reading. For an even count, it picks the middle reading that is closer to the agent's clock.
+ * Returns the median of the members' clock offsets. With an even number of members, it returns whichever of the two
+ * middle offsets is closer to the agent's clock.
  */
 function medianClock(reports: readonly Reported[]): ClockReading | undefined {
   const clocks = reports.map(clockOf).sort((a, b) => a.offsetMs - b.offsetMs);
@@ -258,8 +259,8 @@ function* clockProblems(reported: Reported, median: ClockReading | undefined): G
 }
 
 /**
- * Reports a member's blocked event loop. Times at which the loop was blocked in the last minutes count too, because the
- * loop is rarely blocked just when `gossip doctor` runs.
+ * Yields a problem if a member's event loop is blocked, or was blocked for a notable total time in the last minutes.
+ * The recent past counts because the loop is rarely blocked at the moment when `gossip doctor` runs.
  */
 function* blockProblems({ blockedMs, recentBlocks }: SelfReport): Generator<Problem> {
   const { count = 0, totalMs = 0, longestMs = 0 } = recentBlocks ?? {};

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { StoreSummarySchema } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { capacityFindings } from "./work-findings.js";
 
-test("gossip doctor reports exactly one finding for a holder that is short of memory, even if all its stores evict keys", () => {
+test("gossip doctor reports a holder's memory shortage once, even if the holder has several stores and all of them evict keys", () => {
   const shares = [{ address: "a:1" }, { address: "b:1", fullness: 1, shortOfMemory: true }];
   const store = create(StoreSummarySchema, { evicting: true, fullness: 1, shares });
   const findings = capacityFindings({ detail: () => undefined }, [store, store]);

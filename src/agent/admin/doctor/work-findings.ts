@@ -9,9 +9,9 @@ const NAMED_MEMBERS = 3;
 const SEE_LOG = "see the log of its members, and whether one of them is ready and not cordoned";
 
 /**
- * Returns findings about shards, singletons and stores that are not running or have no backup. They are keyed by the
- * affected shard set, singleton or store, so that comparing two calls can distinguish a lasting problem from a move in
- * progress.
+ * Returns findings about shards, singletons and stores that are not running, and about stores that lack backups. The
+ * map is keyed by the affected shard set, singleton or store. The caller compares the results of two calls to tell a
+ * lasting problem from a move in progress.
  */
 export function workFindings(peer: Peer): Map<string, Finding> {
   const findings = new Map<string, Finding>();
@@ -64,8 +64,8 @@ export function* capacityFindings(
     const problem = `it is short of memory, so its stores evict keys or refuse writes${limit}`;
     const remedy =
       "raise its memory limit (heap, container or memoryLimitBytes), or lower maxBytes";
-    // Do not advise adding a holder if the store has only one. A second holder would only take the backups, so the
-    // first would still hold every key.
+    // Advise adding holders only if one of this member's stores already has several holders. Going from one holder to
+    // two frees no memory: the second holder takes the backups, and the first still holds every key.
     const canSpread = stores.some(({ holders }) => holders.length > 1 && holders.includes(address));
     yield warning("memory", address, problem, canSpread ? `${remedy}, or add holders` : remedy);
   }

@@ -31,8 +31,8 @@ export class RequestBodies {
 
   async *#each(body: AsyncIterable<Uint8Array>, held: { bytes: number }) {
     for await (const piece of body) {
-      // Do not count bytes that arrive after the response has started, as in a streaming call, because they are not
-      // retained.
+      // `held.bytes` is NaN once the call has started its response. Request bytes that arrive after that, as in a
+      // streaming call, are not retained, so they do not count against the memory limit.
       if (!Number.isNaN(held.bytes)) {
         held.bytes += piece.byteLength;
         this.#bytes += piece.byteLength;

@@ -4,8 +4,8 @@
 import type { AdminLimits } from "../common/limits.js";
 
 /**
- * The cursor that clients get in place of the library's empty cursor, because an empty `from` field in a request means
- * "now".
+ * The cursor that is sent to clients in place of the library's empty cursor. A client could not send an empty cursor
+ * back, because an empty `from` field in a request means "now".
  */
 const START = "start";
 
@@ -19,8 +19,9 @@ export function libraryFrom(from: string): string {
 }
 
 /**
- * Converts a cursor for a client, and truncates it to half the request size limit. A cursor lists publishers in order
- * of their latest message, so cutting the front drops the publishers that have been silent longest.
+ * Converts a library cursor to the form that is sent to clients, which is at most half the request size limit. A longer
+ * cursor is cut at the front. That drops the publishers that have been silent longest, because a cursor lists
+ * publishers in order of their latest message.
  */
 export function clientCursor(
   cursor: string,

@@ -49,7 +49,8 @@ export function topicMethods(peer: Peer, slots: WatcherSlots, limits: AdminLimit
     const events: SubscribeResponse[] = [];
     for (let bytes = 0; bytes < POLL_BATCH_BYTES; ) {
       const next = await subscription.next();
-      // Wait only for the first event. Events that are already queued can still be read after `end`.
+      // End the subscription after the first event, so that the poll does not wait for more. The loop can still read
+      // the events that are already queued.
       subscription.end();
       if (next.done === true) break;
       const event = create(SubscribeResponseSchema, topicMessage(next.value, request.pattern));

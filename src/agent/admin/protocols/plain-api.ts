@@ -25,8 +25,8 @@ import { requestOf } from "./query-request.js";
 const WITH_ALL = { alwaysEmitImplicit: true } as const;
 
 /**
- * The handler of one HTTP GET path of the admin API. Its request and response types are known only to the function that
- * creates it.
+ * The handler of one HTTP GET path of the admin API. `unaryRoute` and `streamRoute` create such handlers, and hide each
+ * method's request and response types behind this interface.
  */
 export interface PlainRoute {
   readonly path: string;
@@ -75,8 +75,8 @@ export function streamRoute<I extends DescMessage, O extends DescMessage>(
     answer: async (query, { accept, lastEventId, response, signal }) => {
       if (lastEventId !== undefined) query.set("cursor", lastEventId);
       const stream = answer(requestOf(input, query), { signal });
-      // The cast is safe because admin messages serialize to JSON objects. Only some of protobuf's well-known types do
-      // not.
+      // The cast is safe because every admin message serializes to a JSON object. Only some of protobuf's well-known
+      // types serialize to other JSON values.
       const toObject = (message: MessageInitShape<O>) =>
         toJson(output, create(output, message)) as JsonObject;
       await sendStream(response, signal, streamFormat(accept), stream, toObject);

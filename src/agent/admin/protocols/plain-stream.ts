@@ -41,8 +41,8 @@ export async function sendStream<T>(
   const messages = stream[Symbol.asyncIterator]();
   try {
     const first = messages.next();
-    // An immediate failure can still set the status code. Otherwise send the headers without
-    // waiting for a message, so that the client knows that the stream is open.
+    // Wait up to one event-loop iteration for the first message, so that an immediate failure can still set the status
+    // code. Then send the headers even without a message, so that the client knows that the stream is open.
     await Promise.race([first, nextTurn()]);
     response.writeHead(200, { "Content-Type": format.contentType, "Cache-Control": "no-store" });
     // Only HTTP/1.1 needs this flush, because HTTP/2 sends the headers immediately.

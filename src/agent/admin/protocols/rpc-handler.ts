@@ -76,8 +76,8 @@ export class RpcHandler {
       interceptors: [errorInterceptor(logger)],
     });
     router.service(AdminService, methods);
-    // Register the methods of the first release again, this time ignoring unknown JSON fields. The later handler for a
-    // path replaces the earlier handler.
+    // Register the methods that the first release had a second time, with handlers that ignore unknown JSON fields.
+    // These handlers replace the strict handlers for the same paths.
     router.service(LENIENT_SERVICE, methods, { jsonOptions: { ignoreUnknownFields: true } });
     // Raise the size limit for store writes, so that the largest allowed value fits.
     const roomy = { readMaxBytes: limits.maxRequestBytes + MAX_LINE_BYTES };

@@ -6,8 +6,8 @@ export class FirstItems<Item> {
   readonly #compare: (a: Item, b: Item) => number;
   readonly #items: Item[] = [];
   /**
-   * The largest item that the latest trim to `limit` items kept. A new item that does not sort before it cannot be in
-   * the result, and is discarded.
+   * The largest item that was kept when the list was last trimmed to `limit` items. A new item is discarded unless it
+   * sorts before this item.
    */
   #cutoff: Item | undefined;
 

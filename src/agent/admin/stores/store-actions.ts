@@ -19,8 +19,8 @@ export function storeMethods(peer: Peer, slots: WatcherSlots, options: ResolvedA
   async function storeOf(name: string): Promise<Store> {
     checkAccess(options);
     const { stores, registry } = peer.runtime.usable;
-    // An agent that has just started may not know the store's holders yet. So wait until the registry has been
-    // received, but only on the first such call.
+    // If the store is unknown, the agent may just have started and not yet know its holders. Wait until the agent has
+    // received the registry. After one successful wait, later calls do not wait again.
     if (!hasRegistry && stores.visit(name) === undefined) {
       const isJoined = (): boolean => peer.health().waitsFor === undefined;
       await registry.confirmed({ timeoutMs: JOIN_TIMEOUT_MS }, { isJoined, spares: ONCE_SUPPLIED });

@@ -61,7 +61,8 @@ export async function* measureUsage(
       yield { keys: tally.keys };
       progressAtMs = monotonicMs() + PROGRESS_PERIOD_MS;
     }
-    // Finish all reads before resuming `keyPages`, because it then checks whether the store lost keys during the scan.
+    // On the last page, finish all reads before the loop continues. When `keyPages` resumes, it checks whether the
+    // store lost keys during the scan, and that check must cover the reads.
     if (isLastPage) await Promise.all(batches);
   }
   yield { keys: tally.keys, usage: tally.result() };

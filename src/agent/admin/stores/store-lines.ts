@@ -9,13 +9,13 @@ const FORMAT = "gossip-store";
 const VERSION = 1;
 const ENTRY_FIELDS = ["key", "value", "base64", "expiresAt"];
 /**
- * The earliest accepted expiry, a date in 1973. A smaller number is probably a duration or in seconds, and its key
- * would be skipped as expired.
+ * The earliest `expiresAt` that an import accepts, a date in 1973. A smaller number is probably a duration, or a time
+ * in seconds. If it were accepted, the key would be skipped as expired.
  */
 const MIN_EXPIRY = 1e11;
 /**
- * The latest accepted expiry. A larger number is probably in microseconds or nanoseconds, and its key would never
- * expire.
+ * The latest `expiresAt` that an import accepts. A larger number is probably a time in microseconds or nanoseconds. If
+ * it were accepted, the key would never expire.
  */
 const MAX_EXPIRY = 1e15;
 

@@ -31,8 +31,8 @@ export async function watchLosses(
 function hasLostKeys(before: Shares, after: Shares): boolean {
   for (const [holder, share] of after)
     if ((share?.lostShards ?? 0) > (before.get(holder)?.lostShards ?? 0)) return true;
-  // New holders do not count shards that were lost before they joined. So if all holders were replaced, compare the key
-  // counts.
+  // If all holders were replaced during the scan, `lostShards` proves nothing, because a new holder does not count
+  // shards that were lost before it joined. In that case, assume a loss if the number of keys fell by more than half.
   const areAllNew = [...after.keys()].every((holder) => !before.has(holder));
   return areAllNew && keyCount(after) < keyCount(before) / 2;
 }

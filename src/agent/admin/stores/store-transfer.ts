@@ -76,7 +76,10 @@ export async function* exportStore(
   yield { text: endLine(keys), keys };
 }
 
-/** Returns the size of the next batch of reads. Large values are read a few at a time, to bound memory use. */
+/**
+ * Returns how many values to read in the next batch: twice as many as in the last batch, but at most `most`. The batch
+ * is also limited to about `PIECE_BYTES`, so that large values do not use too much memory.
+ */
 export function nextReadsAtOnce(readsAtOnce: number, meanBytes: number, most: number): number {
   return Math.min(2 * readsAtOnce, Math.ceil(PIECE_BYTES / meanBytes), most);
 }

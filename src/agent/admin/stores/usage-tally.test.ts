@@ -40,7 +40,7 @@ test("a store's usage report lists the largest prefixes and entries, and sums th
   });
 });
 
-test("a store's usage report finds a large key prefix that first appears after the limit on tracked prefixes was reached, and marks inexact totals as approximate", () => {
+test("a store's usage report still finds a large key prefix after tens of thousands of small prefixes, and marks its total as approximate", () => {
   const tally = new UsageTally("", 2);
   for (let index = 0; index < 60_000; index += 1) {
     tally.add(`${index}:cart`, 100);

@@ -24,7 +24,10 @@ interface Sum {
 
 interface PrefixSum extends Sum {
   readonly prefix: string;
-  /** An upper bound on the bytes that the prefix had before tracking began. */
+  /**
+   * An upper bound on the bytes of this prefix's keys that were not counted, because they were added while the prefix
+   * was not tracked.
+   */
   readonly missedBytes: number;
 }
 

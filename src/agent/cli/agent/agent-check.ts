@@ -17,8 +17,8 @@ export class AgentCheck {
   readonly #logger: KindLogger;
   #health: ServiceHealth | undefined;
   /**
-   * Settles when the latest change of settings has been applied. Changes wait for it, so that the old health check
-   * stops before the new check starts.
+   * Settles when the latest change of settings has been applied. The next change waits for this promise, so that the
+   * old health check stops before the new check starts.
    */
   #settled: Promise<void> = Promise.resolve();
 

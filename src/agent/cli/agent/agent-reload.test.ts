@@ -35,7 +35,8 @@ function given(settings: Partial<FullSettings>): GivenSettings {
 test("an agent's reload logs a step that fails, and still runs the other steps", async () => {
   const fail = () => Promise.reject(new TypeError("a fault of ours"));
   const { reload, logger } = makeReload({
-    // No log line is expected for this failure, because the admin service logs TLS errors itself.
+    // The test expects no log line for this TLS failure, because the real admin service would log it, not
+    // `AgentReload`.
     admin: { reloadTls: fail },
     check: { change: fail },
     config: configThat(async () => given({ checkHttp: "http://127.0.0.1:1/" })),

@@ -49,7 +49,10 @@ export interface AgentReloadSetup {
 /** Applies reloads to a running agent. */
 export class AgentReload {
   readonly #setup: AgentReloadSetup;
-  /** The settings in force. A setting whose change needs a restart keeps its old value here after a reload. */
+  /**
+   * The settings that are currently in effect. If a reload changes a setting that needs a restart, this object keeps
+   * the old value.
+   */
   settings: FullSettings;
   /** Settles when the last requested reload ends. */
   #last: Promise<void> = Promise.resolve();

@@ -75,8 +75,8 @@ export async function checkAgent(settings: FullSettings): Promise<void> {
   await checkStart(options);
   const [handlers, listeners] = [Object.keys(settings.handlers), Object.keys(settings.listeners)];
   if (handlers.length + listeners.length === 0) return;
-  // Start a temporary peer, because only a running peer enforces all rules on the names and number of handlers and
-  // topics.
+  // Start a temporary peer to validate the configured handlers and topics, because only a running peer enforces all the
+  // rules on their names and their number.
   const { limits, failureDetection } = options;
   const peer = await Peer.start({ address: "127.0.0.1:0", limits, failureDetection });
   try {
@@ -117,8 +117,8 @@ interface AgentInputs {
 }
 
 /**
- * Runs the agent, and leaves the cluster on any error. Other members already know the peer, and would otherwise suspect
- * it.
+ * Runs the agent, and leaves the cluster if an error ends the run. Without the leave, the other members would suspect
+ * that the peer has failed.
  */
 async function runOrLeave(started: Started, heard: AgentInputs): Promise<void> {
   try {
@@ -206,8 +206,8 @@ interface Running {
   /** Resolves once the last change of the peer's name and metadata has been written to the data directory. */
   readonly keeping: Promise<void> | undefined;
   /**
-   * One promise for each program given with `--on`, which runs for every message of a topic. The promise resolves after
-   * the program has run for its last message.
+   * One promise for each `--on` program. Such a program runs once per message of a topic, and its promise resolves
+   * after the run for the last message.
    */
   readonly listening: readonly Promise<void>[];
   /** Aborted when the shutdown runs out of time, which kills the `--on` programs. */

@@ -189,7 +189,10 @@ export function peerOptionsOf(settings: FullSettings): PeerOptions {
   return { ...optionsOfSettings(settings), ownsKeys };
 }
 
-/** Whether the settings show that the agent represents a service, and is not only an observer. */
+/**
+ * Whether the settings show that the agent represents a service, instead of only observing the cluster. By default,
+ * such an agent always owns keys.
+ */
 function standsForService(settings: FullSettings): boolean {
   const { checkCommand, checkHttp, checkGrpc, ownerId, metadata, ready, handlers, listeners } =
     settings;
@@ -198,7 +201,10 @@ function standsForService(settings: FullSettings): boolean {
   return hasProgram || ready === "manual" || sign !== undefined;
 }
 
-/** The setting for each peer option, to translate error messages that begin with the option's name. */
+/**
+ * Maps each peer option to the agent setting that sets it. It is used to reword error messages that begin with an
+ * option's name.
+ */
 export const SETTING_OF_OPTION: Readonly<Record<string, SettingKey>> = {
   address: "listen",
   advertiseAddress: "advertise",

@@ -78,7 +78,7 @@ test.each([
   ["metadata:\n\u00a0\u00a0role: api\n", "Line 2 has a no-break space"],
   ["seeds:\n  - a:1\n  -\u00a0b:1\n", "Line 3 has a no-break space"],
 ])(
-  "the error for an agent's config file with the pasted text %j names the Markdown fence or no-break space that caused it",
+  "an agent's config file with the pasted text %j is rejected with an error that points to the Markdown fence or no-break space",
   async (text, cause) => {
     await expect(configOf(text)).rejects.toThrow(cause);
   },

@@ -119,8 +119,8 @@ function useWrittenText(document: Document.Parsed): void {
   visit(document, {
     Pair(_, { key, value }, ancestors) {
       const isEmpty = value === null || (isScalar(value) && value.value === null);
-      // Keep empty settings for encryption keys and TLS, so that they are rejected. An empty `keysFile` must not
-      // silently turn encryption off.
+      // Do not remove an empty setting for encryption keys or TLS. Validation must reject it, so that an empty
+      // `keysFile` cannot silently turn encryption off.
       const isOptional =
         isScalar(key) &&
         SETTING_KEYS.includes(key.value as SettingKey) &&
@@ -220,7 +220,10 @@ function faultText(issue: v.BaseIssue<unknown>, path: Path): string {
   return `${path.join(".")} ${issue.message} (it is ${shownValue(String(path[0]), issue.received)})`;
 }
 
-/** The offset of the key at `path`, or of its value if it has no key. */
+/**
+ * Returns the offset in the file of the key at `path`. For a list item, which has no key, returns the offset of the
+ * value.
+ */
 function offsetOf(document: Document.Parsed, path: Path): number {
   if (path.length === 0) return 0;
   const parent = path.length === 1 ? document.contents : document.getIn(path.slice(0, -1), true);

@@ -5,8 +5,8 @@ import type { AgentSettings, SettingKey } from "./agent-settings.js";
 import type { GivenSettings } from "./settings-precedence.js";
 
 /**
- * Any of these settings disables the development defaults: the agent is then configured explicitly, and may be
- * reachable from other machines.
+ * If any of these settings is given, `GOSSIP_DEV` does not apply its defaults. The agent is then configured explicitly,
+ * and may be reachable from other machines.
  */
 const PLACING_KEYS: readonly SettingKey[] = [
   "listen",
