@@ -10,7 +10,7 @@ it("100 onAbort subscriptions share one listener on the AbortSignal, and the lis
   expect(getEventListeners(signal, "abort")).toHaveLength(0);
 });
 
-it("aborting a signal runs the callback of each remaining onAbort subscription once, even if the subscriptions share one function", () => {
+it("aborting a signal calls each remaining onAbort subscription once, even if the subscriptions share one callback function", () => {
   const controller = new AbortController();
   const callback = vi.fn();
   const [stop] = [1, 2, 3].map(() => onAbort(controller.signal, callback));

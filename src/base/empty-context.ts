@@ -1,32 +1,34 @@
-// Keeps a caller's AsyncLocalStorage context out of the work that all callers share. A timer, a socket or a promise
-// inherits the context in which it is made, and passes it on to all that it starts.
+// Prevents a caller's AsyncLocalStorage context from leaking into background work that all callers share. A timer,
+// socket or promise inherits the context in which it is created, and passes that context on to its callbacks.
 
 import { AsyncResource } from "node:async_hooks";
 
 const EMPTY_CONTEXT = newResource();
 
 /**
- * Holds a captured async context. It is never destroyed explicitly, only garbage collected, because cls-hooked discards
- * the context of a destroyed resource.
+ * Holds a captured async context. Do not call `emitDestroy` on it, because the cls-hooked library discards the context
+ * of a destroyed resource. It is left to garbage collection.
  */
 class KeptContext extends AsyncResource {
-  /** Without this method, Jest reports an open handle. */
+  /**
+   * Tells Jest that this resource does not keep the process alive. Without this method, Jest reports an open handle.
+   */
   hasRef(): boolean {
     return false;
   }
 }
 
 /**
- * Runs `call`, which may invoke application code, in an empty async context. Each run gets its own AsyncResource,
- * because `enterWith` modifies the current resource.
+ * Runs `call`, which may invoke application code, in an empty async context. Each run gets its own AsyncResource, so
+ * that a call of `AsyncLocalStorage.enterWith` cannot affect later runs.
  */
 export function inEmptyContext<Result>(call: () => Result): Result {
   return EMPTY_CONTEXT.runInAsyncScope(newResource).runInAsyncScope(call);
 }
 
 /**
- * Binds a callback to the current async context. Each run gets its own AsyncResource, because `enterWith` modifies the
- * current resource.
+ * Binds a callback to the current async context. Each run gets its own AsyncResource, so that a call of
+ * `AsyncLocalStorage.enterWith` cannot affect later runs.
  */
 export function keepContext<Given extends unknown[], Result>(
   callback: (...given: Given) => Result,

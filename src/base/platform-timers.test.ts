@@ -35,7 +35,7 @@ describe("the captured timers", () => {
   });
 });
 
-test("pause() with a duration beyond the maximum timer delay does not resolve immediately, and resolves when its signal aborts", async () => {
+test("pause() waits until its signal aborts if the duration exceeds the maximum timer delay", async () => {
   const onEnded = vi.fn();
   const stopper = new AbortController();
   const ended = pause(Number.POSITIVE_INFINITY, stopper.signal).then(onEnded);
@@ -57,7 +57,7 @@ describe("a callback given to callSurely", () => {
     expect(setTimeout).toBe(real);
   });
 
-  test("callSurely falls back to the global timers if the timers captured earlier no longer fire, and captures the global timers from then on", async () => {
+  test("callSurely runs its callback and switches to the global timers when the previously captured timers have stopped firing", async () => {
     takeDoubles();
     expect(setTimeout).not.toBe(real);
     await new Promise<void>(callSurely);

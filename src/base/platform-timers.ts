@@ -1,6 +1,6 @@
-// The platform's timers and clock, captured when this module loads. An application's test may install fake timers. A
-// timer that was set on fake timers never fires after they are removed, and their clock jumps. Code that may run during
-// such a test must therefore import its timers from here.
+// The platform's timers and clock, captured when this module loads. An application's test may install fake timers and
+// later remove them. Pending fake timers then never fire, and the clock jumps. Code that may run during such a test
+// must therefore import its timers from here.
 
 import { performance } from "node:perf_hooks";
 import * as timers from "node:timers";
@@ -61,8 +61,8 @@ export function nextTurn(): Promise<void> {
 }
 
 /**
- * How many event-loop iterations to wait for pending input. An idle loop runs them in microseconds. On a busy loop the
- * wait ends after `INPUT_TURNS_MS`.
+ * The number of event-loop iterations that `afterLoopIterations` waits, so that pending input is read. An idle loop
+ * runs them in microseconds. On a busy loop the wait ends early, after `INPUT_TURNS_MS`.
  */
 const INPUT_ITERATIONS = 8;
 const INPUT_TURNS_MS = 100;

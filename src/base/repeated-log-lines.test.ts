@@ -13,7 +13,7 @@ function started() {
   return { logger, clock, log: new RepeatedLogLines(logger, () => clock.nowMs) };
 }
 
-test("the log throttle writes the first few repeats of a line, and summarises the rest in one line with the last repeat's fields", () => {
+test("the log throttle writes the first few repeats of a line, and then one summary that counts the suppressed repeats", () => {
   const { logger, clock, log } = started();
   for (let each = 1; each <= 217; each += 1) log.warn({ each }, "refused", "refusal");
   expect(logger.messages).toEqual(Array(REPEATS_WRITTEN).fill("refused"));
@@ -57,7 +57,7 @@ test("flushRepeats writes the summary of suppressed log lines once, even if it i
   expect(logger.messages.slice(REPEATS_WRITTEN)).toEqual(["… 2 more in 7 s: broken"]);
 });
 
-test("the log throttle bounds its output under a flood of distinct messages, and still writes a line of a rare event type", () => {
+test("the log throttle limits a flood of distinct messages without suppressing a line of a rare event type", () => {
   const { logger, clock, log } = started();
   const minutes = 5;
   for (let second = 0; second < 60 * minutes; second += 1) {

@@ -20,8 +20,8 @@ import { LegacyTransport } from "./legacy-transport.js";
 /** The maximum number of legacy peers' addresses in a hello frame. */
 const MAX_HELLO_PEERS = 64;
 /**
- * The longest time that a join waits for dials to the addresses that legacy peers list. The wait is bounded because
- * they may keep listing unresponsive addresses.
+ * The longest time that a joining peer waits while it dials the addresses listed by legacy peers, in search of a native
+ * member. The wait is bounded because legacy peers may keep listing unresponsive addresses.
  */
 const MAX_SEARCH_MS = 5_000;
 
@@ -42,8 +42,8 @@ export class LegacyBridge implements BridgeHooks {
   readonly #transport: LegacyTransport;
   readonly #isSeedDialectOff: boolean;
   /**
-   * When to stop waiting for a native member to turn up among the addresses that legacy peers list. It is set when the
-   * first legacy peer is listed.
+   * The deadline of the search for a native member among the addresses that legacy peers list. It is set once the first
+   * legacy peer has joined our member list.
    */
   #searchUntilMs: number | undefined;
   #wasSearching = false;

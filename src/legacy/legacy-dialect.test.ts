@@ -79,7 +79,7 @@ describe("every record survives a round trip", () => {
     );
   });
 
-  test("a legacy record is decoded correctly when its fields are reordered or repeated, and the last occurrence of a field wins", () => {
+  test("the legacy record decoder accepts reordered and repeated fields, and uses the last occurrence of a field", () => {
     const reversed = hex("2202 6d65 1800 1007 0a0d 31302e302e302e313a37393436");
     const twice = hex(`2201 78 1003 1801 ${WHOLE} 1800`);
     const record = { address: ADDRESS, version: 7, deleted: false, name: "me" };
@@ -112,7 +112,7 @@ describe("an unknown field is passed on unchanged", () => {
       "2b 0801 2c",
     ],
     [
-      "an unknown field with a very high field number in a legacy record is preserved when the record is re-encoded",
+      "re-encoding a legacy record preserves an unknown field with a very high field number",
       "f2ffffff0f 01 00",
     ],
     [
@@ -121,19 +121,19 @@ describe("an unknown field is passed on unchanged", () => {
     ],
     // Protobuf treats a known field number with another wire type as an unknown field.
     [
-      "a legacy record's address field with the varint wire type is preserved as an unknown field",
+      "the legacy record decoder preserves an address field that has the wrong wire type (varint) as an unknown field",
       "0801",
     ],
     [
-      "a legacy record's version field with the string wire type is preserved as an unknown field",
+      "the legacy record decoder preserves a version field that has the wrong wire type (string) as an unknown field",
       "1201 09",
     ],
     [
-      "a legacy record's deleted field with the fixed 32-bit wire type is preserved as an unknown field",
+      'the legacy record decoder preserves a "deleted" flag that has the wrong wire type (fixed 32-bit) as an unknown field',
       "1d 01000000",
     ],
     [
-      "a legacy record's name field with the varint wire type is preserved as an unknown field",
+      "the legacy record decoder preserves a name field that has the wrong wire type (varint) as an unknown field",
       "2001",
     ],
   ])("%s", (_, unknown) => {
@@ -143,7 +143,7 @@ describe("an unknown field is passed on unchanged", () => {
     if (record !== undefined) expect(encodeRecord(record)).toEqual(hex(WHOLE + unknown));
   });
 
-  test("an oversized unknown field in a legacy record is dropped as metadata-too-large, and the rest of the record is kept", () => {
+  test("the legacy record decoder drops an oversized unknown field, reports metadata-too-large, and keeps the rest of the record", () => {
     const field = [...hex("2a 8120"), ...new Uint8Array(4_097)];
     const { record, rejections } = decode(Uint8Array.from([...hex(WHOLE), ...field]));
     expect(rejections).toMatchObject([{ reason: "metadata-too-large" }]);
@@ -217,7 +217,7 @@ describe("an invalid record is dropped, with a rejection reason", () => {
     },
   );
 
-  test("a legacy record whose name, version or address has the largest valid size is accepted", () => {
+  test("the legacy record decoder accepts the longest valid name, the highest valid version and the longest valid address", () => {
     const name = "a".repeat(maxNameBytes);
     expect(decode(message({ name })).record?.name).toBe(name);
     expect(decode(message({ version: MAX_INT32 })).record?.version).toBe(MAX_INT32);

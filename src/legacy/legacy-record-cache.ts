@@ -7,10 +7,16 @@ import type { RejectionCounter } from "../base/core/rejection.js";
 import { type CacheEntry, DecodeCache } from "../base/protobuf/decode-cache.js";
 import { decodeRecord, encodeRecord } from "./legacy-dialect.js";
 
-/** The byte limit is high enough for a message of the maximum size in every slot of the cache. */
+/**
+ * The size limits of the decode cache. `maxBytes` is large enough for every slot of the cache to hold a message of
+ * `maxBytesEach` bytes.
+ */
 const MEMORY_BOUNDS = { maxBytesEach: 256, maxBytes: 2 ** 23 };
 
-/** A codec for one set of limits. Several peers of one process can share it. */
+/**
+ * A caching encoder and decoder for legacy records. Peers in one process can share an instance if they use the same
+ * limits.
+ */
 export class LegacyRecordCache {
   readonly #limits: RecordLimits;
   readonly #decoded = new DecodeCache<PeerRecord>(MEMORY_BOUNDS);

@@ -1,6 +1,10 @@
-// The optional protocol features that a peer announces in addition to membership.
+// The optional protocol features that a peer can announce to other peers. Membership itself is always supported, and
+// has no bit.
 
-/** One bit for each optional feature. A hello carries the sum of the bits that its sender supports. */
+/**
+ * One bit for each optional feature. A hello, the first frame on a link, carries the bitmask of the features that its
+ * sender supports.
+ */
 export const CAPABILITIES = {
   requests: 1,
   topics: 2,
@@ -18,11 +22,13 @@ export const CAPABILITIES = {
   tunnels: 128,
   /** After a publisher has left, other members can report the last sequence number that it published on each topic. */
   topicFarewells: 1_024,
-  /** The peer accepts frames of application messages up to 64 KiB, even if its configured limits are lower. */
+  /**
+   * The peer accepts frames of up to 64 KiB that carry application messages, even if its configured limits are lower.
+   */
   longFrames: 2_048,
   /**
-   * Each record of a store carries its term, which identifies the period in which one holder wrote to the shard. Stores
-   * also support leases, `take`, and all operations added after `take`.
+   * The peer's stores tag each record with a term, which identifies the period in which one holder wrote to the shard.
+   * They also support leases, the `take` operation, and the store operations that were introduced after `take`.
    */
   storeTerms: 8_192,
   /**
@@ -36,18 +42,18 @@ export const CAPABILITIES = {
    */
   registryBundles: 32_768,
   /**
-   * The peer sends a new subscription before any messages and requests that were issued after it. It also accepts
-   * several batches of topic messages in one group.
+   * When the application subscribes and then publishes or makes a request, the peer sends the subscription first. The
+   * peer also accepts several batches of topic messages that are sent as one group.
    */
   topicOrder: 65_536,
   /**
-   * A store's holder must itself have a read lease before it answers reads from members that hold no shards. Receipts
-   * (the saved results that deduplicate retried writes) are transferred with their age.
+   * The peer supports two store features. A holder needs a read lease to answer reads from members that hold no shards.
+   * Receipts (the saved results that deduplicate retried writes) include their age when they are transferred.
    */
   storeReadLeases: 131_072,
   /**
-   * During a rolling deploy, as soon as a store has as many new holders as old ones, it keeps at least one copy of each
-   * shard on a new holder.
+   * During a rolling deploy, the peer's stores keep at least one copy of each shard on a newly started holder. This
+   * rule applies as soon as the store has as many new holders as old ones.
    */
   storeOutgoing: 262_144,
 } as const;

@@ -79,9 +79,9 @@ export const GOSSIP_ERROR_CODES = [
 export type GossipErrorCode = (typeof GOSSIP_ERROR_CODES)[number];
 
 /**
- * Why a request failed, which also shows whether its handler ran. With `not-sent`, `no-handler`, `refused` and
- * `unsupported`, the handler did not run. With `handler-failed`, it ran and failed. With `timed-out`, `member-failed`
- * and `member-left`, it may have run.
+ * Why a request failed. The reason also shows whether the request's handler ran. With `not-sent`, `no-handler`,
+ * `refused` and `unsupported`, the handler did not run. With `handler-failed`, it ran and failed. With `timed-out`,
+ * `member-failed` and `member-left`, it may have run.
  */
 export type FailureReason =
   /** No link to the member could be opened, or the member is not live. */

@@ -1,4 +1,4 @@
-// Durations are counted in the bucket of the first bound that they do not exceed.
+// Tests the bucket counts, the snapshots and the merging of duration histograms.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";

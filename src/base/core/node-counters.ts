@@ -2,7 +2,7 @@
 
 /** Counts of membership protocol events since the peer started. */
 export class NodeCounters {
-  /** Exchanges that this peer started over its links. */
+  /** Anti-entropy exchanges that this peer started over its links. Each exchange begins with a probe. */
   probesSent = 0;
   /** Probes, including those of exchanges, that were answered in time. */
   probesTimely = 0;
@@ -13,8 +13,8 @@ export class NodeCounters {
   /** Exchanges that found a difference between the two member lists. */
   differencesFound = 0;
   /**
-   * Complete member lists that were sent because two lists differed too much to be reconciled with a sketch (a compact
-   * encoding of their difference).
+   * The number of times that this peer sent its complete member list. It does so when its list and a neighbour's differ
+   * too much to be reconciled with a sketch (a compact encoding of their difference).
    */
   wholeListsSent = 0;
   /** Rumors that this peer received. */

@@ -46,7 +46,7 @@ describe("the backoff delay", () => {
     },
   );
 
-  test("the backoff delay has jitter, so that no two of 100 peers get the same delay", () => {
+  test("backoff jitter gives each of 100 retries a different delay", () => {
     const random = seededRandom(3);
     const waits = Array.from({ length: 100 }, () => backoffMs(10, range, random));
     expect(new Set(waits).size).toBe(waits.length);

@@ -29,8 +29,8 @@ export const REJECTION_REASONS = [
    */
   "too-many-records",
   /**
-   * An address waiting to be dialled was evicted because `maxCandidates` was reached, or was refused because the peer
-   * that reported it has already supplied an eighth of that limit.
+   * An address waiting to be dialled was evicted because `maxCandidates` was reached. Also counted when an address is
+   * refused because its sender has already supplied an eighth of `maxCandidates`.
    */
   "candidates-full",
   /** A new member would exceed `maxMembers`. */
@@ -97,8 +97,8 @@ export const REJECTION_REASONS = [
   /** Retained messages exceed `maxRetainedBytes`. The oldest are evicted. */
   "retained-full",
   /**
-   * A topic message's sequence number is invalid, or a relayed message's is more than 2^32 ahead of the known one. Also
-   * counted when a store's frame has a version stamp or shard number that is out of range.
+   * A topic message's sequence number is invalid, or a relayed message is more than 2^32 ahead of its publisher's last
+   * known sequence number. Also counted when a store's frame has a version stamp or shard number that is out of range.
    */
   "sequence-out-of-range",
   /** A topic's name is empty or longer than 256 bytes. */

@@ -52,6 +52,6 @@ test('thrownText returns "[object Object]" for a thrown object that cannot be co
   expect(thrownText(Object.create(null))).toBe("[object Object]");
 });
 
-test("thrownCode ignores the code property of a thrown function", () => {
+test("thrownCode returns undefined when the thrown value is a function, even if the function has a code property", () => {
   expect(thrownCode(Object.assign(() => {}, { code: "ENOENT" }))).toBeUndefined();
 });

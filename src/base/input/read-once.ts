@@ -1,5 +1,5 @@
-// Validates and copies the application's input in a single read, because its getters may throw, or return a different
-// value the next time.
+// Validates and copies an object from the application, and reads each property only once. The object's getters may
+// throw, or return a different value on a second read.
 
 import * as v from "valibot";
 import type { GossipError } from "../core/errors.js";

@@ -12,7 +12,7 @@ test.each<[object, string]>([
   ],
   [{ address, zebra: 1 }, unknown],
 ])(
-  "the error for the peer options %j advises how to correct the unknown option",
+  "an unknown option in the peer options %j causes an error that helps to correct the spelling",
   (options, advice) => {
     expect(() => resolveOptions(options as { address: string })).toThrow(advice);
   },

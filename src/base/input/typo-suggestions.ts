@@ -9,8 +9,8 @@ interface Shape {
 }
 
 /**
- * The minimum fraction of adjacent letter pairs that a known name must have in common with a mistyped name to be
- * suggested.
+ * The minimum similarity for suggesting a known name in place of a mistyped one. Similarity is the fraction of adjacent
+ * letter pairs that the two names share.
  */
 const MIN_SIMILARITY = 0.5;
 

@@ -46,7 +46,7 @@ test("the decode cache grows to hold more than 4,500 of 5,000 small entries", ()
   expect(held.filter(Boolean).length).toBeGreaterThan(4_500);
 });
 
-test("the decode cache holds about as many entries as its maximum number of slots after 200,000 inserts", () => {
+test("the decode cache stays near its maximum of 32,768 entries after 200,000 inserts", () => {
   const [most, put] = [2 ** 15, 200_000];
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 10_000_000 });
   for (let index = 0; index < put; index += 1) remember(memory, bytesOf(index, 4), index);

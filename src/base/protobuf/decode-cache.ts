@@ -1,5 +1,5 @@
-// Caches decoded values by their encoded bytes. Decoding the same bytes again returns the same object. This is cheaper
-// than decoding, and keeps valid any results that other code has cached for that object.
+// Caches decoded values by their encoded bytes, so that decoding the same bytes again returns the same object. This is
+// cheaper than decoding, and other caches that are keyed by the object's identity keep working.
 
 /**
  * The initial and maximum number of slots, both powers of two. A value can be in one of two neighbouring slots. The
@@ -30,7 +30,7 @@ export interface CacheEntry<Value> {
   readonly hash: number;
   readonly value: Value;
   /**
-   * The slot of the entry that was looked up directly after this entry the last time. It predicts the next lookup,
+   * The slot of the entry that followed this entry in the previous sequence of lookups. It predicts the next lookup,
    * because messages usually list their records in the same order.
    */
   nextSlot: number;

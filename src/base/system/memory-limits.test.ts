@@ -40,13 +40,13 @@ test.each([
     },
   ],
   [
-    "a memory limit that is not the root cgroup's",
+    "a memory limit that is not set on the root cgroup",
     99,
     { "memory.max": "max\n", "memory.stat": "anon 500\n" },
   ],
   ["no readable cgroup files", 99, {}],
 ])(
-  "for a process with an RSS of 99 bytes and %s, ownLimit reports %i bytes as used",
+  "ownLimit, given %s, reports %i bytes as used when the process's RSS is 99 bytes",
   (_, usedBytes, texts) => {
     mockGroups(texts);
     expect(ownLimit()).toMatchObject({ usedBytes, limitBytes: 1_000 });
@@ -72,14 +72,14 @@ test.each([
   [2_000, { "memory.high": "1000", "memory.max": "2000" }],
   [8_192, { "memory/memory.soft_limit_in_bytes": "1000" }],
 ])(
-  "ownLimit ignores a soft cgroup memory limit, and reports the hard limit or machine memory of %i bytes",
+  "ownLimit reports %i bytes (the hard cgroup limit, or else the machine's memory) and ignores a lower soft limit",
   (limitBytes, texts) => {
     mockGroups(texts);
     expect(ownLimit()).toMatchObject({ limitBytes });
   },
 );
 
-test("on a cgroup v1 host, sharedLimits does not read memory.stat of a cgroup that has no memory limit", () => {
+test("sharedLimits does not read the root cgroup's memory.stat on a cgroup v1 host without a memory limit", () => {
   mockGroups({ "memory/cgroup.sane_behavior": "0\n", "memory/memory.stat": "total_rss 500" });
   const read = vi.spyOn(files, "get");
   sharedLimits();

@@ -124,7 +124,7 @@ describe("readRegularFile", () => {
     }
   });
 
-  test("readRegularFile refuses a file that is replaced by a pipe or a forbidden symbolic link between the stat and the open", async () => {
+  test("readRegularFile refuses a pipe or a forbidden symbolic link that is swapped in between its stat and open calls", async () => {
     for (const rule of [FOLLOWING, NOT_FOLLOWING]) {
       const at = await folderOfKinds();
       system.onLooked = () => execFileSync("mv", [at("pipe"), at("file")]);
@@ -145,7 +145,7 @@ describe("readRegularFile", () => {
 });
 
 describe("replaceRegularFile", () => {
-  test("replaceRegularFile creates a file with the given mode, and replaces it with a new inode without leaving a temporary file", async () => {
+  test("replaceRegularFile creates a file with the given mode, replaces it with a new inode, and leaves no temporary file behind", async () => {
     const folder = testFolder();
     const path = join(folder, "file");
     expect(await replaceRegularFile(path, "one", 0o600)).toBe(true);
@@ -175,7 +175,7 @@ describe("replaceRegularFile", () => {
     },
   );
 
-  test("replaceRegularFile does not write through a symbolic link that appears at the path after the file type was checked", async () => {
+  test("replaceRegularFile does not write through a symbolic link that is planted after its file type check", async () => {
     const at = await folderOfKinds();
     system.onLooked = () => execFileSync("ln", ["-sf", at("link"), at("new")]);
     await replaceRegularFile(at("new"), "new", 0o600);

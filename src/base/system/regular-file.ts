@@ -10,8 +10,8 @@ import { pause } from "../platform-timers.js";
 const MIB = 1_048_576;
 const CHUNK_BYTES = 65_536;
 /**
- * The error codes that mean that fsync is unavailable. Node returns the first under `--permission`; the others come
- * from file systems.
+ * The error codes that mean that fsync is unavailable. Node reports `ERR_ACCESS_DENIED` under `--permission`, and the
+ * other codes come from file systems.
  */
 const CANNOT_FLUSH: ReadonlySet<string | undefined> = new Set([
   "ERR_ACCESS_DENIED",

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { waitInSteps } from "./stepped-wait.js";
 
-test("waitInSteps counts a long process stall as only one step, and reports the stall to its callback", () => {
+test("waitInSteps counts a long process stall as only one step of its timeout, and reports the stall to the step callback", () => {
   const timers = [];
   const stalls = [];
   let nowMs = 0;

@@ -1,4 +1,4 @@
-// A timeout for waiting on other members that does not expire just because this process stalled. It is counted in timer
+// A timeout for waiting on other members, which tolerates stalls of this process. The timeout is counted in timer
 // steps, and a stall of any length uses up only one step.
 
 import type { Clock } from "./clock.js";

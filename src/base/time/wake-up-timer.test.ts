@@ -29,7 +29,7 @@ function makeWakeUp() {
 }
 
 describe("a wake-up timer", () => {
-  test("a WakeUpTimer that is set several times fires once, at the deadline that was set last", () => {
+  test("a WakeUpTimer fires once, at its most recently set deadline", () => {
     const { timers, onWake, wakeUp } = makeWakeUp();
     wakeUp.set(1_500);
     wakeUp.set(1_200.5);
@@ -58,7 +58,7 @@ describe("a wake-up timer", () => {
     expect(timers.times).toEqual([1_500]);
   });
 
-  test("a WakeUpTimer that is overdue by LOST_AFTER_MS sets a fallback timer, and runs its callback once whichever timer fires", () => {
+  test("a WakeUpTimer sets a fallback timer when it is overdue by LOST_AFTER_MS, and still runs its callback only once", () => {
     for (const comes of [0, 1]) {
       const { timers, onWake, wakeUp } = makeWakeUp();
       wakeUp.set(1_500);
@@ -72,7 +72,7 @@ describe("a wake-up timer", () => {
     }
   });
 
-  test("an overdue WakeUpTimer sets its fallback timer through callSurely, and replaces the fallback if that does not fire either", () => {
+  test("an overdue WakeUpTimer schedules its fallback timer with the clock's callSurely, and schedules a new one if the fallback is also overdue", () => {
     const { timers, onWake, wakeUp } = makeWakeUp();
     const surely = vi.fn((run: () => void) => timers.setTimer(run, 7));
     Object.assign(timers, { callSurely: surely });

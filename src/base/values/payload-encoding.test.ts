@@ -34,7 +34,7 @@ describe("JSON", () => {
     ["number Infinity", 1 / 0],
     ["invalid Date", new Date("never")],
   ])(
-    "encoding a payload fails if JSON would lose a %s that is part of the schema's output, and the error gives its path",
+    "encoding a payload fails with the path of the lost data if JSON would lose a %s that the schema keeps",
     (kind, value) => {
       const { send } = sender(v.unknown());
       expect(() => send(value)).toThrow(invalid("INVALID_VALUE", `loses the ${kind} in the test`));
@@ -50,13 +50,19 @@ describe("JSON", () => {
     ["the schema reads only the properties that JSON preserves", v.object({ error: code })],
     ["the schema fills in a random value", v.object({ id: v.optional(v.number(), Math.random) })],
     ["the schema is asynchronous", v.objectAsync({})],
-  ])("a value that loses data in JSON is still sent, with one warning, if %s", (_, schema) => {
-    const { send, warn } = sender(schema);
-    for (const id of [1, 2]) expect(send({ error, n: id })).toEqual({ error: { ...error }, n: id });
-    expect(warn.mock.calls).toEqual([[{}, expect.stringContaining("Error at error in the test")]]);
-  });
+  ])(
+    "a value that JSON cannot fully preserve is still sent, with one warning, if %s",
+    (_, schema) => {
+      const { send, warn } = sender(schema);
+      for (const id of [1, 2])
+        expect(send({ error, n: id })).toEqual({ error: { ...error }, n: id });
+      expect(warn.mock.calls).toEqual([
+        [{}, expect.stringContaining("Error at error in the test")],
+      ]);
+    },
+  );
 
-  it("encoding a payload fails if JSON loses a field that the schema renames, even if another, harmless loss is found first", () => {
+  it("encoding a payload fails if JSON loses a field that the schema renames, even when an earlier field has a harmless loss", () => {
     const schema = v.pipe(
       v.object({ b: v.unknown() }),
       v.transform(({ b }) => ({ renamed: b })),
@@ -110,7 +116,7 @@ describe("headers", () => {
   });
 
   it.each([[new Map()], [null], [["a"]], [{ a: 1 }], [{ "": "a" }], [{ a: "a".repeat(8_192) }]])(
-    "encodeHeaders refuses headers that are not a plain object of named strings within 8 KiB (case %#)",
+    "encodeHeaders rejects headers that have the wrong type, an empty name or more than 8 KiB (case %#)",
     (headers) => {
       expect(() => encodeHeaders(headers as never)).toThrow(invalid("INVALID_OPTION", "header"));
     },

@@ -1,6 +1,6 @@
-// The iterator that `watch` returns. It queues the ids of changed entries, and reads each value only when it yields it.
-// So a slow reader gets the newest state, and the queue is bounded by the number of entries that exist or that the
-// reader has already seen.
+// The iterator that `watch` returns. It queues the ids of changed entries, and reads an entry's value only when that
+// entry is yielded, so a slow reader gets the newest state. The queue is bounded, because it holds each id once, and
+// only for entries that exist or that the reader has already seen.
 
 import { onAbort } from "../abort-listeners.js";
 import type { AsyncItems } from "../async-items.js";

@@ -1,5 +1,5 @@
-// Tests the int32 version limit on the tombstones that are sent to legacy peers, which no simulated cluster reaches.
-// The other rules for these tombstones are tested in test/simulated/legacy-exchanges.test.ts.
+// Tests that a tombstone sent to a legacy peer never exceeds the int32 version limit. No simulated cluster reaches that
+// limit. The other rules for these tombstones are tested in test/simulated/legacy-exchanges.test.ts.
 
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../base/core/limits.js";
@@ -11,7 +11,7 @@ test.each([
   [MAX_VERSION_ON_WIRE - 1, [MAX_VERSION_ON_WIRE]],
   [MAX_VERSION_ON_WIRE, []],
 ])(
-  "a legacy peer that lists a dead peer at version %i is sent a tombstone only if the next version fits in an int32",
+  "a tombstone for a dead peer listed at version %i is sent to a legacy peer only if the next version fits in an int32",
   (version, sent) => {
     const record = { address: "10.0.0.2:7946", version, deleted: false, name: "" };
     const members = new LegacyTable({ own: "", limits: DEFAULT_LIMITS, onEvent: () => {} });

@@ -1,9 +1,9 @@
-// Corrects legacy peers that still list dead peers of this library. A legacy peer detects the failure only of peers
-// that it dials, and never redials a peer that it has deleted. So a peer that left, restarted and then crashed would
-// stay on its list for ever.
+// Makes legacy peers remove dead native peers (peers that run this library) from their lists. A legacy peer detects the
+// failure only of peers that it dials, and never redials a peer that it has deleted. So a native peer that left,
+// restarted and then crashed would stay on the list for ever.
 //
-// We therefore send it a deleted record for the dead peer. We do so only if it lists that peer, because it would ping
-// an unknown address and wait for the answer.
+// We therefore send the legacy peer a tombstone for the dead peer. We do so only if the legacy peer lists that address,
+// because a record for an unknown address would make it ping the address and wait for the answer.
 
 import type { Limits } from "../../base/core/limits.js";
 import { LEGACY_VERSION_END, mayBeLegacy } from "../../base/core/members/legacy-versions.js";
@@ -20,7 +20,10 @@ export interface DeadCorrectionsContext {
 
 export class DeadCorrections {
   readonly #context: DeadCorrectionsContext;
-  /** For each dead peer that did not answer a dial, the highest version known to be outdated. */
+  /**
+   * For each dead peer that did not answer a dial, the highest version at which a record that shows the peer as live is
+   * known to be stale.
+   */
   readonly #absent = new Map<string, number>();
 
   constructor(context: DeadCorrectionsContext) {
@@ -45,7 +48,10 @@ export class DeadCorrections {
     this.#absent.delete(address);
   }
 
-  /** Whether the record describes a peer of this library that has left or failed since it wrote the record. */
+  /**
+   * Whether the record is stale: it belongs to a peer that runs this library, and that peer has left or failed since
+   * writing the record.
+   */
   isOutdated({ address, version }: Pick<PeerRecord, "address" | "version">): boolean {
     const held = this.#deadVersion(address);
     return held !== undefined && version <= Math.max(held, this.#absent.get(address) ?? -1);
@@ -67,8 +73,9 @@ export class DeadCorrections {
   }
 
   /**
-   * Returns the version up to which records of a dead peer of this library are known to be outdated. Returns -1 if a
-   * failed dial must first confirm that the peer is dead, and undefined if the address is not that of such a dead peer.
+   * Returns the highest version at which records of a dead native peer (one that runs this library) are known to be
+   * stale. Returns -1 if a failed dial must first confirm that the peer is dead. Returns undefined if the address does
+   * not belong to a dead native peer.
    */
   #deadVersion(address: string): number | undefined {
     const { members, natives } = this.#context;
@@ -82,7 +89,7 @@ function deadVersionOf({ claim, status, ceiling }: MemberEntry): number | undefi
   // version.
   if (mayBeLegacy(claim.record)) return ceiling < LEGACY_VERSION_END ? undefined : ceiling;
   if (status === "live") return undefined;
-  // One unanswered call marks a member as failed locally. The failure is reported to legacy peers only after a further
-  // dial has failed too.
+  // A member that left is known to be dead. For a failed member, return -1: a single unanswered call marks it as failed
+  // locally, so the failure is reported to legacy peers only after a further dial has failed too.
   return status === "left" ? claim.record.version : -1;
 }

@@ -1,5 +1,5 @@
-// Schedules exchanges: one with a member in each ping period, plus extra exchanges with legacy peers that have deleted
-// us or that list dead peers of this library.
+// Schedules the exchanges of the legacy protocol. In each ping period this peer exchanges lists with one member. It
+// runs extra exchanges with legacy peers that have deleted this peer, or that still list a dead native peer.
 
 import { mayBeLegacy } from "../../base/core/members/legacy-versions.js";
 import type { PeerRecord } from "../../base/core/members/record.js";
@@ -8,8 +8,8 @@ import type { ExchangeAnswer } from "./legacy-io.js";
 import type { LegacyState } from "./legacy-state.js";
 
 /**
- * When a peer of this library dies, each member contacts a random sample of the legacy peers to report the death. The
- * sample is sized so that about this many members contact each legacy peer.
+ * The expected number of members that notify each legacy peer when a native peer (one that runs this library) dies.
+ * Each member contacts a random sample of the legacy peers, and sizes the sample to reach this number.
  */
 const REPORTERS = 4;
 
@@ -78,7 +78,7 @@ export class ExchangeRounds {
     this.#correct(call, records, now);
   }
 
-  /** Sends a legacy peer a tombstone for each dead peer that its answer still lists as live. */
+  /** Sends tombstones to a legacy peer whose answer lists dead peers as live, one for each of those dead peers. */
   #correct({ address, purpose }: PendingCall, listed: readonly PeerRecord[], now: number): void {
     const { corrections, limits } = this.#state;
     if (purpose.type === "correction" || this.#calls.isInRotation(address)) return;

@@ -42,8 +42,8 @@ export class FirstHandRecords {
 
   /**
    * Handles an exchange answer that has no record for the dialled address. That address may be an alias, such as a
-   * seed's DNS name. If it is already a member, it stays listed: it may be a legacy peer that has received a tombstone
-   * for itself, and so omits its own record.
+   * seed's DNS name. If the address is already a member, it stays listed, because a legacy peer omits its own record
+   * after it has received a tombstone for itself.
    */
   onUnnamed({ address, purpose }: PendingCall, now: number): void {
     const { members, rejections } = this.#state;

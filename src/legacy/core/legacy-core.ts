@@ -31,8 +31,8 @@ export class LegacyCore extends LegacyView {
   readonly #tried = new Set<string>();
   #reconnectAtMs: number;
   /**
-   * The time of the last inbound exchange that contained only our own record, which suggests that we called ourselves
-   * through an alias.
+   * When this peer last received an exchange that contained only its own record. Such an exchange suggests that the
+   * peer dialled itself through an alias.
    */
   #calledSelfAtMs = Number.NEGATIVE_INFINITY;
 
@@ -102,8 +102,8 @@ export class LegacyCore extends LegacyView {
   }
 
   /**
-   * True if this peer also runs the native protocol and knows no legacy peer, which is the case in most native
-   * clusters. The periodic timers then stay off.
+   * True if the legacy core has nothing to do: this peer runs the native protocol and knows no legacy peer, as in most
+   * native clusters. The periodic timers of the legacy core then stay off.
    */
   get #isAlone(): boolean {
     const { liveCount, deadCount } = this.state.members;
@@ -183,8 +183,8 @@ export class LegacyCore extends LegacyView {
   }
 
   /**
-   * Called when a peer of this library has died. Starts exchanges with legacy peers, so that those that still list it
-   * are sent its tombstone.
+   * Called when a native peer (one that runs this library) has died. Starts exchanges with legacy peers, so that any
+   * legacy peer that still lists the dead peer is sent a tombstone for it.
    */
   onDead(now: number): void {
     if (!this.#leave.isBegun) this.#rounds.onDead(now);

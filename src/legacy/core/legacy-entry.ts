@@ -10,9 +10,10 @@ export interface MemberEntry {
   claim: Claim;
   status: MemberStatus;
   /**
-   * Set when the member reports a lower version than we had stored, as after a restart: the highest version that we had
-   * stored until then, or -1 if this never happened. A relayed record at or below this version may come from the
-   * member's previous process. Such a record is not accepted, and only makes us dial the member to fetch its record.
+   * The version at or below which relayed records about this member are distrusted, or -1 for none. It is set to the
+   * highest version that we had stored when the member reports a lower version, as after a restart. A relayed record at
+   * or below the ceiling may come from the member's previous process, so we dial the member to fetch its record instead
+   * of accepting the relayed one.
    */
   ceiling: number;
   /** True if another peer has reported that the member left, and the member has not refuted that report. */

@@ -179,9 +179,9 @@ export class LegacyTable {
    * Stores the record that a live member sent about itself, even if its version is lower than the stored one. The
    * stored version is then kept as the entry's `ceiling`, at or below which relayed records are distrusted.
    *
-   * The exception is an answer that is merely delayed. `askedVersion` is the version that we had stored when the call
-   * began. If the answer has at least that version, but a newer record arrived during the call, the newer record is
-   * kept.
+   * A delayed answer is the exception: it does not replace a newer record that arrived during the call. An answer
+   * counts as delayed if its version is below the stored version, but at least `askedVersion`, the version that we had
+   * stored when the call began.
    */
   adoptFirstHand(held: MemberEntry, record: PeerRecord, askedVersion: number): void {
     const claim: Claim = { record, source: "first-hand" };
@@ -200,8 +200,8 @@ export class LegacyTable {
   }
 
   /**
-   * Sets whether the member was reported to be leaving. If so, it is marked as left instead of failed when it stops
-   * answering.
+   * Records whether the member was reported to be leaving. A member with this flag is marked as left, and not as
+   * failed, when it stops answering.
    */
   setSaidToLeave(held: MemberEntry, saidToLeave: boolean): void {
     if (held.saidToLeave !== saidToLeave) this.#writable(held).saidToLeave = saidToLeave;

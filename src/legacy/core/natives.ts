@@ -12,8 +12,8 @@ export interface Natives {
   /** The number of live native members, this peer included. */
   count(): number;
   /**
-   * For a member that left or was declared failed, returns its highest version that is known to be outdated. Returns -1
-   * for a member that is only unreachable from this peer, and undefined for any other address.
+   * For a native member that left or was declared failed, returns the highest version at which its records are known to
+   * be stale. Returns -1 for a member that is merely unreachable from this peer, and undefined for any other address.
    */
   deadVersion(address: string): number | undefined;
 }

@@ -28,9 +28,11 @@ export function recordsFor(
  * protocol does not identify the caller.
  *
  * If the caller lists a legacy peer at an older version than we have stored, that peer may be the caller itself,
- * restarted at version 0. We omit our record of that peer, because the caller would overwrite its own record with it.
- * If that address belonged to a peer of this library until recently, we answer with only our own record. Otherwise the
- * caller would contact the other legacy peers, which would send it the old record.
+ * restarted at version 0. We omit our record of that peer, because the caller would overwrite its own record with our
+ * stale copy.
+ *
+ * If our stored record for that address is a native peer's, we answer with only our own record. Otherwise the caller
+ * would learn of the other legacy peers and contact them, and they would send it the stale record.
  */
 export function answerTo(
   records: readonly PeerRecord[],

@@ -60,7 +60,7 @@ const claims: fc.Arbitrary<Claim> = fc.record({
 
 describe("a table of legacy member records in ascending order of precedence", () => {
   for (const [index, row] of ASCENDING.entries()) {
-    test(`the legacy member record (${row.join(" ")}) in row ${index} of the precedence table beats all earlier rows and loses to all later rows`, () => {
+    test(`the legacy record (${row.join(" ")}), at rank ${index} in the precedence order, beats every lower-ranked record and loses to every higher-ranked record`, () => {
       const signs = ASCENDING.map((other) =>
         Math.sign(comparePrecedence(claimOf(row), claimOf(other))),
       );

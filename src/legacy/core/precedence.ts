@@ -1,6 +1,6 @@
-// Decides which of two legacy records about one peer wins. A record together with its source is called a `Claim` here.
-// No other code makes this decision. The order is total, so merging is commutative, associative and idempotent (see the
-// property tests).
+// Decides which of two legacy records about the same peer wins. No other code makes this decision. A record together
+// with its source is called a `Claim` here. The order is total, so merging is commutative, associative and idempotent
+// (see the property tests).
 
 import type { PeerRecord } from "../../base/core/members/record.js";
 

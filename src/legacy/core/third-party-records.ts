@@ -58,8 +58,8 @@ export class ThirdPartyRecords {
     const { dials } = this.#state;
     const isOutOfRange = this.#rejectIfOutOfRange(record);
     this.suggestDial(record.address, now);
-    // Do not store a record whose version is out of range. If the address later answers only a ping, it becomes a
-    // member with this stored record.
+    // Do not store a record whose version is out of range. Otherwise the address could become a member with that bad
+    // record, because the stored record is used when the address answers only a ping.
     if (isOutOfRange || !dials.has(record.address)) return;
     const held = this.#candidates.get(record.address);
     this.#candidates.set(record.address, held === undefined ? record : newer(held, record));

@@ -11,8 +11,8 @@ const CORRECTED_WITHIN_MS = 300_000;
 export class StartupClockCorrection {
   readonly untilMs: number;
   /**
-   * Set while the wall clock is earlier than the timestamp of an entry loaded from disk, which shows that the clock is
-   * behind. The computed ages of entries written before this monotonic time are then too low.
+   * Set while the wall clock is known to be behind, because an entry loaded from disk has a timestamp in the future.
+   * The value is a time on the monotonic clock: entries written before it appear younger than they are.
    */
   tooYoungBeforeMs: number | undefined;
   readonly #saved: readonly MapDelta[];

@@ -43,13 +43,15 @@ export interface MapEntry {
 export interface MapHead {
   readonly writer: number;
   readonly seq: number;
-  /** How much longer this version-vector element is kept, even if the map has no entries by its writer left. */
+  /**
+   * The remaining time for which this version-vector element is retained, even if none of its writer's entries remain
+   * in the map.
+   */
   readonly keptMs: number;
 }
 
 /**
- * A batch of a map's entries. `heads` are the version-vector elements that the receiver has reached once it has applied
- * all of the entries.
+ * A batch of a map's entries. After applying all of the entries, the receiver advances its version vector to `heads`.
  */
 export interface MapDelta {
   readonly id: MapId;
@@ -76,8 +78,8 @@ export interface MapFrame extends MapDelta {
 }
 
 /**
- * The target size of one frame (a page) of a map transfer. The entry that brings a page to this size, as measured by
- * {@link sizeOf}, is the page's last.
+ * The target size of one frame (a page) of a map transfer. Entries are added to a page until their total size, as
+ * measured by {@link sizeOf}, reaches this value.
  */
 export const PAGE_BYTES = 256 * 1_024;
 /** The maximum number of version-vector elements (heads) in one frame. */

@@ -1,6 +1,6 @@
-// Replicates maps over one link. It tracks the version vectors (heads) that the remote peer has announced, those that
-// we have yet to announce, and the transfers of entries in both directions. Fetch requests are answered in order, and
-// only after the announcements that were pending when they arrived.
+// Replicates maps over one link. It tracks the version vectors (heads) that the remote peer has announced, our own
+// version vectors that still have to be announced, and the transfers of entries in both directions. Fetch requests are
+// answered in order. Announcements that are pending when a request arrives are sent before its answer.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { ReplicaLink } from "../../mesh/core/replica-links.js";
@@ -18,7 +18,10 @@ import {
 import type { MapStore } from "./map-store.js";
 import { HEAD_BYTES, type MapTable, TABLE_BYTES } from "./map-table.js";
 
-/** How long a link stops fetching maps after a transfer was refused because it exceeded the size limit for all maps. */
+/**
+ * How long this peer stops fetching maps over a link after refusing a transfer that exceeded the total size limit for
+ * maps.
+ */
 const REFUSED_MS = 60_000;
 /** The memory limit for the version vectors that the remote peer has announced on one link. */
 const MAX_OFFERED_BYTES = 64 * 1_024 * 1_024;
@@ -47,8 +50,9 @@ interface Offer {
   /** The version vector that the remote peer announced for this map: the latest sequence number of each writer. */
   readonly seqs: Map<number, number>;
   /**
-   * Set if the remote peer abandoned a transfer of this map. Release 0.2.0 abandons a multi-page transfer when the next
-   * fetch arrives. So after fetching this map again, we send no further fetch until its transfer has completed.
+   * Set if the remote peer abandoned a transfer of this map. Peers that run release 0.2.0 abandon a multi-page transfer
+   * when the next fetch request arrives. So after requesting this map again, we request no other map until the repeated
+   * transfer has completed.
    */
   wasDropped?: boolean;
 }
@@ -71,7 +75,10 @@ export interface Fetch extends MapDelta {
 /** The state of map replication on one link. */
 export class MapLink extends ReplicaLink<Fetch> {
   pausedUntilMs = Number.NEGATIVE_INFINITY;
-  /** The id of the remote process. `hasClock` is whether that process has sent its clock reading on this link. */
+  /**
+   * `process` is the id of the remote peer's process. `hasClock`, below, is true once that process has sent its clock
+   * reading on this link.
+   */
   readonly process: number;
   hasClock = false;
   readonly #context: MapLinkContext;
@@ -85,9 +92,9 @@ export class MapLink extends ReplicaLink<Fetch> {
   readonly #unchecked = new Set<Offer>();
   readonly #marker: Offer = { id: MARKER, seqs: new Map() };
   /**
-   * The announced maps that must still be fetched before {@link hasSupplied} returns true. At first this is only the
-   * dummy map `MARKER`, which acts as a barrier. When its fetch is answered, the set becomes the maps that are still
-   * unchecked or being fetched at that time.
+   * The maps that must still be fetched before {@link hasSupplied} returns true. At first the set holds only the dummy
+   * map `MARKER`, whose fetch acts as a barrier. When that fetch is answered, the set is replaced by all announced maps
+   * that have not yet been compared with the local copy, or are still being fetched.
    */
   #awaitedOffers: Set<Offer> | undefined;
   #lastFetch: Fetch | undefined;

@@ -9,11 +9,15 @@ import { HEAD_BYTES, MapTable, TABLE_BYTES } from "./map-table.js";
 /** Local writes may fill all maps together up to this multiple of the limit for a single map. */
 const FULL_MAPS = 8;
 /**
- * If a replicated write's timestamp is more than this far ahead of our clock, `onStampAhead` is called on the listener.
+ * The threshold for reporting clock skew. If a replicated write's timestamp is more than this far ahead of our clock,
+ * the listener's `onStampAhead` is called.
  */
 const MAX_AHEAD_MS = 60_000;
 
-/** The callbacks of `MapStore`. They run in the middle of a state change, so they must not call back into it. */
+/**
+ * The callbacks of `MapStore`. They run in the middle of a state change, so they must not call methods of the
+ * `MapStore`.
+ */
 export interface StoreListener {
   onChanged(table: MapTable, key: string): void;
   onCreated(id: MapId): void;

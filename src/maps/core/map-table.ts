@@ -19,13 +19,13 @@ import {
 } from "./map-frames.js";
 
 /**
- * A writer stays in the version vector for this long after its last write, even if none of its entries remain. The
- * writer can then still check which members have received its writes.
+ * A writer stays in the version vector for this long after its last write, even if none of its entries remain. This
+ * lets the writer still check which members have received its writes.
  */
 const HEAD_KEPT_MS = 300_000;
 /**
- * How long the timestamp of an expired entry is remembered, because other members may hold the entry for this much
- * longer.
+ * How long the timestamp of an expired entry is remembered, so that the next write to the key gets a higher timestamp.
+ * Other members may still hold the entry during this time.
  */
 const STAMP_KEPT_MS = 60_000;
 /** The number of bytes that each map, and each element of its version vector, counts towards the size limits. */
@@ -33,8 +33,8 @@ export const TABLE_BYTES = 1_024;
 export const HEAD_BYTES = 128;
 
 /**
- * A map's state for one writer: its latest sequence number, how many of its entries remain, and until when it is kept
- * if none remain.
+ * A map's state for one writer: the writer's latest sequence number, the number of its entries that remain, and the
+ * time until which this state is retained when no entries remain.
  */
 interface WriterState {
   seq: number;
@@ -73,7 +73,7 @@ export class MapTable {
   expiresAtMs = Number.POSITIVE_INFINITY;
   /**
    * If set, entries that were written before this time may have wrong ages or be missing, for example because the
-   * machine slept. The table is then called "unsure". It is cleared when a neighbour has sent the whole map.
+   * machine slept. The table is then called "unsure". The field is cleared when a neighbour has sent the whole map.
    */
   unsureBeforeMs: number | undefined;
   /**
@@ -114,7 +114,10 @@ export class MapTable {
     return (this.#writers.get(writer)?.entryCount ?? 0) > 0;
   }
 
-  /** Returns the entries and version-vector elements that a member is missing if its version vector is `theirs`. */
+  /**
+   * Returns the entries and version-vector elements that another member lacks, given that member's version vector,
+   * `theirs`.
+   */
   since(theirs: readonly MapHead[], now: number): MapDelta {
     const seqs = new Map(theirs.map(({ writer, seq }) => [writer, seq]));
     const heads = this.heads(now).filter(({ writer, seq }) => seq > (seqs.get(writer) ?? 0));

@@ -85,7 +85,7 @@ test.each([
 });
 
 test.each([10, 200, 1_000])(
-  "reconciling %i differing keys in a map of 10,000 keys sends little more than the size of those keys and their values",
+  "two peers reconcile %i differing keys in a map of 10,000 by sending little more than those keys and their values",
   (count) => {
     const net = new MessagesNet(2);
     for (let at = 0; at < 10_000; at += 1) write(net, at % 2, ID, `key-${at}`, VALUE);
@@ -101,7 +101,7 @@ test.each([10, 200, 1_000])(
   },
 );
 
-test("idle maps send nothing and set no timer", () => {
+test("peers whose maps are idle send no map traffic and set no map timer", () => {
   const net = new MessagesNet(3);
   write(net, 0, ID, "k", "v");
   net.run(SETTLE_MS);
@@ -128,7 +128,7 @@ test("a map write with a timestamp 75 years in the future is accepted and report
   expect(contents(net, 0, ID)).toEqual({ k: "later" });
 });
 
-test("in a map whose keys expire, a tombstone outlives the value that it deleted, and the map's memory is freed when all entries have expired", () => {
+test("a deleted key in an expiring map does not reappear after a split, and the map's memory is freed once all entries expire", () => {
   const id = { name: "m", lifetimeMs: 10_000 };
   const net = new MessagesNet(2);
   write(net, 0, id, "k", "old");
@@ -157,7 +157,7 @@ test("a map's version vector does not grow when a writer restarts repeatedly", (
   expect(net.nodes[0].core.maps.store.byteLength).toBeLessThan(1_500);
 });
 
-test("after 10,000 writes to ten map keys, a neighbour whose link was congested catches up with less than 1,000 bytes of traffic", () => {
+test("a neighbour catches up on 10,000 writes to ten map keys with under 1,000 bytes once its congested link drains", () => {
   const net = new MessagesNet(2);
   net.setFull(true);
   for (let count = 0; count < 10_000; count += 1) write(net, 0, ID, `k${count % 10}`, `${count}`);
@@ -179,7 +179,7 @@ test("a peer whose maps are full rejects a replicated write as maps-full, and fe
   expect(contents(net, 1, ID)).toEqual({ k: "v" });
 });
 
-test("a peer that holds no maps has no pending timer after its last link closes while it is fetching a map", () => {
+test("a peer clears its map fetch timer when its only link closes during the fetch", () => {
   const net = new MessagesNet(2);
   const reader = net.nodes[1].core.maps;
   net.deliver(0, 1, { type: "map-heads", id: ID, heads: [{ writer: 1, seq: 1 }], entries: [] });
@@ -189,7 +189,7 @@ test("a peer that holds no maps has no pending timer after its last link closes 
   expect(reader.nextAtMs()).toBe(Infinity);
 });
 
-test("a peer fetches a map again if a sender of release 0.2.0 abandoned its transfer, and fetches no other map until that transfer completes", () => {
+test("a peer retries a map transfer that a release 0.2.0 sender abandoned, and delays other map fetches until the retry completes", () => {
   const net = new MessagesNet(2);
   const [large, small, later] = ["large", "small", "later"].map((name) => ({
     name,

@@ -2,9 +2,9 @@
 // entry gets slower with each entry that was deleted before it.
 
 /**
- * A node of the linked list. It is a class and not an object literal to avoid V8's pretenuring: after one queue with
- * long-lived nodes, V8 would allocate the nodes of all queues in the old generation, where they keep their values
- * alive.
+ * A node of the linked list. It is a class because V8 can pretenure object literals: if one queue had long-lived nodes,
+ * V8 would allocate the nodes of all queues in the old generation, and removed nodes would keep their values alive
+ * until a full garbage collection.
  */
 class QueueNode<Value> {
   declare readonly value: Value;

@@ -7,7 +7,7 @@ import { setLatest } from "./latest-entries.js";
  * track.
  */
 export interface RecurrenceOptions {
-  /** The number of events within `withinMs` that counts as often. */
+  /** `isOften` is true for a subject that has at least this many events within `withinMs`. */
   readonly often: number;
   readonly withinMs: number;
   /** The maximum number of subjects (keys) to track. Beyond it, the subject whose last event is oldest is evicted. */

@@ -1,4 +1,4 @@
-// Which addresses a peer accepts from others.
+// Decides which member addresses a peer accepts from other peers.
 
 import type { Limits } from "../limits.js";
 import type { RejectionReason } from "../rejection.js";

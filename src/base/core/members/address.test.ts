@@ -94,7 +94,7 @@ const BAD: readonly (readonly [string, string])[] = [
 
 describe("parsing a valid address for dialling and listening", () => {
   test.each(GOOD)(
-    "parseAddress and parseListenAddress accept %s, and formatAddress restores it",
+    "both address parsers accept %s, and formatAddress rebuilds the same text from its host and port",
     (address, hostType, host, port) => {
       expect(parseAddress(address)).toEqual({ host, port, hostType });
       expect(parseListenAddress(address)).toEqual({ host, port, hostType });
@@ -151,7 +151,7 @@ test("parseAddress and Node's isIP agree on which randomly mangled IP addresses 
   );
 });
 
-test("parseAddress does not throw on random input, and a parsed address is unchanged by formatting and parsing it again", () => {
+test("parseAddress never throws on random input, and any address that it accepts survives a format-and-parse round trip", () => {
   const almost = fc
     .array(fc.constantFrom("[", "]", ":", "::", "%", ".", "-", "a", "f", "1", "65536", "\n", "é"))
     .map((parts) => parts.join(""));

@@ -7,7 +7,7 @@ import type { PeerRecord } from "./record.js";
 
 const OWN: PeerRecord = { address: "10.0.0.1:7946", version: 1, deleted: false, name: "me" };
 
-/** Generates records from a few values per field, so that two generated lists are often equal. */
+/** Generates member records. Most field values come from a small set, so that two generated lists are often equal. */
 const records: fc.Arbitrary<PeerRecord> = fc.record({
   address: fc.constantFrom("10.0.0.2:7946", "10.0.0.3:7946"),
   version: fc.oneof(fc.nat({ max: 2 }), fc.nat(2 ** 31 - 1)),

@@ -1,5 +1,5 @@
-// Distinguishes a legacy peer's record from that of a native peer (one that runs this library) by its version number,
-// because the legacy protocol has no field for the peer's type.
+// Distinguishes the records of legacy peers from those of native peers (peers that run this library). The record's
+// version number is the only clue, because the legacy protocol has no field for the peer's type.
 
 import type { PeerRecord } from "./record.js";
 

@@ -1,5 +1,5 @@
 // Tests a peer's own record: its initial version, and how the version is raised to refute claims. The version never
-// decreases, and does not follow a forged claim to the end of the range.
+// decreases, and a forged claim cannot push it to the int32 maximum.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -43,12 +43,12 @@ describe("the start version", () => {
       731 * 86_400 + 1,
     ],
     [
-      "a peer's initial version stays above the range that legacy peers use if its clock is set to early 2024",
+      "a peer whose clock is set to early 2024 still starts with a version above the range that legacy peers use",
       "2024-01-02T00:00:00.000Z",
       LOWEST,
     ],
     [
-      "a peer's initial version stays above the range that legacy peers use if its clock has reset to 1970",
+      "a peer whose clock has reset to 1970 still starts with a version above the range that legacy peers use",
       "1970-01-01T00:00:00.000Z",
       LOWEST,
     ],
@@ -66,7 +66,7 @@ describe("the start version", () => {
     expect(startVersion(Date.parse(time))).toBe(version);
   });
 
-  test("a restarted peer's initial version exceeds its previous process's last version, if that process made at most one update per second", () => {
+  test("a restarted peer starts with a higher version than it had before, provided that it made at most one update per second", () => {
     const boot = ownRecord(startVersion(Date.parse("2026-01-01T00:00:00Z")));
     for (let second = 0; second < 60; second += 1) boot.updateInfo({ name: `name ${second}` });
     const restart = startVersion(Date.parse("2026-01-01T00:01:01Z"));
@@ -97,38 +97,28 @@ describe("a claim about the peer's own record", () => {
       false,
       100,
     ],
+    ["a peer does not refute an outdated record about itself", claim(99, "forged"), false, 100],
+    ["a peer does not refute an outdated tombstone for itself", claim(99, "me", true), false, 100],
     [
-      "a peer does not refute a received record about itself that has an older version",
-      claim(99, "forged"),
-      false,
-      100,
-    ],
-    [
-      "a peer does not refute a tombstone for itself that has an older version",
-      claim(99, "me", true),
-      false,
-      100,
-    ],
-    [
-      "a peer refutes a received record about itself that has its current version but a different name",
+      "a peer refutes a record that gives it the wrong name at its current version",
       claim(100, "forged"),
       true,
       101,
     ],
     [
-      "a peer refutes a tombstone for itself that has its current version",
+      "a peer refutes a tombstone for itself at its current version",
       claim(100, "me", true),
       true,
       101,
     ],
     [
-      "a peer refutes a received record about itself that has a higher version than its own",
+      "a peer refutes a record about itself whose version is higher than the peer's current version",
       claim(500, "me"),
       true,
       501,
     ],
     [
-      "a peer refutes a tombstone for itself that has a higher version than its own",
+      "a peer refutes a tombstone for itself whose version is higher than the peer's current version",
       claim(500, "me", true),
       true,
       501,
@@ -166,13 +156,13 @@ describe("a claim about the peer's own record", () => {
 });
 
 describe("when a legacy peer does not list this peer", () => {
-  test("a peer that a legacy peer does not list raises its version by 2, to exceed the legacy peer's tombstone at its version plus 1", () => {
+  test("a peer raises its version by 2 when it is missing from a legacy peer's member list", () => {
     const own = ownRecord(100);
     expect(own.onUnlisted(LEGACY, 100, START_MS)).toBe(true);
     expect(own.record).toEqual(claim(102, "me"));
   });
 
-  test("a peer doubles its version increment each time a legacy peer still does not list it, and resets the increment once it is listed", () => {
+  test("a peer doubles its version increment while it stays missing from a legacy peer's member list, and resets the increment once it is listed", () => {
     const own = ownRecord(100);
     const deletedAt = 100 + 86_400;
     let answers = 0;
@@ -186,14 +176,14 @@ describe("when a legacy peer does not list this peer", () => {
     expect(own.record.version).toBe(version + 2);
   });
 
-  test("a peer that a legacy peer does not list does not raise its version if its record has changed since it was sent", () => {
+  test("a peer that is missing from a legacy peer's member list keeps its version if that version is newer than the one that it sent", () => {
     const own = ownRecord(100);
     own.updateInfo({ name: "new" });
     expect(own.onUnlisted(LEGACY, 100, START_MS)).toBe(true);
     expect(own.record).toEqual(claim(101, "new"));
   });
 
-  test("a peer that a legacy peer does not list raises its version at most maxVersionLead above the version derived from the clock", () => {
+  test("a peer that stays missing from a legacy peer's member list stops raising its version at maxVersionLead above the clock-derived version", () => {
     const own = ownRecord(100, { maxVersionLead: 16 });
     const unlist = (now: number) => own.onUnlisted(LEGACY, own.record.version, now);
     expect([unlist(START_MS), unlist(START_MS), unlist(START_MS)]).toEqual([true, true, true]);
@@ -204,7 +194,7 @@ describe("when a legacy peer does not list this peer", () => {
     expect(own.record.version).toBe(130);
   });
 
-  test("a peer that a legacy peer does not list does not raise its version beyond the int32 maximum", () => {
+  test("a peer that is missing from a legacy peer's member list never raises its version beyond the int32 maximum", () => {
     const own = ownRecord(MAX_INT32 - 1);
     expect(own.onUnlisted(LEGACY, MAX_INT32 - 1, START_MS)).toBe(false);
     expect(own.record.version).toBe(MAX_INT32 - 1);

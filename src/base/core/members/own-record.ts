@@ -1,5 +1,5 @@
 // This peer's own record in the legacy protocol. Only this peer writes the record. When another peer spreads a
-// conflicting record about it, this peer refutes that record by raising its own version higher, within bounds.
+// conflicting record for this peer's address, this peer refutes it by choosing a higher version, within bounds.
 
 import type { Limits } from "../limits.js";
 import { LEGACY_VERSION_END } from "./legacy-versions.js";
@@ -14,8 +14,9 @@ export const MAX_CLOCK_ERROR_MS = 12 * 3_600_000;
 
 /**
  * Returns the initial version for a new process: the seconds since 2024-01-01. A restarted peer thus has a higher
- * version than its previous process, without persisting anything. If the clock was set back, other peers report the old
- * version, and the peer then refutes it. The version is never low enough to be mistaken for a legacy peer's.
+ * version than its previous process, without persisting anything. If the clock was set back, other peers report the
+ * previous process's higher version, and the new process raises its version above that. The version is never low enough
+ * to be mistaken for a legacy peer's.
  */
 export function startVersion(wallClockMs: number): number {
   const seconds = Math.floor((wallClockMs - GENERATION_EPOCH_MS) / 1_000);
@@ -38,8 +39,8 @@ export class OwnRecord {
   /** The version of our last update or refutation. It excludes the increases that `onUnlisted` makes. */
   #writtenVersion: number;
   /**
-   * For each legacy peer that does not list this peer, the amount by which we last raised our version to get listed
-   * there.
+   * The last version increment that `onUnlisted` used, keyed by the address of the legacy peer whose member list lacks
+   * this peer.
    */
   readonly #steps = new Map<string, number>();
   record: PeerRecord;
@@ -80,10 +81,10 @@ export class OwnRecord {
   }
 
   /**
-   * Raises our version when the legacy peer `by` was sent our record at `sentVersion` but does not list us. That peer
-   * must hold a tombstone for us at that version or higher. A tombstone's version is usually one above the deleted
-   * record's, so raising ours by two is enough. But the tombstone may be for an earlier process whose clock was ahead,
-   * so the increment doubles on each attempt.
+   * Raises our version so that the legacy peer `by` lists us again. Call it when `by` was sent our record at
+   * `sentVersion`, but its member list still lacks us. In that case `by` must hold a tombstone for us at `sentVersion`
+   * or higher. A tombstone's version is usually one above the deleted record's, so raising ours by two is enough. But
+   * the tombstone may be for an earlier process whose clock was ahead, so the increment doubles on each attempt.
    *
    * The version stays within `maxVersionLead` of the version derived from the clock, or of the version of our last
    * update if that is higher. Returns whether our record is now newer than the record that was sent.

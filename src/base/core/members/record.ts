@@ -1,4 +1,5 @@
-// The record type, which holds the state of one peer at one moment in the form that the legacy protocol sends.
+// Defines `PeerRecord`, a snapshot of one peer's state in the format of the legacy protocol, and the types of a peer's
+// public info.
 
 /** The largest version that the wire's int32 holds. */
 export const MAX_VERSION_ON_WIRE = 2 ** 31 - 1;

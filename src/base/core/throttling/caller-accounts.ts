@@ -72,7 +72,10 @@ export class CallerAccounts {
     SHARED_RESOURCES.map((resource) => [resource, 0] as const),
   ) as Record<SharedResource, number>;
 
-  /** `onHeldBack` is called each time a caller is refused or evicted. */
+  /**
+   * `onHeldBack` is called each time a remote caller is throttled: its request or compressed message is refused, or one
+   * of its connections, calls or links is evicted.
+   */
   constructor(
     limits: SharedLimits,
     now: number,

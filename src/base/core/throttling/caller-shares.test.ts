@@ -21,7 +21,7 @@ test("one remote caller may hold all of a shared resource while no other caller 
   expect(shares.total).toBe(10);
 });
 
-test("when a shared resource's limit is exceeded, the caller that uses the most loses its largest allocation", () => {
+test("the caller that uses the most of a shared resource loses its largest allocation when the resource's limit is exceeded", () => {
   const { shares, holder, released, heldBack } = sharesOf(10);
   shares.hold(holder("small"), "greedy", 3);
   shares.hold(holder("large"), "greedy", 4);
@@ -32,7 +32,7 @@ test("when a shared resource's limit is exceeded, the caller that uses the most 
   expect(shares.total).toBe(7);
 });
 
-test("the amount of a shared resource that one caller releases becomes available to other callers", () => {
+test("one caller can use the capacity of a shared resource that another caller has released", () => {
   const { shares, holder, released } = sharesOf(10);
   const a = holder("a");
   shares.hold(a, "one", 8);
@@ -43,7 +43,7 @@ test("the amount of a shared resource that one caller releases becomes available
   expect(shares.total).toBe(8);
 });
 
-test("when a shared resource is exhausted, a new caller evicts an idle allocation of the caller that uses the most", () => {
+test("an exhausted shared resource admits a new caller by evicting an idle allocation of the heaviest user", () => {
   const { shares, holder, released } = sharesOf(4);
   expect(shares.makeRoomFor("new")).toBe("free");
   shares.hold(holder("spare of one", true), "one", 1);
@@ -54,7 +54,7 @@ test("when a shared resource is exhausted, a new caller evicts an idle allocatio
   expect(released).toEqual(["first"]);
 });
 
-test("when a shared resource is exhausted and no allocation is idle, a caller evicts the newest allocation of a caller that holds at least two more, or is refused", () => {
+test("an exhausted shared resource evicts the heaviest user's newest busy allocation only for a caller that holds at least two fewer allocations", () => {
   const { shares, holder, released, heldBack } = sharesOf(3);
   for (const name of ["first", "second", "third"]) shares.hold(holder(name), "many", 1);
   expect(shares.makeRoomFor("many")).toBe("none");

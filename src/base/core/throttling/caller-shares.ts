@@ -1,5 +1,5 @@
-// Tracks how much of a limited resource each caller holds. No caller is throttled while the resource is plentiful. When
-// it runs out, the caller that holds the most must release some.
+// Tracks how much of a limited resource each remote caller uses. No caller is throttled while the resource is
+// plentiful. When the resource runs out, connections, calls or links of the heaviest user are evicted.
 
 /**
  * A connection, call or link that uses part of the shared resource, and can be evicted to free it. It is unrelated to
@@ -56,9 +56,9 @@ export class CallerShares {
 
   /**
    * Frees capacity for one more connection or link of `caller`. Below the limit it returns "free". At the limit it
-   * evicts an idle connection or link, trying first the caller that has the most. If none is idle, it evicts that
-   * caller's newest one, provided that it has at least two more than `caller`. Returns "made" after an eviction, and
-   * "none" if nothing could be evicted.
+   * evicts an idle connection or link, and searches the heaviest users first. If none is idle, it evicts the heaviest
+   * user's newest connection or link, provided that this user has at least two more than `caller`. Returns "made" after
+   * an eviction, and "none" if nothing could be evicted.
    */
   makeRoomFor(caller: string): "free" | "made" | "none" {
     if (this.total < this.limit) return "free";

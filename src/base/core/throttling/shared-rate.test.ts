@@ -19,7 +19,7 @@ test("a single caller can use half of a shared rate limit's budget in one burst,
   expect(rate.used(NOW + 2_000)).toBeGreaterThan(0);
 });
 
-test("a caller still gets a quarter of a shared rate limit's budget while another caller uses all that it can", () => {
+test("a shared rate limit leaves a quarter of its budget for a second caller, even while the first caller floods it", () => {
   const rate = new SharedRate(1_000, NOW);
   for (let ms = 0; ms < 5_000; ms += 10) taken(rate, "greedy", NOW + ms);
   expect(taken(rate, "modest", NOW + 5_000)).toBeGreaterThanOrEqual(250);

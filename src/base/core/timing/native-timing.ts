@@ -21,8 +21,8 @@ export interface NativeTiming {
    */
   readonly isolationMs: number;
   /**
-   * How long a newly listed member that has never answered this peer is treated as unproven. The period is long enough
-   * for a forged member to be declared failed before it ends.
+   * A newly listed member that has never answered this peer is treated as unproven (possibly forged) for this long. The
+   * period is long enough for failure detection to declare a forged member failed.
    */
   readonly provingMs: number;
   /** How long a failure report is held back, so that the accused member can refute it. */
@@ -69,14 +69,17 @@ export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTimi
   };
 }
 
-/** Once in this many ping periods, a peer runs its exchange with the non-neighbour that it contacted least recently. */
+/**
+ * The interval, in ping periods, at which a peer runs an anti-entropy exchange with a member that is not its neighbour.
+ * It picks the member that it contacted least recently.
+ */
 export const FAR_EXCHANGE_PERIODS = 240;
 /**
  * A peer that has just joined runs extra exchanges to catch up. The first runs after this fraction of a ping period,
  * and the interval then doubles three times.
  */
 export const FIRST_CATCH_UP_PERIODS = 1 / 16;
-/** How long new rumors are held for batching if other rumors were just sent. */
+/** How long a peer buffers new rumors to batch them, when it has just sent other rumors. */
 export const RUMOR_FLUSH_MS = 2;
 /**
  * If no rumors were sent for this long, a single new rumor is treated as an isolated change and not as part of a burst.
@@ -103,11 +106,14 @@ export const RELAPSE_MS = 60_000;
  */
 export const SECOND_PORT_PROBE_MS = 50;
 /**
- * After most watchers have found a suspected member's port closed, how long to wait for the result of a watcher that is
- * still probing it.
+ * Extra time to wait before a suspected member is declared failed, when most watchers have found its port closed but
+ * one watcher is still probing it.
  */
 export const ACK_PATIENCE_MS = 250;
-/** The suspicion timeout for a closed port when there is no other watcher, as in a cluster of two. */
+/**
+ * How long a member whose port is closed stays suspected before it is declared failed, when no other watcher can
+ * confirm the failure, as in a cluster of two.
+ */
 export const REFUSED_ALONE_MS = 100;
 /**
  * When several watchers find the same member's port closed, each waits a different multiple of this delay before it
@@ -115,8 +121,8 @@ export const REFUSED_ALONE_MS = 100;
  */
 export const COORDINATOR_STEP_MS = 20;
 /**
- * When another watcher has asked this peer for an indirect probe of a member, this peer waits this long before it
- * requests indirect probes of that member itself.
+ * How long this peer defers its own requests for indirect probes of a member, after another watcher has asked it to
+ * probe the same member.
  */
 export const COORDINATOR_PATIENCE_MS = 1_500;
 /** The upper bound of `stallMs`. */
@@ -130,8 +136,9 @@ export const IDLE_LINK_MS = 10_000;
 export const STALE_LINK_MS = 60_000;
 export const STALE_LINK_PERIODS = 20;
 /**
- * The stale timeout, in place of `STALE_LINK_MS`, for a link that carries application messages to a member that is not
- * a neighbour. It is longer because calls are spread over many members, so each such link is used rarely.
+ * A link that carries application messages to a member that is not a neighbour is closed as stale after this much
+ * silence. This is longer than `STALE_LINK_MS`, because calls are spread over many members, so each of these links is
+ * used rarely.
  */
 export const MESSAGE_LINK_MS = 5 * 60_000;
 /** A link that a feature keeps open is probed after this much silence, so that neither end closes it as stale. */
@@ -149,8 +156,8 @@ export const JOIN_PROBE_PERIODS = 5;
 /** Of two neighbours, one is expected to dial first. The other waits this long before it dials. */
 export const LINK_PATIENCE_MS = 1_000;
 /**
- * The rate at which overlay links are opened. A higher rate would not help, because the member lists of joining peers
- * change too fast.
+ * The rate limit for opening links to neighbours. A higher rate would not help: while peers join, the member list
+ * changes so fast that the choice of neighbours is soon outdated.
  */
 export const OVERLAY_LINKS_PER_SECOND = 1;
 /**
@@ -184,12 +191,15 @@ export const BAD_NETWORK_REJOIN_MS = 3_000;
 export const MAX_REJOIN_BACKOFF_MS = 300_000;
 /** The timeout for reconciling two member lists that differ. */
 export const DIFFERENCE_TIMEOUT_MS = 10_000;
-/** How long a refuted failure declaration counts against the member that reported it. */
+/**
+ * How long a peer remembers that a member's failure report was refuted. Members with many refuted reports in this
+ * window are no longer trusted.
+ */
 export const REPORTER_TRUST_MEMORY_MS = 600_000;
 
 /**
- * Members that started within this time are counted to detect a mass join, in which many members join at once. It is
- * also the longest time for which a peer postpones opening its links during a mass join.
+ * The time window for detecting a mass join (many members joining at once): a peer counts the members that started
+ * within this window. It is also the longest time for which a peer postpones opening its links during a mass join.
  */
 export const MASS_JOIN_MS = 20_000;
 /**
@@ -199,8 +209,8 @@ export const MASS_JOIN_MS = 20_000;
 export const BATCH_PAUSE_PER_MEMBER_MS = 2.5;
 export const MAX_BATCH_PAUSE_PERIODS = 1 / 2;
 /**
- * While many members join at once, they are announced in batches with a pause between batches. The member list is
- * considered to have stopped growing when this many such pauses pass without a new member.
+ * A mass join counts as finished when no new member has appeared for this many batch intervals. (During a mass join,
+ * new members are announced in batches.)
  */
 export const QUIET_PAUSES = 3;
 
@@ -209,7 +219,8 @@ export const QUIET_PAUSES = 3;
  */
 export const CLOCK_COMPARISON_MS = 100;
 /**
- * After its wall clock jumps, a peer compares clocks with other members in every ping period, for this many periods.
+ * The number of ping periods after a jump of a peer's wall clock during which the peer compares clocks with other
+ * members once per period.
  */
 export const COMPARED_PERIODS = 60;
 
@@ -227,22 +238,25 @@ export const TROUBLE_MEMORY_MS = 15_000;
  */
 export const FUTURE_WARNING_MS = 3_600_000;
 
-/** When a peer leaves, it also announces the departures of the other members that left within this time before it. */
+/**
+ * A leaving peer announces its own departure, and also repeats the departures of any members that left within this time
+ * before it.
+ */
 export const LEFT_LATELY_MS = 5_000;
 
 /** How long the tombstone of a member that never answered is kept. */
 export const UNPROVEN_RETENTION_MS = 10 * 60_000;
 /**
- * Two members' wall clocks that differ by less than this are taken as evidence that both are right, since two wrong
- * clocks are rarely wrong by the same amount.
+ * Two members' wall clocks count as agreeing if they differ by less than this. Agreement is evidence that both clocks
+ * are right, because two wrong clocks are rarely wrong by the same amount.
  */
 export const SAME_CLOCK_MS = 60 * 60_000;
 
 /** The minimum interval between a peer's refutations of another process that claims the same address. */
 export const REFUTATION_INTERVAL_MS = 500;
 /**
- * When another process claims this peer's address, the peer refutes the claim. If the conflict recurs within this time
- * of the last refutation, it counts as a continuation of the same conflict.
+ * The time window that groups address conflicts. If another process claims this peer's address again within this time
+ * of the peer's last refutation, the claim counts as part of the same conflict.
  */
 export const CONFLICT_SERIES_MS = 5_000;
 /**
@@ -253,9 +267,9 @@ export const FIRST_ADDRESS_CHECK_MS = 30_000;
 export const LONGEST_ADDRESS_CHECK_MS = 5 * 60_000;
 
 /**
- * If a change to a member's info is reverted within this time, the change is considered to have been refuted by the
- * member. The window is long enough because the member receives a forged change immediately, and may refute twice per
- * second.
+ * If a change to a member's info is reverted within this time, this peer assumes that the change was forged and that
+ * the member refuted it. This window suffices because the member receives a forged change immediately, and may refute
+ * twice per second.
  */
 export const REVERT_WINDOW_MS = 2_000;
 /**
@@ -265,21 +279,23 @@ export const REVERT_WINDOW_MS = 2_000;
 export const DISPUTE_MS = 15_000;
 
 /**
- * A generation (process start time) may lie only a limited time in the future. This is the extra tolerance for a record
- * that a member sends about itself, which allows for small clock differences. It must stay small: if we accepted a
- * record from a clock that was far ahead and is later corrected, the member could never supersede that record.
+ * Extra tolerance for small clock differences. A record is rejected if its generation (process start time) lies too far
+ * in the future, and this much is added to that limit when a member sends its own record. The value must stay small: if
+ * we accepted a record from a clock that was far ahead and is later corrected, the member could never supersede that
+ * record.
  */
 export const OWN_WORD_SLACK_MS = 60_000;
 
 /**
- * An address that is waiting to be dialled is dialled immediately when its peer is reported to have restarted or
- * refuted a failure claim, but at most once in this interval.
+ * The minimum interval between early redials of an address that is waiting to be dialled. An early redial skips the
+ * wait, and happens when the peer at that address is reported to have restarted or to have refuted a failure claim.
  */
 export const CANDIDATE_REDIAL_MS = 5_000;
 
 /**
- * A member can request the list of this peer's links. This is the minimum interval between answers to such requests on
- * one link. This peer sends its own requests at most half as often (`LINKS_REQUEST_INTERVAL_MS`).
+ * Rate limits for the request that asks a member to list its links. This peer answers at most one request per
+ * `LINKS_ANSWER_INTERVAL_MS` on each link. It sends its own requests at most once per `LINKS_REQUEST_INTERVAL_MS`,
+ * which is twice as long.
  */
 export const LINKS_ANSWER_INTERVAL_MS = 100;
 export const LINKS_REQUEST_INTERVAL_MS = 2 * LINKS_ANSWER_INTERVAL_MS;
@@ -291,14 +307,15 @@ export const QUALITY_CHECK_END_MS = 5_000;
 export const ISOLATION_PAUSE_MS = 4_000;
 
 /**
- * The interval, in ping periods, at which a member is probed by one of its watchers, which probe it in rotation. It
- * must be below 2, because a peer that has received nothing for two periods suspects its own network.
+ * How often each member is probed, in ping periods. The member's watchers send these probes in rotation. The value must
+ * be below 2, because a peer that has received nothing for two periods suspects its own network.
  */
 export const PROBE_INTERVAL_PERIODS = 1.9;
 
 /**
- * For this many ping periods after a member has failed or left, a peer allows for the possibility that another member
- * is leaving too.
+ * For this many ping periods after any member has failed or left, a peer with no other watcher waits longer before it
+ * declares a second member failed. The member that has just left may still report that the second member left too, and
+ * did not crash.
  */
 export const JUST_DEAD_PERIODS = 3;
 

@@ -45,10 +45,14 @@ export const DEAD_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };
  * indefinitely.
  */
 export const CANDIDATE_BACKOFF: BackoffRange = { baseMs: 1_000, maxMs: 60_000 };
-/** Backoff for querying a live member directly, when other peers report something about it that we do not trust. */
+/**
+ * Backoff between direct checks of a live member. This peer asks the member for its own record when other peers relay a
+ * record about it that this peer does not trust.
+ */
 export const CHECK_BACKOFF: BackoffRange = { baseMs: 500, maxMs: 60_000 };
 
-// Used by the member table of the legacy protocol.
-
-/** The shortest stall during which a peer could miss changes that the other peers have since forgotten. */
+/**
+ * After a stall at least this long, a peer stops advertising legacy members until they answer again. A member may have
+ * died during the stall, and the other peers may already have forgotten it.
+ */
 export const AWAY_MS = 60_000;

@@ -114,8 +114,8 @@ async function loadScene(closing: AbortSignal): Promise<typeof SceneModule | und
 }
 
 /**
- * Imports the module that draws the graph, but only if the agent has just answered a health request. Some browsers
- * never retry a module whose import has failed.
+ * Imports the module that draws the graph. Checks first that the agent is reachable, because some browsers never retry
+ * a module whose import has failed. Returns undefined if the check or the import fails.
  */
 async function tryToLoad(closing: AbortSignal): Promise<typeof SceneModule | undefined> {
   await askForHealth();

@@ -11,7 +11,7 @@ function strength(among: number): number {
   return Number.parseInt(color.slice(-2), 16) / 255;
 }
 
-test("the dashboard's graph draws 240 links clearly, and fades 4,000 links while one-way links keep their full colour", () => {
+test("the dashboard's graph fades normal links as their number grows, but keeps one-way links in full colour", () => {
   expect(strength(0)).toBe(1);
   expect(strength(12)).toBe(1);
   expect(strength(240)).toBeGreaterThan(0.7);

@@ -126,7 +126,7 @@ export class GraphScene {
     this.#graph.linkColor((link) => this.#lookOf(link).color);
   }
 
-  /** Resizes the canvas to the size of its element. */
+  /** Resizes the canvas, and fits the members into view again unless the user has panned or zoomed. */
   resize(widthPx: number, heightPx: number): void {
     this.#graph.width(widthPx).height(heightPx);
     this.#frame = undefined;

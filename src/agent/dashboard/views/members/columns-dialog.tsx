@@ -40,7 +40,8 @@ function ColumnsDialog({
   onChange,
   onClose,
 }: ColumnsProps & { onClose(): void }) {
-  // Capture the keys when the dialog opens. Otherwise the checkboxes would move as members join and leave.
+  // Keep the list of metadata keys fixed while the dialog is open. Otherwise the checkboxes would move as members join
+  // and leave.
   const [offered] = useState(keys);
   const choose = async (form: FormData): Promise<void> => {
     const chosen = form.getAll("column").map(String).filter(isColumnField);

@@ -125,8 +125,8 @@ interface GroupRowProps {
 }
 
 /**
- * The header row of a group. Its text overflows into empty cells instead of using `colspan`, so that hidden columns
- * stay hidden.
+ * The header row of a group of members. Its text overflows into empty cells, because a cell with `colspan` would bring
+ * back the columns that the style sheet hides.
  */
 function GroupRow({ group: { value, counts }, name, columns, index }: GroupRowProps) {
   return (

@@ -11,7 +11,9 @@ import { Empty } from "../../parts/layout/view.js";
 import { MemberLink } from "../../parts/members/member-link.js";
 
 const MAP_COLUMNS = 64;
-/** Stepping around the colour wheel by this angle keeps any number of hues well separated. */
+/**
+ * The hue difference between consecutive members, in degrees. The golden angle keeps any number of hues well separated.
+ */
 const GOLDEN_ANGLE = 137.5;
 
 interface Share {

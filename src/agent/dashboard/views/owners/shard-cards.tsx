@@ -1,5 +1,5 @@
-// Dashboard cards that show which members hold the cluster's shards and singletons, and which of them recently moved
-// between members.
+// Dashboard cards that show which members hold the cluster's shards and singletons, and list the latest moves of shards
+// and singletons between members.
 
 import type { CallOptions } from "@connectrpc/connect";
 import type { ComponentChildren } from "preact";

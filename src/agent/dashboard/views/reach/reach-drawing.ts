@@ -7,8 +7,8 @@ import type { Palette } from "../../parts/palette.js";
 /** Cells of at least this size are drawn with a gap between them. */
 const PARTED_PX = 16;
 /**
- * The minimum size of a coloured cell, so that it stays visible among the empty cells. Cells that show a failed probe
- * use the larger `LEAST_WRONG_PX`, so that they stand out.
+ * The minimum size of a coloured cell in the reachability matrix, in pixels, so that it stays visible in a large
+ * cluster. Cells that show a failed probe use the larger `LEAST_WRONG_PX`, so that they stand out.
  */
 const LEAST_PX = 2.5;
 const LEAST_WRONG_PX = 6;

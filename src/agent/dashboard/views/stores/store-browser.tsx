@@ -106,8 +106,8 @@ interface SearchFormProps {
 
 function SearchForm({ search, needsToken, onSearch }: SearchFormProps) {
   const [typed, setTyped] = useState({ search, text: "" });
-  // A prefix that the user clicked is displayed with invisible characters escaped. The search uses the unescaped prefix
-  // until the user edits the field.
+  // Whether the user has typed in the field since the last search. If not, the field shows the current prefix with
+  // invisible characters escaped, and submitting searches for the unescaped prefix.
   const isEdited = typed.search === search;
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();

@@ -65,8 +65,8 @@ function Entry({ entry: { value, expiresAt } }: { readonly entry: GetStoreEntryR
 }
 
 /**
- * Shows the time until the key expires. It is a separate component, so that each clock tick does not format the value
- * again.
+ * Shows the time until the key expires. This is a separate component so that a clock tick renders only the countdown,
+ * and does not format the key's value again.
  */
 function Expiry({ atMs }: { readonly atMs: number }) {
   const leftMs = atMs - nowMs.value;
