@@ -19,7 +19,7 @@ forEachFailureDetection(() => {
   ] as [string, string][];
 
   test.each(everywhere)(
-    "a peer that listens on %s is known to other members by its advertiseAddress with the host %s",
+    "a peer that listens on %s is listed by other members under its advertiseAddress (host: %s)",
     async (address, host) => {
       const options = { address, advertiseAddress: `${host}:0` };
       const peer0 = await startPeer({ ...options, name: "peer0" });
@@ -55,7 +55,7 @@ test("with legacy failure detection, a peer whose advertised address is unreacha
 });
 
 test.each(ipv6Hosts)(
-  "a peer that is given its own port on the host %s as a seed recognises that seed as itself",
+  "a peer recognises a seed address as its own if the address has the peer's port and the host %s",
   async (host) => {
     const peer = await startPeer({ address: "[::]:0", advertiseAddress: "127.0.0.1:0" });
     await peer.addSeed(`${host}:${portOf(peer.address)}`);

@@ -16,7 +16,7 @@ const codecThatCalls = (decode: () => void) => ({ codec: { encode: json().encode
 
 const inRequest = <Result>(call: () => Result) => storage.run("request", call);
 
-/** Passes `note` to the library as a callback, and makes the library call it. */
+/** A test case. It passes the function `note` to the library as a callback, and then makes the library call `note`. */
 type Cause = (note: () => void, peer: Peer, other: Peer) => unknown;
 
 const CALLBACKS: Record<string, Cause> = {
@@ -79,7 +79,7 @@ async function contextsSeen(cause: Cause): Promise<unknown[]> {
 }
 
 test.each(Object.entries(CALLBACKS))(
-  "%s runs in the async context of the call that supplied it",
+  "the library runs a callback in the AsyncLocalStorage context of the call that supplied the callback (%s)",
   async (_, cause) => {
     expect(await contextsSeen(cause)).toEqual(["supplier"]);
   },
@@ -115,7 +115,7 @@ test("an AsyncLocalStorage context that a singleton's function enters does not l
   await expect.poll(() => seen.slice(0, 2)).toStrictEqual([undefined, undefined]);
 });
 
-test("a getOrSet loader that waited for another load, and its trace events, run in the async context of its own caller", async () => {
+test("getOrSet runs a loader and emits its trace events in the caller's own async context, even after waiting for another caller's load", async () => {
   const store = (await startPeer()).store("cache");
   const fills: unknown[] = [];
   const onStart = ({ operation }) => operation === "fill" && fills.push(storage.getStore());

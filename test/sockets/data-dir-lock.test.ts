@@ -11,7 +11,7 @@ import { needsPosix } from "../support/platform.js";
 
 const DEEP = join("é".repeat(100), "d".repeat(200));
 
-test("two data directories whose long paths differ only at the end are locked separately, each by one peer", async () => {
+test("two data directories have separate locks even if their long paths differ only in the last character", async () => {
   const folder = join(testFolder(), DEEP);
   for (const dataDir of [join(folder, "a"), join(folder, "b")]) {
     await startPeer({ dataDir });
@@ -33,7 +33,7 @@ describe.each(["linux", "darwin"] as const)(
       return { dir, short };
     }
 
-    test("the lock on a data directory with a long path is compatible with the lock that an earlier release takes through a short path to the same directory", async () => {
+    test("a data directory's lock excludes an earlier release, and vice versa, even if one uses a very long path and the other a short path to the directory", async () => {
       const { dir, short } = setUp();
       const earlier = await holdSocket(join(short, "lock"));
       expect([await isLocked(dir), await lockDataDir(dir)]).toEqual([true, undefined]);

@@ -41,8 +41,8 @@ forEachFailureDetection(() => {
   test("a restarted peer keeps dialling the members saved in its data directory until they return", async () => {
     const folder = testFolder();
     const dataDir = join(folder, "a");
-    // The other peer needs a data directory too. Without it, that peer would not remember its cluster after the
-    // restart, and a saved address alone does not make two clusters merge.
+    // The other peer needs a data directory too, so that it remembers its cluster after the restart. Otherwise it would
+    // start a new cluster, and two clusters do not merge merely because one peer has saved the other's address.
     const ofOther = { name: "b", dataDir: join(folder, "b") };
     const other = await startPeer(ofOther);
     const peer = await startPeer({ name: "a", dataDir, seeds: [other.address] });

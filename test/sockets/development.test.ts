@@ -41,9 +41,9 @@ test("with GOSSIP_DEV, a peer keeps its data in a git-ignored folder across a re
 });
 
 test.each([
-  ["skips the delay and logs no warning if the other member owns no keys", "never", 0, 0],
+  ["skips its delay and logs no warning if the only other member owns no keys", "never", 0, 0],
   [
-    "waits one second and warns about its last store copies if the other member is an ordinary peer",
+    "waits one second and warns that it has a store's last copies if the only other member is an ordinary peer",
     "auto",
     1_000,
     1,
@@ -66,7 +66,7 @@ test("with GOSSIP_DEV, peers of one project folder that start together form a cl
   await eventually(() => expect(peers.map((peer) => peer.members().size)).toEqual([2, 2, 1]));
 });
 
-test("with GOSSIP_DEV, a script that is given the running server's port joins that server, and the script's crash only causes a warning", async () => {
+test("with GOSSIP_DEV, a script that is configured with the running server's address joins that server, and the server only warns when the script crashes", async () => {
   const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   const project = newProject();
   const server = await startPeer(optionsIn(project));

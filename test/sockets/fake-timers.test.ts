@@ -35,7 +35,10 @@ function expectName(seenBy: Peer, of: Peer, name: string): void {
   expect(seenBy.members().get(of.address)?.info.name).toBe(name);
 }
 
-/** Like `eventually`, but uses real timers, because those of `eventually` may be faked. */
+/**
+ * Retries `check` until it passes, like `eventually`, but waits with real timers. `eventually` itself may be using fake
+ * timers.
+ */
 async function eventuallyForReal(check: () => void): Promise<void> {
   for (let left = 1_000; ; left -= 1) {
     try {
@@ -83,7 +86,7 @@ describe.each(Object.entries(WAYS))("with the fake timers %s", (_, begin) => {
 });
 
 describe("the package loaded with a mocked node:timers", () => {
-  test("peers still join, run health checks, spread updates and detect failures if the package is loaded while node:timers is mocked with timers that never fire", async () => {
+  test("peers work normally even if the package is loaded while node:timers is mocked with timers that never fire", async () => {
     vi.resetModules();
     const never = () => ({ unref: () => {}, ref: () => {} });
     vi.doMock("node:timers", () => ({

@@ -35,8 +35,8 @@ test(
 );
 
 /**
- * Returns the active Node.js resources that exist after the hundred peers have run and did not exist before. Resources
- * of the TypeScript loader may have closed in between.
+ * Returns the Node.js resources that are active after the hundred peers have stopped and were not active before they
+ * started. Resources that have disappeared, such as those of the TypeScript loader, are ignored.
  */
 function remaining({ resourcesBefore, resourcesAfter }: Leftovers): string[] {
   const known = [...resourcesBefore];

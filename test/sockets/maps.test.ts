@@ -16,7 +16,7 @@ const SAMPLE = new URL("../released/maps-1.bin", import.meta.url);
 const flags = (peer, options = {}) => peer.map("flags", { schema: v.string(), ...options });
 const code = (expected) => expect.objectContaining({ code: expected });
 
-test('a member reads its own map write immediately, and all members have a write once a write with seenBy "all" resolves', async () => {
+test("a map write is readable at its own member immediately, and at all members once its promise resolves if it has seenBy: all", async () => {
   const [a, b, c] = await startCluster(3);
   flags(a).set("__proto__", "1");
   expect(flags(a).get("__proto__")).toBe("1");
@@ -71,7 +71,7 @@ test("leave() hands over the map writes that no other member has, even if it is 
   expect(() => map.set("late", "")).toThrow(code("STOPPED"));
 });
 
-test("a map value that fails a member's schema is still stored and replicated by that member, and is reported as invalid", async () => {
+test("a member stores and replicates a map value that fails its own schema, but reports the value as invalid", async () => {
   const logger = new RecordingLogger();
   const [newer, older] = await startCluster(2, { logger });
   await flags(newer, { schema: v.number() }).set("k", 2, ALL);
@@ -95,7 +95,7 @@ test("map values written with the json() codec can be read through a schema, and
   expect(() => peer.topic("t", { schema: {} })).toThrow("must be a Standard Schema");
 });
 
-test("opening one map name with two different values of expireAfterMs throws on the same peer, and logs a warning across peers", async () => {
+test("opening a map with a second, different expireAfterMs throws if both calls are on one peer, and logs a warning if they are on different peers", async () => {
   const logger = new RecordingLogger();
   const [a, b] = await startCluster(2, { logger });
   await flags(a).set("k", "kept", ALL);
@@ -160,7 +160,7 @@ test("a cluster that was stopped completely restores its maps from disk, and del
   await eventually(() => expect(flags(first).entries()).toEqual([["kept", "1"]]));
 });
 
-test("on a peer restarted without seeds, map.ready() resolves only after the peer has synced with a member saved in its data directory", async () => {
+test("map.ready() on a peer that restarted without seeds resolves only after the peer has synced with a member that it remembers from its data directory", async () => {
   const dataDir = testFolder();
   const first = await startPeer({ dataDir });
   const other = await startPeer({ seeds: [first.address] });
@@ -193,23 +193,26 @@ test("a peer loads all entries and tombstones from a maps.bin file of format ver
 });
 
 test.each([
-  ["that is cut in half", (bytes) => bytes.subarray(0, bytes.length / 2), "checksum"],
-  ["with a changed byte", (bytes) => bytes.fill(0, 60, 61), "checksum"],
-  ["that is empty", (bytes) => bytes.subarray(0, 0), "not a map file"],
-  ["of a later format version", (bytes) => bytes.fill(2, 10, 11), "has format 2"],
-  ["of another cluster", (bytes) => bytes, 'the cluster "sample"'],
-])("a peer moves aside and reports a maps.bin file %s", async (_, damage, fault) => {
-  const [dataDir, logger] = [testFolder(), new RecordingLogger()];
-  const bytes = damage(readFileSync(SAMPLE));
-  writeFileSync(join(dataDir, "maps.bin"), bytes);
-  const peer = await startPeer({ dataDir, logger });
-  expect(peer.stats()).toMatchObject({ mapKeys: 0, mapFileFaults: 1 });
-  expect(logger.messages).toContainEqual(expect.stringContaining(fault));
-  const aside = readdirSync(dataDir).find((name) => name.startsWith("maps.bin.aside-"));
-  expect(readFileSync(join(dataDir, aside))).toEqual(bytes);
-});
+  ["is truncated", (bytes) => bytes.subarray(0, bytes.length / 2), "checksum"],
+  ["has a changed byte", (bytes) => bytes.fill(0, 60, 61), "checksum"],
+  ["is empty", (bytes) => bytes.subarray(0, 0), "not a map file"],
+  ["has a later format version", (bytes) => bytes.fill(2, 10, 11), "has format 2"],
+  ["belongs to another cluster", (bytes) => bytes, 'the cluster "sample"'],
+])(
+  "a peer moves its maps.bin file aside and reports the problem if the file %s",
+  async (_, damage, fault) => {
+    const [dataDir, logger] = [testFolder(), new RecordingLogger()];
+    const bytes = damage(readFileSync(SAMPLE));
+    writeFileSync(join(dataDir, "maps.bin"), bytes);
+    const peer = await startPeer({ dataDir, logger });
+    expect(peer.stats()).toMatchObject({ mapKeys: 0, mapFileFaults: 1 });
+    expect(logger.messages).toContainEqual(expect.stringContaining(fault));
+    const aside = readdirSync(dataDir).find((name) => name.startsWith("maps.bin.aside-"));
+    expect(readFileSync(join(dataDir, aside))).toEqual(bytes);
+  },
+);
 
-test("a start with the wrong cluster name does not destroy the maps that a later start with the right name loads", async () => {
+test("a peer's saved maps survive a start with the wrong cluster name, and are loaded at the next start with the right name", async () => {
   const dataDir = testFolder();
   for (const cluster of ["right", "wrong"]) {
     const peer = await startPeer({ dataDir, cluster });

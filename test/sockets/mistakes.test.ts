@@ -87,7 +87,7 @@ const ACCEPTED: Mistakes = {
 };
 
 test.each(Object.entries(REFUSED))(
-  "an incorrect API call that is rejected logs one warning, which does not reveal the caller's data and contains: %s",
+  "a rejected API call logs one warning that does not reveal the caller's data (expected text: %s)",
   async (text, call) => {
     const parts = await setUp();
     // This call is not awaited. Vitest would fail the test if that caused an unhandled rejection.
@@ -99,7 +99,7 @@ test.each(Object.entries(REFUSED))(
 );
 
 test.each(Object.entries(ACCEPTED))(
-  "an API call with a likely mistake succeeds, and logs one warning even if it is repeated; the warning contains: %s",
+  "an API call with a likely mistake still succeeds, and logs only one warning when it is repeated (expected text: %s)",
   async (text, call) => {
     const parts = await setUp();
     await Promise.all([call(parts), call(parts)]);
@@ -131,7 +131,7 @@ test.each([runCoordinator, invalidator, registerGossipResolver, createAdapter, g
   },
 );
 
-test("passing store.delete or map.get to forEach, and an error thrown by a getOrSet loader, cause no warning about a likely mistake", async () => {
+test("a peer logs no misuse warning when store.delete or map.get is passed to forEach, or when a getOrSet loader throws", async () => {
   const { store, map, warnings } = await setUp();
   for (const keys of [["a", "b"], new Set(["a"])]) {
     keys.forEach(store.delete, store);
@@ -141,7 +141,7 @@ test("passing store.delete or map.get to forEach, and an error thrown by a getOr
   expect(warnings).toEqual([]);
 });
 
-test("without a logger, rejected store calls whose error messages differ only in a number cause a single process warning", async () => {
+test("a peer without a logger emits only one process warning for rejected store calls whose error messages differ only in a number", async () => {
   const emit = vi.spyOn(process, "emitWarning").mockReturnValue();
   onTestFinished(() => emit.mockRestore());
   const store = (await startPeer()).store("cache");

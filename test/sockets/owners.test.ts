@@ -16,8 +16,7 @@ function ownersBy(peer: Peer): (string | undefined)[] {
 
 test("all peers agree on the owners of keys, and a cordoned member owns no keys but stays a member", async () => {
   const [a, b, c] = await startCluster(3);
-  // Retry, because with `detector: "worker"` the key owners may be updated after `members()` already shows a new
-  // member.
+  // Retry, because with `detector: "worker"` the key owners can lag behind the member list that `members()` returns.
   await eventually(() => {
     expect(new Set(ownersBy(a)).size).toBe(3);
     expect(ownersBy(b as Peer)).toEqual(ownersBy(a));
@@ -193,7 +192,7 @@ test("peer.watch() yields members as they start to match its filter, change and 
   await expect(broken.next()).rejects.toThrow("a filter of one's own");
 });
 
-test("a health check that never settles is retried, and a check that always passes after its timeout leaves the peer not serving", async () => {
+test("a peer retries a health check that hangs, and stays not serving as long as each check passes only after its timeout", async () => {
   const hang = new Promise(() => {});
   let answer: () => unknown = () => hang;
   const peer = await startPeer({
@@ -305,7 +304,7 @@ test("requestOwner() works with a key of one megabyte, even after an owners() fi
   expect(await peer.requestOwner(key, "echo")).toBe("done");
 });
 
-test("a member that loses ownership of a key while it validates a request refuses the request with NOT_OWNER, and names its current peer.epoch", async () => {
+test("a member refuses a request with NOT_OWNER if it loses ownership of the key while it validates the request", async () => {
   const peer = await startPeer();
   const validate = async (value: unknown) => {
     void peer.cordon();
@@ -321,7 +320,7 @@ test("a member that loses ownership of a key while it validates a request refuse
   expect(peer.stats().ownerRefusals).toBe(1);
 });
 
-test('a peer with ownsKeys: "auto" owns keys only while no ordinary key-owning peer is present, or after it registers a handler', async () => {
+test("a peer with ownsKeys: auto owns keys only if it has registered a handler or if no ordinary key-owning peer is present", async () => {
   const looker = await startPeer({ ownsKeys: "auto" });
   const seeds = [looker.address];
   const never = await startPeer({ ownsKeys: "never", seeds });
@@ -346,7 +345,7 @@ test("a member with an ownerId owns the same keys after it restarts at another a
   expect(placements[1]).toEqual(placements[0]);
 });
 
-test("requestOwner(), owner(), isOwner() and moves() accept a where filter string, and requestOwner() ignores a filter function, which cannot be sent", async () => {
+test("requestOwner(), owner(), isOwner() and moves() choose the owner among the members that match a where string, but requestOwner() ignores a where function", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   b.update({ metadata: { role: "store" } });
   b.handle("name", {}, () => "b");
@@ -360,7 +359,7 @@ test("requestOwner(), owner(), isOwner() and moves() accept a where filter strin
   expect(await a.requestOwner(key, "name", undefined, unsendable)).toBe("a");
 });
 
-test("a key's owner serves a request from a peer with a different peer.epoch (view of the owners), unless the request passes the epoch option", async () => {
+test("a key's owner serves a request even if the sender's view of the owners (peer.epoch) differs, unless the request sets the epoch option", async () => {
   const owner = await startPeer({ minMembers: 1 });
   const asker = await startPeer({ minMembers: 3, seeds: [owner.address] });
   await Promise.all([owner, asker].map((peer) => peer.waitFor((members) => members.size === 2)));
@@ -372,7 +371,7 @@ test("a key's owner serves a request from a peer with a different peer.epoch (vi
   expect(await errorCodeOf(strict)).toBe("NOT_OWNER");
 });
 
-test("an idempotent requestOwner() call is retried at the new owner when the old owner, whose handler hangs, loses the key", async () => {
+test("an idempotent requestOwner() call is retried at the key's new owner if ownership moves while the old owner's handler hangs", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   a.handle("get", {}, () => "a");
   b.handle("get", {}, () => new Promise(() => void b.cordon()));

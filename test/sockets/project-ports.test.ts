@@ -11,8 +11,8 @@ import { testFolder } from "../support/folder.js";
 const LISTEN = "127.0.0.1:7000";
 
 /**
- * Returns helpers that simulate the processes of one project. Nothing listens on the ports that they use, and nothing
- * dials them.
+ * Returns helpers that simulate the processes of one project. The ports in these tests are only numbers: nothing
+ * listens on them or dials them.
  */
 function project() {
   const sharedDir = testFolder();

@@ -82,7 +82,7 @@ describe("a data directory", () => {
 });
 
 describe("GossipError", () => {
-  test("a GossipError from one JavaScript realm's copy of the package passes instanceof for the other copy's GossipError", async () => {
+  test("instanceof GossipError recognises an error from a copy of the package in another JavaScript realm", async () => {
     const foreign = await startForeign().then((peer) => errorOf(peer.askLinks("127.0.0.1:1")));
     expect(foreign).toBeInstanceOf(GossipError);
     expect(foreign.code).toBe("UNKNOWN_MEMBER");

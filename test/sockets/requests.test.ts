@@ -152,8 +152,8 @@ describe("a question", () => {
   test("peer.ask() aborts the handlers that are still running when the caller stops iterating early", async () => {
     const peers = await startCluster(2);
     const [begun, aborted] = [deferred<void>(), deferred<void>()];
-    // Answer only after the other member's handler has started. If `ask()` ended sooner, that handler would get an
-    // already aborted signal and never see the abort event.
+    // Answer only after the other member's handler has started. If `ask()` ended sooner, the other handler would start
+    // with an already aborted signal and never see the abort event.
     peers[0].handle("quick", {}, () => begun.promise.then(() => 1));
     peers[1]?.handle("quick", {}, (_, { signal }) => {
       signal.addEventListener("abort", () => aborted.resolve());

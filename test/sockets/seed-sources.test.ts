@@ -91,7 +91,7 @@ test("a seed source requires a cluster name, keys or TLS", async () => {
   await expect(startPeer({ seeds: [() => []] })).rejects.toThrow("requires cluster, keys or tls");
 });
 
-test("dnsSrv replaces an SRV target with the IP address from its own DNS servers only if the peer cannot resolve that host name itself", async () => {
+test("dnsSrv resolves an SRV target's host name through its own DNS servers only if the peer's lookup cannot resolve that name", async () => {
   const records = { "shop.test": ["a.test:1", "b.test:1", "c.test:1"], "none.test": [":0"] };
   const ips = (name, family) => (family === 4 && name !== "c.test" ? ["127.0.0.1"] : []);
   const servers = [await startDnsServer(ips, records)];

@@ -21,7 +21,10 @@ import {
   startPeer,
 } from "../support/peers.js";
 
-/** A seed that does not answer is retried after at most 5 s. This timeout leaves time for the retry to complete. */
+/**
+ * How long a test waits for a peer to retry a seed that did not answer. The retry starts after at most 5 s, and the
+ * rest is time for it to complete.
+ */
 const SEED_BOUND_MS = 20_000;
 
 /** Makes `server`, which is not a peer, listen until the test ends. Returns its address. */

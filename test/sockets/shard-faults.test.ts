@@ -12,7 +12,7 @@ import { needsPosix } from "../support/platform.js";
 const never = () => new Promise<never>(() => {});
 
 /**
- * Cordons the peer and registers it for the shards. It is then eligible to hold them, but gets none until it is
+ * Cordons the peer and registers it as a candidate for the test's shards. The peer gets no shard until it is
  * uncordoned.
  */
 async function standBy(peer: Peer, options = {}) {
@@ -22,7 +22,7 @@ async function standBy(peer: Peer, options = {}) {
   return host;
 }
 
-test("a shard's holder that resumes from a stall after it was declared failed runs no handler, and closes its shard", async () => {
+test("a member that was declared failed during a stall closes its shard when it resumes, without running any handler", async () => {
   needsPosix("SIGSTOP");
   const [successor] = await startCluster(2, { probeTimeoutMs: 500 });
   await using holder = fork(new URL("stalling-holder.js", import.meta.url), [successor.address]);
@@ -32,8 +32,8 @@ test("a shard's holder that resumes from a stall after it was declared failed ru
   await eventually(() => expect(successor.members().size).toBe(2));
   successor.uncordon();
   expect(await shards.request("key", "add")).toBe(1);
-  // Cordon the successor, so that normal placement would prefer the old holder. The successor can then keep the shard
-  // only because the old holder stalled.
+  // Cordon the successor, so that normal placement would prefer the old holder. The old holder must still close its
+  // shard when it resumes, and the stall is then the only possible cause.
   await successor.cordon();
   holder.kill("SIGCONT");
   await holder.messages.next();
@@ -112,7 +112,7 @@ test("without onError, a shard error goes to the logger, or becomes a process wa
   expect(warn.mock.calls).toEqual([[fault("STATE_LOST", "no other member")]]);
 });
 
-test("a shard request fails with an error that mentions the cordon if the only member that could hold the shard is cordoned", async () => {
+test("a shard request's error mentions the cordon if the only member that could hold the shard is cordoned", async () => {
   const peer = await startPeer();
   await peer.cordon();
   const { shards } = counters(peer);
@@ -156,7 +156,7 @@ test("a member whose registry is too full to record its shards stops offering to
   expect(a.stats().shardsOpen).toBe(0);
 });
 
-test("a request handler that leave() is waiting for can still send requests to key owners and shards", async () => {
+test("a running request handler can still send requests to key owners and shards while its peer's leave() waits for it", async () => {
   const [leaver, other] = await startCluster(2);
   for (const peer of [leaver, other]) peer.handle("who", {}, () => peer.address);
   counters(other, { count: 1 });

@@ -94,7 +94,7 @@ test.each([
   ["no database", () => Promise.reject(new Error("no database"))],
   ["longer than 20 ms", () => new Promise<never>(() => {})],
 ])(
-  "a shard's open callback that fails with \"%s\" is reported, is named in callers' errors, and is retried",
+  "a member reports and retries a shard's open callback that fails, and includes the failure in callers' errors (failure: %s)",
   async (text, broken) => {
     const peer = await startPeer();
     let isBroken = true;
@@ -153,7 +153,7 @@ test("invalid uses of shards and singletons are refused with an explanation", as
   expect(() => peer.singleton("job", () => {})).toThrow("already runs");
 });
 
-test("a singleton stays at its member when other members register it too, and ends there before it starts at another member", async () => {
+test("a singleton does not move when more members register it, and ends at its old member before it starts at a new member", async () => {
   const peers = await startCluster(3);
   const log: string[] = [];
   const start = (peer: Peer) =>
@@ -188,7 +188,7 @@ test("a singleton that throws is reported, and restarts with a higher fencing to
   expect(errors[0]).toEqual(fault("SHARD_FAILED", "boom"));
 });
 
-test("a singleton whose lease renewal hangs is aborted before a separate cluster that shares the lease starts the same singleton", async () => {
+test("a member aborts its singleton when the lease renewal hangs, before a separate cluster with the same lease starts that singleton", async () => {
   const [a, b] = [await startPeer(), await startPeer()];
   const records = new Map<string, StoredLease>();
   const [log, errors]: [string[], unknown[]] = [[], []];

@@ -93,7 +93,7 @@ test("on a sharedPeer in development mode, a new request handler replaces the ea
   expect(write.mock.calls).toEqual([['gossip: replaced the handler of "version"\n']]);
 });
 
-test("on a sharedPeer in development mode, a replaced singleton ends before its replacement starts, and only the latest of several quick replacements starts", async () => {
+test("a sharedPeer in development mode ends a replaced singleton first, and then starts only the latest of several replacements", async () => {
   const { peer } = await startShared();
   const steps: string[] = [];
   const gate = new EventTarget();
@@ -131,7 +131,7 @@ test("on a sharedPeer in development mode, a singleton can be registered again w
   await eventually(() => expect(steps).toEqual(["start 1", "end 1", "start 2"]));
 });
 
-test("on a sharedPeer in development mode, a singleton's replacement starts even if the replaced code ignores its abort signal, and the wait is logged", async () => {
+test("a sharedPeer in development mode logs the wait and eventually starts a singleton's replacement if the old code ignores its abort signal", async () => {
   const { peer, logger } = await startShared();
   const first = peer.singleton("job", () => new Promise(() => {}), { timeoutMs: 2_500 });
   await eventually(() => expect(first.isRunning).toBe(true));
@@ -141,7 +141,7 @@ test("on a sharedPeer in development mode, a singleton's replacement starts even
   expect(String(logger.error.mock.calls)).toContain("did not end after its signal");
 });
 
-test("on a sharedPeer in development mode, a singleton's replacement that is waiting for the old code to end does not start during a leave", async () => {
+test("a sharedPeer in development mode does not start a singleton's pending replacement after leave() is called", async () => {
   const { peer } = await startShared();
   const steps: string[] = [];
   const first = peer.singleton("job", job(steps, 1));
@@ -189,7 +189,7 @@ test.each([0, 1])(
   },
 );
 
-test("on a sharedPeer in development mode, a shard whose replaced open callback is still running is opened again by the new callback", async () => {
+test("a sharedPeer in development mode reopens a shard with the new open callback if the shards are registered again while the old open callback is running", async () => {
   const { peer } = await startShared();
   const gate = new EventTarget();
   const open = vi.fn(() => once(gate, "open").then(() => 1));

@@ -16,8 +16,8 @@ shards.handle("add", {}, () => {
   console.log("ran here");
   return 0;
 });
-// Stop this process when the test sends a message. Then send a request in the same tick in which the process resumes,
-// before it has read anything from the network.
+// Suspend this process with SIGSTOP when the test sends a message. When the process resumes, send a request in the same
+// tick, before the process has read anything from the network.
 process.on("message", () => {
   process.kill(process.pid, "SIGSTOP");
   void shards.request("key", "add").then((count) => process.send(count));

@@ -28,8 +28,8 @@ async function addressOf(server): Promise<string> {
 }
 
 /**
- * Waits until the peer has tried its seeds. Then shortens the one-second timers after which the peer warns that its
- * start is stuck.
+ * Makes the peer's start-up warning come sooner. Waits until the peer has tried its seeds, and then shortens the
+ * one-second timers that delay the warning.
  */
 async function hurry(peer: Peer): Promise<void> {
   await eventually(() => expect(peer.seeds().every(({ ended }) => ended)).toBe(true));
@@ -94,7 +94,7 @@ describe.skipIf(!hasIpv6Loopback())("with IPv6 seeds", () => {
     ["a host name", { seeds: ["shop.test:1"], lookup: resolvingTo("::1") }],
     ["a seed source", { seeds: [async () => ["[::1]:1"]], cluster: "shop" }],
   ])(
-    "a peer that listens on IPv4 and has only IPv6 seeds warns to listen on [::] rather than to continue alone (seed: %s)",
+    "the start-up warning recommends listening on [::], not continuing alone, if a peer listens on IPv4 but has only IPv6 seeds (seed: %s)",
     async (_, options) => {
       const warning = await warningWith(options);
       expect(warning).toContain("listen on [::]:");
@@ -117,7 +117,7 @@ describe.skipIf(!hasIpv6Loopback())("with IPv6 seeds", () => {
     },
   );
 
-  test("a peer that listens on IPv4 and continues alone because its IPv6 seed is unreachable logs that it should listen on [::]", async () => {
+  test("a peer that listens on IPv4 recommends listening on [::] in its log when it continues alone after failing to reach its IPv6 seed", async () => {
     const logger = new RecordingLogger();
     await (await startPeer({ seeds: ["[::1]:1"], aloneAfterMs: 0, logger })).ready();
     await eventually(() => expect(logger.messages.join()).toMatch(/alone.*listen on \[::\]:/));
@@ -143,7 +143,7 @@ describe.each([
   );
 });
 
-test("if a seed's DNS name does not list this peer, the start-up warning suggests that the name may list only healthy replicas", async () => {
+test("the start-up warning mentions that DNS may list only healthy replicas if the seed's DNS name does not resolve to the peer itself", async () => {
   const servers = [await startDnsServer(() => [])];
   for (const options of [
     { seeds: ["shop.test:1"], lookup: resolvingTo() },
@@ -173,7 +173,7 @@ test("repeated addSeed calls keep reporting the wrong shared key as their reason
     await expect(peer.addSeed(address)).rejects.toThrow("none of our shared keys");
 });
 
-test("aloneAfterMs lets a peer continue alone if its seed's port is closed, but not if the seed refuses it for a wrong key, missing key or wrong cluster name", async () => {
+test("aloneAfterMs lets a peer continue alone if its seed's port is closed, but not if the seed refuses the peer's shared key or cluster name", async () => {
   const warningsOf = recordWarnings();
   const refused = [
     await startBeside({ cluster: "a" }, { aloneAfterMs: 0 }),

@@ -1,5 +1,5 @@
-// Tests what the Kubernetes and PostgreSQL lease adapters send to their servers, which are mocked here. test/engines
-// uses real servers.
+// Tests what the Kubernetes and PostgreSQL lease adapters send to their servers, using mock servers. The tests in
+// test/engines use real servers.
 
 import { EventEmitter } from "node:events";
 import { kubernetesLease } from "gossip/kubernetes";

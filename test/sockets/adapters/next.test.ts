@@ -93,21 +93,26 @@ test.each([
 );
 
 test.each([
-  ["exits with code 0", "const cleanup = () => process.exit(0)", "down\n", /^$/],
   [
-    "exits with the signal's exit code",
+    "shuts its peer down first if the listener calls process.exit(0)",
+    "const cleanup = () => process.exit(0)",
+    "down\n",
+    /^$/,
+  ],
+  [
+    "shuts its peer down first if the listener calls process.exit(143)",
     "const cleanup = (signal) => process.exit(143)",
     "down\n",
     /^$/,
   ],
   [
-    "is not recognised",
+    "prints a warning if it does not recognise the listener",
     "const other = () => process.exit(), cleanup = other",
     "",
     /listener of Next.js 16.99.0/,
   ],
 ])(
-  "on SIGTERM, nextPeer shuts its peer down before Next.js exits, or else prints a warning, when the signal listener of Next.js %s",
+  "when Next.js's own signal listener ends the process on SIGTERM, nextPeer %s",
   async (_, listener, stdout, stderr) => {
     const program = `
     import { nextPeer } from "gossip/next";

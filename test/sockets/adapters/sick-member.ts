@@ -18,8 +18,8 @@ export async function expectAvoidedThenRestored(
   [first, , sick]: readonly [Peer, Peer, Peer],
   calls: readonly (() => Promise<string>)[],
 ): Promise<void> {
-  // All calls of one batch start at the same time. Each caller therefore sends at most one of them to the degraded
-  // member, as a trial to see whether it has recovered.
+  // All calls of one batch start at the same time. Each caller therefore sends at most one call per batch to the
+  // degraded member, as a trial to see whether that member has recovered.
   const round = () =>
     Promise.all(calls.flatMap((call) => Array.from({ length: 9 }, () => call().catch(() => ""))));
   const health = () => first.members().get(sick.address)?.health;

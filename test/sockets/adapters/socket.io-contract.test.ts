@@ -30,7 +30,7 @@ describe.each(["one server in memory", "two servers by gossip"])("socket.io with
     return { io, other, near, far, received };
   }
 
-  test("socket.io clients receive broadcast binary and JSON values exactly as socket.io's parser encodes them", async () => {
+  test("socket.io clients receive the binary and JSON values of a broadcast in the form that socket.io's own parser produces", async () => {
     const { io, received } = await setUp();
     const bytes = Uint8Array.of(1, 2, 3, 4);
     const pairs = [
@@ -51,7 +51,7 @@ describe.each(["one server in memory", "two servers by gossip"])("socket.io with
     ]);
   });
 
-  test("a burst of socket.io broadcasts that is larger than the publish queue, including one message of 5 MB, arrives in order", async () => {
+  test("socket.io clients receive a burst of broadcasts in order, even if the burst exceeds the publish queue and contains a 5 MB message", async () => {
     const { io, received } = await setUp();
     const numbers = Array.from({ length: 2_000 }, (_, index) => index);
     const [small, large] = ["x".repeat(18_000), Buffer.alloc(5_000_000)];

@@ -87,7 +87,7 @@ test.each(["leaves", "crashes", "closes"])(
   },
 );
 
-test("a socket.io broadcast with acknowledgements resolves without the answers from the clients of a crashed server", async () => {
+test("a socket.io broadcast with acknowledgements does not wait for the clients of a crashed server", async () => {
   for (const client of clients) client.on("who", (reply) => reply("me"));
   const stopped = peers[2]?.stop();
   expect(await servers[0]?.timeout(20_000).emitWithAck("who")).toEqual(["me", "me"]);

@@ -151,7 +151,7 @@ test.each([
   },
 );
 
-test("gossipDispatcher reports a response that breaks off after its headers to the peer once, as a failed call", async () => {
+test("gossipDispatcher calls peer.report() once, with the outcome failed, when a response breaks off after its headers", async () => {
   const peer = await startPeer();
   const [server] = await serveNames([peer]);
   server?.removeAllListeners("request").on("request", (_request, response) => response.write("a"));
@@ -199,7 +199,7 @@ test("gossipDispatcher retries a request with a stream body at the next member i
   }
 });
 
-test("gossipDispatcher sends a request for a URL outside its configured origin directly, and does not report the outcome to the peer", async () => {
+test("gossipDispatcher bypasses load balancing for a URL outside its configured origin, and does not call peer.report() for that request", async () => {
   const peer = await startPeer();
   await serveNames([peer]);
   const report = vi.spyOn(peer, "report");

@@ -60,8 +60,8 @@ function transportTo({ url: baseUrl }: Admin, protocol: Protocol): Transport {
 }
 
 /**
- * Returns the first message of a stream that satisfies `isWanted`, and then aborts the call. Merely stopping to read
- * would leave the call open.
+ * Returns the first message of a stream that satisfies `isWanted`, and then aborts the call. Without the abort, the
+ * call would stay open.
  */
 export async function firstOf<T>(
   open: (options: CallOptions) => AsyncIterable<T>,

@@ -77,7 +77,10 @@ test("the admin service serves the dashboard for GET /, and 404 for other paths 
   expect((await fetch(admin.url, { method: "POST" })).status).toBe(404);
 });
 
-/** Serves a dashboard folder that has a secret file next to it, and returns the server's URL. */
+/**
+ * Serves a temporary dashboard folder, and returns the server's URL. A secret file lies just outside the folder, for
+ * the path traversal tests.
+ */
 async function servePage(): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), "gossip-page-"));
   onTestFinished(() => rm(folder, { recursive: true }));

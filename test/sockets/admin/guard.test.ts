@@ -55,7 +55,7 @@ test("the admin service accepts a same-origin request, and refuses a request wit
   }
 });
 
-test("the admin service refuses requests for an image or iframe on another site's page, but accepts navigation by a link", async () => {
+test("the admin service refuses a request that another site's page makes for an image or iframe, but accepts navigation through a link on such a page", async () => {
   const { admin } = await startAgent();
   const host = admin.address;
   const from = (site: string, dest: string) =>

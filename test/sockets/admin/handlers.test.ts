@@ -85,7 +85,7 @@ describe("a handler that is registered over a stream", () => {
   });
 
   test.each(["end", "abort"] as const)(
-    "on the %s of an admin client's Handle stream, its pending requests fail with HANDLER_GONE and its handler is unregistered",
+    "the admin service unregisters a client's handler and fails its pending requests with HANDLER_GONE when the client calls %s() on its Handle stream",
     async (how) => {
       const { peer, admin } = await startAgent();
       const stream = await registered(admin);
@@ -97,7 +97,7 @@ describe("a handler that is registered over a stream", () => {
     },
   );
 
-  test("an admin Handle stream that has registered a handler stays open beyond requestTimeoutMs, while a stream that has not registered is cancelled", async () => {
+  test("the admin service cancels a Handle stream after requestTimeoutMs only if the stream has not registered a handler", async () => {
     const { peer, admin } = await startAgent({}, { limits: { requestTimeoutMs: 1_000 } });
     const stream = await registered(admin);
     await expect(openStream(admin).next()).rejects.toMatchObject({ code: Code.Canceled });
@@ -131,7 +131,7 @@ describe("the admin method PollRequests", () => {
     expect(await asked).toEqual(["a", "b"]);
   });
 
-  test("a handler registered by the admin method PollRequests outlives handlerLeaseMs only while a request awaits its answer", async () => {
+  test("the admin service unregisters a PollRequests handler after handlerLeaseMs without a poll, but not while a request awaits the handler's answer", async () => {
     const { peer, admin } = await startAgent({}, { limits: { handlerLeaseMs: 20 } });
     const client = clientOf(admin, "connect-json");
     const poll = client.pollRequests({ name: "job" });

@@ -32,7 +32,7 @@ describe.each(PROTOCOLS)("the admin service over %s", (protocol) => {
     expect(info?.metadata["z"]?.kind).toEqual({ case: "data", value: data });
   });
 
-  test("the admin method WatchEvents returns a recent update event, and with pastOnly ends after the past events", async () => {
+  test("the admin method WatchEvents replays a recent update event, and ends the stream after the replay if pastOnly is set", async () => {
     const { peer, admin } = await startAgent({ name: "a" });
     const client = clientOf(admin, protocol);
     peer.updateInfo({ name: "b" });
@@ -144,7 +144,7 @@ test("the admin method Ask queries all members or those that match a filter, and
   expect(unreadable).toMatchObject({ code: Code.InvalidArgument });
 });
 
-test("the admin method Explain shows that a member has left, and Forget removes such a member but refuses a live member", async () => {
+test("the admin method Forget refuses a live member, but removes a member once Explain shows that it has left", async () => {
   const [first, second] = await startCluster(2);
   const client = clientOf(await serve(first));
   const address = second?.address ?? "";

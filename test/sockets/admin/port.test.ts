@@ -48,7 +48,7 @@ test.each([
   ["nothing at all", ""],
   ["half of the HTTP/2 preface", PREFACE.slice(0, 12)],
 ])(
-  "the admin port disconnects a client that sends %s after firstBytesTimeoutMs",
+  "the admin port disconnects a client when firstBytesTimeoutMs expires if the client has sent %s",
   async (_what, bytes) => {
     const { admin } = await startAgent({}, { limits: { firstBytesTimeoutMs: 50 } });
     const client = open(admin);
@@ -133,7 +133,7 @@ test("the admin port closes a new connection beyond maxConnections if the existi
   expect(first.socket.destroyed).toBe(false);
 });
 
-test("at maxConnections, the admin port closes a connection without a call to admit a new connection", async () => {
+test("the admin port admits a new connection at maxConnections by closing a connection that has no open call", async () => {
   const { admin } = await startAgent({}, { limits: { maxConnections: 1 } });
   const first = open(admin);
   await once(first.socket, "connect");

@@ -10,7 +10,7 @@ import { clientOf, firstOf, serve, startAgent } from "./clients.js";
 const topic = "deploys";
 
 test.each([0, 2])(
-  "PollMessages calls that start after %i messages on a topic receive each later message once, in batches of limited size",
+  "the admin method PollMessages returns each new message of a topic once, in batches of limited size (messages before the first poll: %i)",
   async (before) => {
     const { peer, admin } = await startAgent();
     const client = clientOf(admin, "connect-json");

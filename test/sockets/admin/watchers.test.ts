@@ -1,5 +1,5 @@
-// Tests admin clients that watch a stream and are slow, disconnected, too many, or reconnecting. Such a client may
-// occupy one of the `maxWatchers` slots, but must cost the peer nothing more.
+// Tests admin clients that watch a stream and misbehave: they read slowly, disconnect, reconnect, or are too many. Such
+// a client may occupy one of the `maxWatchers` slots, but must use no other resources of the peer.
 
 import { randomBytes } from "node:crypto";
 import { defaultMaxListeners } from "node:events";
@@ -18,7 +18,7 @@ import { clientOf, firstOf, rename, startAgent } from "./clients.js";
 
 /**
  * Metadata that makes each info update so large that the operating system's socket buffers hold at most a few hundred
- * updates. The text is random, so that it stays large when the service compresses its responses.
+ * updates. The text is random, so that response compression cannot shrink it much.
  */
 const FILLER = randomBytes(45_000).toString("base64");
 const UPDATES = 500;

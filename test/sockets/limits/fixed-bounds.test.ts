@@ -92,8 +92,8 @@ function linesOf(count: number, happens: (logger: RecordingLogger) => () => void
 }
 
 /**
- * Returns whether an inbound link that this peer has closed tolerates `count` more frames without destroying its
- * connection.
+ * Returns whether the remote side can send `count` more frames on an inbound link that this peer has closed, without
+ * this peer destroying the connection.
  */
 function toleratesLateFrames(count: number): boolean {
   let isCut = false;
@@ -117,8 +117,8 @@ function toleratesLateFrames(count: number): boolean {
 }
 
 /**
- * Returns whether a gRPC call that the server has refused tolerates `count` more chunks of data without destroying its
- * connection.
+ * Returns whether a client can send `count` more chunks of data on a gRPC call that the server has refused, without the
+ * server destroying the connection.
  */
 function toleratesLateChunks(count: number): boolean {
   let isCut = false;
@@ -163,8 +163,8 @@ async function keepsHealthWatches(count: number): Promise<boolean> {
     calls.push(call);
     await eventually(() => expect(call.bytesReceived).toBeGreaterThan(0));
   }
-  // An evicted call gets its trailers one event-loop iteration after the response that evicted it. Complete one more
-  // call to be sure that they have arrived.
+  // The trailers of an evicted call arrive one event-loop iteration after the response to the newer call that evicted
+  // it. Complete one more call to be sure that the trailers have arrived.
   await caller.begin({ ":path": "/GossipService/Ping" }).read().send("").end().status();
   const ended = calls.filter(({ stream }) => stream.closed || stream.readableEnded);
   for (const call of ended) expect(await call.status()).toMatch(/^8 more than 64/);
@@ -190,7 +190,7 @@ async function answersTogether(count: number): Promise<boolean> {
 async function takesFromTools(bytes: number): Promise<boolean> {
   const { address } = await startPeer();
   const call = new Http2Caller(address).begin({ ":path": REFLECTION }).read();
-  // Pad the request to that size with an unknown protobuf field.
+  // Pad the request to `bytes` bytes with an unknown protobuf field.
   const filling = Buffer.alloc(bytes - 5);
   const request = Buffer.concat([Buffer.of(0x3a, 0, 0x7a), varint(filling.length), filling]);
   call.stream.end(framed([request]));
@@ -250,8 +250,8 @@ function opensLinksForAskLinks(count: number): boolean {
 }
 
 /**
- * Records `count` declarations that a member has failed, each from a different peer. Returns whether the first
- * declaration is still remembered when its member refutes it.
+ * Records that `count` members were declared failed, each by a different peer. Returns whether the first declaration is
+ * still remembered when the first member refutes it.
  */
 function remembersDeclarations(count: number): boolean {
   const trust = new ReporterTrust(1, TRUST_TIMING);
@@ -286,8 +286,8 @@ function isCorrected(leadMs: number): boolean {
 }
 
 /**
- * Returns whether a peer warns when another member sends a record of that peer whose generation (start time) lies
- * `leadMs` in the future.
+ * Returns whether a peer warns when it receives a record about itself with a generation (start time) that is `leadMs`
+ * in the future.
  */
 function warnsOfFutureGeneration(leadMs: number): boolean {
   const lone = new LoneNode();

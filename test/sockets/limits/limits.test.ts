@@ -247,8 +247,8 @@ const LIMITS = {
   ),
   maxMetadataOfAllBytes: few((bytes, maxMetadataOfAllBytes) => {
     const lone = new LoneNode({ limits: { maxMetadataOfAllBytes } });
-    // Members share half of `maxMetadataOfAllBytes` on a first-come, first-served basis, so size this key to fill that
-    // half.
+    // Only half of `maxMetadataOfAllBytes` is a pool that members share on a first-come, first-served basis. Size this
+    // key to fill that pool.
     const key = "k".repeat(
       Math.ceil(bytes / 2) - KEY_COST_BYTES - hashOf(lone.core.own).payloadBytes,
     );
@@ -317,8 +317,8 @@ const LIMITS = {
   ),
   maxRetainedBytes: few((count, most) =>
     isHeld(
-      // The fixed overhead of the per-publisher message logs may use half of `maxRetainedBytes`, so this value allows
-      // `most` logs.
+      // Each publisher's message log has a fixed overhead, and these overheads may use half of `maxRetainedBytes` in
+      // total. This value therefore allows `most` logs.
       { maxRetainedBytes: 2 * most * (LOG_BYTES + "t".length) },
       addresses(count).map((origin) => runOf({ origin })),
     ),

@@ -20,8 +20,8 @@ const LEAST: Partial<Limits> = {
 };
 const MOST: Partial<Limits> = { maxVersion: 2 ** 31 - 2, maxPayloadBytes: 1_048_576 };
 /**
- * Values for the limits that constrain each other. They are chosen so that those constraints do not narrow the range of
- * the limit under test.
+ * Values for `maxExchanges`, `maxDials` and `maxConnections`, which constrain each other. With these values, the
+ * constraints do not narrow the range of the limit under test.
  */
 const RELATED_LIMITS = { maxExchanges: 1, maxDials: 1, maxConnections: Number.MAX_SAFE_INTEGER };
 

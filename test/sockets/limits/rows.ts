@@ -5,7 +5,9 @@ import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 
 const ROOT = new URL("../../../", import.meta.url);
-/** The value to which a test sets a configurable limit by default. It is small, so that the test reaches it quickly. */
+/**
+ * The default value that a test gives to the limit under test. It is small, so that the test reaches the limit quickly.
+ */
 const FEW = 4;
 
 /** Tests a configurable limit. `fits` returns whether `amount` is accepted when the limit is set to `limit`. */

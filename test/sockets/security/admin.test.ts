@@ -111,7 +111,8 @@ describe("the admin token", () => {
   test("the admin token is required by exactly those methods that the proto file does not mark NO_SIDE_EFFECTS", async () => {
     const { admin } = await startAgent({}, { token: TOKEN });
     for (const { name, idempotency } of AdminService.methods) {
-      // No protocol has this content type, so a call that passes the authentication check gets 415 and does nothing.
+      // No protocol uses this content type. A call that passes the authentication check therefore fails with 415 and
+      // has no effect.
       const response = await fetch(`${admin.url}/${AdminService.typeName}/${name}`, {
         method: "POST",
         headers: { "content-type": "application/unknown" },
@@ -195,7 +196,7 @@ describe("the admin service over TLS", () => {
     expect(error.message).toMatch(/^admin: tls\.key \/nowhere cannot be read/);
   });
 
-  test("the admin service refuses mutating calls with a client certificate whose CA was removed by reloadTls(), even on an existing connection", async () => {
+  test("the admin service refuses mutating calls on an existing connection after reloadTls() removes the CA of the client's certificate", async () => {
     const former = await TestAuthority.make("the former");
     const operator = await former.issue({}, [authority]);
     const { admin } = await startAgent({}, { tls: { ...own, ca: [own.ca, former.keys.cert] } });
@@ -210,7 +211,7 @@ describe("the admin service over TLS", () => {
     expect(await actionErrors(admin, { cert: own })).toEqual(DONE);
   });
 
-  test("startAdmin fails with the name of an unreadable certificate file, without having subscribed to the peer's events", async () => {
+  test("startAdmin fails before it subscribes to the peer's events if a certificate file is unreadable, and the error names the file", async () => {
     const peer = await startPeer();
     const events = vi.spyOn(peer, "events");
     const error = await errorOf(serve(peer, { tls: { ...own, cert: "/nowhere" } }));

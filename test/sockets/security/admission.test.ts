@@ -52,7 +52,7 @@ describe("a cluster with a name", () => {
 });
 
 describe("the option allow", () => {
-  test("the allow callback receives the other peer's address and source IP, and returning false refuses inbound and outbound links with a reason", async () => {
+  test("a peer refuses both inbound and outbound links if its allow callback, given the other peer's address and source IP, returns false", async () => {
     const asked: unknown[] = [];
     const logger = new RecordingLogger();
     const strict = await startPeer({

@@ -1,5 +1,5 @@
-// Checks that environment variables for skipping certificate checks, extra CAs, proxies and key logging do not affect
-// any connection of a peer, an agent or a CLI command. Only explicit options configure these connections.
+// Checks that no connection of a peer, an agent or a CLI command is affected by the environment variables that skip
+// certificate checks, add CAs, set proxies or log TLS keys. Only explicit options configure these connections.
 
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";

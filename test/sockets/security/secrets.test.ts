@@ -33,7 +33,7 @@ describe("the library", () => {
     ["damaged PEM", { tls: { ...tls, key: tls.key.replaceAll("\n", "^M") } }],
     ["base64 in tls.cert", { tls: { ...tls, cert: BASE64 } }],
     ["PEM in tls.cert", { tls: { ...tls, cert: tls.key } }],
-    ["base64 in place of the whole tls option", { tls: BASE64 }],
+    ["a base64 string in place of the whole tls option", { tls: BASE64 }],
     ["PEM in the cluster option", { cluster: tls.key.repeat(2) }],
   ])(
     "the error from Peer.start does not reveal a private key that is wrongly given as %s",

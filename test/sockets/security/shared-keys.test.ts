@@ -32,8 +32,8 @@ function offerOf(key: string) {
 }
 
 /**
- * Connects to the peer with TLS. Returns whether the peer admitted the caller, which it shows by sending HTTP/2 data,
- * and the last session ticket that the peer sent.
+ * Connects to the peer with TLS. Returns `isAdmitted`, which is true if the peer sent HTTP/2 data, and `session`, the
+ * last session ticket that the peer sent.
  */
 async function call(peer: Peer, options: ConnectionOptions) {
   const target = { host: "127.0.0.1", port: portOf(peer), rejectUnauthorized: false };
@@ -70,7 +70,7 @@ test("links between peers with a shared key are encrypted, so a relay sees no me
   expect(seen).not.toMatch(/first-member|127\.0\.0\.1|HTTP\/2/);
 });
 
-test("a peer with a shared key does not log a handshake that the caller abandons as a certificate problem", async () => {
+test("a peer with a shared key does not blame a certificate in its log when a caller abandons the handshake", async () => {
   const logger = new RecordingLogger();
   const member = await startPeer({ keys: [NEW], logger });
   const caller = connectTcp(portOf(member), "127.0.0.1").on("error", () => {});
@@ -179,8 +179,8 @@ test("rotating the shared key under load causes no member failure and loses no m
     for (const peer of peers) {
       rounds += 1;
       for (const topic of topics) topic.publish(new Uint8Array(100));
-      // Use a long timeout. Removing a shared key makes all these peers repeat their handshakes in one thread, which is
-      // slow on a busy machine.
+      // Use a long timeout, because removing a shared key makes all peers repeat their handshakes. They share one
+      // thread in this test, so that is slow on a busy machine.
       const asked = peers.map((other) =>
         other.request(peer.address, "echo", new Uint8Array(1), { timeoutMs: 60_000 }),
       );

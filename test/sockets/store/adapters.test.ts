@@ -89,7 +89,7 @@ test.each([
   ["Express", expressLimiter, [{}, { skipFailedRequests: true }, { skipSuccessfulRequests: true }]],
   ["Fastify", fastifyLimiter, [{ max: 3 }, { max: 4 }, { max: 5 }]],
 ])(
-  "%s rate limiters that have no prefix and whose store keys could collide cause one warning",
+  "a peer logs one warning if several %s rate limiters have no prefix and could use the same store keys",
   async (_, limiter, rules) => {
     const logger = spyLogger();
     const peer = await startPeer({ logger });
@@ -107,7 +107,7 @@ test.each([
   ["Express", expressLimiter, [{}, { skipSuccessfulRequests: true }]],
   ["Fastify", fastifyLimiter, [{ max: 3 }, { max: 100 }]],
 ])(
-  "%s rate limiters with different settings keep separate counts in any order of creation, unless they share a prefix",
+  "%s rate limiters with different settings keep separate counts regardless of their creation order, unless they are given the same prefix",
   async (_, limiter, rules) => {
     const [a, b] = await startCluster(2);
     const apart = [
@@ -167,7 +167,7 @@ test.each([
   ["refuse", "INVALID_VALUE", "old", 1_100_000],
   ["refuse", "STORE_FULL", "old", 200_000],
 ] as const)(
-  "with whenFull %s, a Keyv write that fails with %s is reported to onError, and a later get returns %s",
+  "the Keyv store reports a failed write to onError, and keeps the old value only if whenFull is refuse (whenFull: %s, error: %s, value read afterwards: %s)",
   async (whenFull, code, left, length) => {
     const onError = vi.fn();
     const cache = keyvStore(startPeer(), { onError, maxBytes: 100_000, whenFull });
@@ -237,7 +237,7 @@ test.each([
   },
 );
 
-test("two express-slow-down limiters keep separate counts, although the store cannot see their settings", async () => {
+test("two express-slow-down limiters keep separate counts, although they pass identical settings to the store adapter", async () => {
   const peer = await startPeer();
   const [one, other] = [0, 1].map(() => expressLimiter(peer, { limit: 0 }));
   expect([await one(), await one(), await other()]).toEqual([1, 2, 1]);
