@@ -52,8 +52,8 @@ async function play(seed, newClient) {
     const result = await (random() < 0.5
       ? client[command](...given)
       : new Promise((resolve) => client[command](...given, (...outcome) => resolve(outcome))));
-    // Wait for the messages in flight: the reply to this no-op unsubscribe arrives after them. The events are then
-    // sorted, because Redis does not define the order in which several patterns match one message.
+    // Wait for the messages in flight by sending a no-op unsubscribe, whose reply arrives after those messages. The
+    // events are then sorted, because Redis does not define the order in which several patterns match one message.
     await Promise.all(subscribers.map((each) => each.unsubscribe("unused")));
     steps.push({ call: `${command} ${given.map(shown)}`, result, events: events.splice(0).sort() });
   }

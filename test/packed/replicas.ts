@@ -73,8 +73,8 @@ export class Replicas {
   }
 
   /**
-   * Restarts both processes one after the other, and then kills one. Throughout, it calls `check` with the index of a
-   * running process.
+   * Restarts both replicas one after the other, and then kills replica 0. During and after each step, calls `check`
+   * with the index of a running replica.
    */
   async restartAndKill(check: (index: number) => Promise<void>): Promise<void> {
     for (const index of [0, 1]) {

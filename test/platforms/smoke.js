@@ -37,8 +37,8 @@ async function freeAddress() {
 }
 
 /**
- * Starts a Node process with an IPC channel. The channel makes a peer check whether it is a node:cluster worker, so
- * that check is tested too.
+ * Starts a Node process with an IPC channel. A peer checks whether it runs in a node:cluster worker only if its process
+ * has such a channel, so this also tests that check.
  */
 function startNode(...args) {
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit", "ipc"] });
@@ -99,7 +99,7 @@ test("the README's first program keeps its counter when one of two processes is 
   assert.ok(Number(await second.prints(/members: 1, count: (\d+)\n/)) > Number(before));
 });
 
-test("a second peer cannot open a dataDir that is in use, and the store in it survives a kill and a graceful stop", async () => {
+test("a running peer locks its dataDir against a second peer, and the store in that directory survives a kill and a graceful stop", async () => {
   const options = { address: await freeAddress(), dataDir: join(folder, "Zoë's data".repeat(12)) };
   const writer = startProgram(`
     import { Peer } from "gossip";

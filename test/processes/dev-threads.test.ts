@@ -42,7 +42,7 @@ function newProject(server = SERVER) {
   return { dataDir, startThread };
 }
 
-test("in development mode, a peer in a new worker thread recovers the store of an earlier thread that is terminated while the new thread starts", async () => {
+test("in development mode, a peer in a new worker thread recovers the previous thread's store, even if that thread is terminated only during the new peer's startup", async () => {
   const { dataDir, startThread } = newProject();
   let earlier = startThread();
   await earlier.visit();

@@ -33,8 +33,8 @@ async function defaultsOf(build: BuiltRevision): Promise<Record<string, unknown>
 }
 
 /**
- * Makes calls without options in virtual time, and returns the default timeouts, concurrency and retention that their
- * behaviour reveals.
+ * Measures the defaults that are only visible in behaviour. Makes calls without options in virtual time, and returns
+ * the observed timeouts, handler concurrency and message retention.
  */
 async function observed({ Simulator }: typeof Simulation): Promise<object> {
   const sim = new Simulator({ seed: 1, peers: 1 });

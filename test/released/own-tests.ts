@@ -14,8 +14,8 @@ import { type BuiltRevision, ROOT } from "../../scripts/revision.js";
 import { startNode } from "../support/child.js";
 
 /**
- * The paths that are copied from the release, because its tests read them. From `src` the tests import only helpers,
- * such as generated clients.
+ * The paths that are copied from the release, because the release's tests read them. `src` is included only for helpers
+ * that the tests import, such as generated clients.
  */
 const COPIED = ["test", "examples", "bench", "proto", "src", "docs", "packages/agent/package.json"];
 
@@ -29,14 +29,14 @@ interface Selection {
 const REPLACES_AN_INTERNAL = "a journal stays while the process lacks file descriptors";
 const SKIPPED_OF_0_4 = [
   REPLACES_AN_INTERNAL,
-  // Skipped because it asserts that a failed write deletes the old value. That loss of data did not happen in 0.3.0, so
-  // later builds need not preserve it.
+  // This test is skipped because it asserts that a failed write deletes the old value. Release 0.3.0 did not lose the
+  // value, so later builds need not keep that behaviour.
   "a cache write that fails with (STORE_FULL|INVALID_VALUE) deletes the old value",
 ];
 const SKIPPED_OF_0_5 = [
   REPLACES_AN_INTERNAL,
-  // Skipped because it asserts that a 1 ms timer cuts a shutdown short and loses data. That did not happen in 0.4.0, so
-  // later builds need not preserve it.
+  // This test is skipped because it asserts that a 1 ms timer cuts a shutdown short and loses data. Release 0.4.0 did
+  // not lose the data, so later builds need not keep that behaviour.
   "a watchdog's timer ends the process",
 ];
 

@@ -1,5 +1,5 @@
-// Checks that shards move with their state, maps and presence replicate, and key owners agree, while a member that runs
-// a release is in the cluster.
+// Checks a cluster in which one member runs an earlier release: shards must move with their state, maps and presence
+// must replicate, and all members must agree on key owners.
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import type { BuiltRevision } from "../../scripts/revision.js";
@@ -9,7 +9,7 @@ import { entriesOf, settle } from "./build.js";
 interface View {
   readonly members: number;
   /**
-   * The member's `peer.epoch`, which is equal at members that agree on the key owners. Undefined in a release without
+   * The member's `peer.epoch`. Members that agree on the key owners have the same epoch. Undefined in a release without
    * key owners.
    */
   readonly epoch?: string;

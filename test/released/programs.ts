@@ -11,8 +11,8 @@ import { outputOf, settle, startAgent } from "./build.js";
 const WATCH_MS = 1_500;
 
 /**
- * Patterns for program output that the comparison between builds ignores, because it differs between runs or no release
- * guarantees it.
+ * Patterns for the program output that is ignored when two builds are compared. Such output either differs between runs
+ * or is not guaranteed by any release.
  */
 const VARYING = [
   // Ignore the random IDs of traces, spans and messages.

@@ -18,8 +18,8 @@ type Names = string[];
  * list them.
  */
 const SUPERSEDED = [
-  // These statistics were renamed without an alias. They appear in a flat list of counters, so anyone who sums the
-  // counters of a group would count an alias twice.
+  // These statistics were renamed without an alias. They appear in a flat list of counters, so an alias would be
+  // counted twice by anyone who sums a group of counters.
   /figures: (frames|bytes)(In|Out)\.(ask|evidence)$/,
   /figures: rejected\.(teller-often-wrong|verdict-unknown|too-many-accusations)$/,
   // The output of --json has metadata values as plain strings, where early releases had { "text": … }.

@@ -35,7 +35,7 @@ describe("a dead member whose tombstone has expired at the other members", () =>
     { sleepers: 1, countsSleep: true },
     { sleepers: 2, countsSleep: false },
   ])(
-    "a dead member whose tombstone has expired elsewhere is not listed again when $sleepers suspended peers wake up (their clocks include the time asleep: $countsSleep)",
+    "a long-dead member is not listed again when $sleepers sleeping peers wake up after its tombstone has expired (clocks count the sleep: $countsSleep)",
     (how) => {
       const sim = clusterOf(6);
       const sleepers = sim.peers.slice(0, how.sleepers);
@@ -52,7 +52,7 @@ describe("a dead member whose tombstone has expired at the other members", () =>
   );
 
   test.each(["its own", "old"] as const)(
-    "a dead member whose tombstone has expired elsewhere is not listed again when a peer that was down restarts from a data directory with %s contents",
+    "a long-dead member is not listed again when a peer restarts after that member's tombstone has expired (the peer's data directory has %s contents)",
     (disk) => {
       const sim = clusterOf(6, { options: { ...OPTIONS, dataDir: "disk" } });
       const [back, dead] = [sim.peer(0), sim.peer(2)];
@@ -100,7 +100,7 @@ test.each([1, 3, 4])(
 );
 
 test.each(["asleep", "paused"])(
-  "a peer that was %s for 25 minutes does not report a legacy peer that died during that time to another legacy peer",
+  "a peer that resumes after being %s for 25 minutes does not gossip a since-dead legacy member to another legacy peer",
   (how) => {
     const options = { ...OPTIONS, pingPeriodMs: 5_000 };
     const sim = new Simulator({ seed: 1, peers: 4, originals: 2, options });
@@ -125,7 +125,7 @@ test.each(["asleep", "paused"])(
   },
 );
 
-test("a forward jump of a peer's clock is not mistaken for a long sleep while its links are intact, and changes no member list", () => {
+test("a peer with working links does not mistake a forward clock jump for a long sleep, so no member list changes", () => {
   const sim = clusterOf(6);
   const lists = new ListWatch(sim);
   sim.jumpClock(sim.peer(0), AWAY_MS);
@@ -134,7 +134,7 @@ test("a forward jump of a peer's clock is not mistaken for a long sleep while it
   expect(sim.agrees).toBe(true);
 });
 
-test("a forward jump of a peer's clock changes no member list, even if most members' hosts have vanished and left the peer with stale links", () => {
+test("a forward jump of a peer's clock changes no member list, even after most hosts of the cluster have vanished", () => {
   const sim = clusterOf(8);
   const rest = sim.peers.slice(0, 3);
   for (const peer of sim.peers.slice(3)) sim.killHost(peer);
@@ -193,7 +193,7 @@ function kept({ native, host }: SimPeer): number {
 }
 
 alone(
-  "after a clock jump that suggests it slept for longer than tombstones are kept, a peer answers anti-entropy probes with `busy` for a few seconds",
+  "a peer answers anti-entropy probes with `busy` for a few seconds after a 30-hour clock jump, because its member list may be stale",
   (scene) => {
     const { stage, subject, forger } = scene;
     const asker = nth(forger.members(subject, 3), 0);
@@ -212,7 +212,7 @@ alone(
 );
 
 alone(
-  "a peer discards its member list after an isolation longer than deadRetentionMs, and redials at most maxFormerMembers of the discarded members",
+  "a peer discards its member list after being isolated for longer than deadRetentionMs, and redials at most maxFormerMembers of the discarded members",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 20);
     stage.pass(SECOND_MS);
@@ -239,7 +239,7 @@ alone(
 );
 
 alone(
-  "a peer that discarded its member list after a long isolation stops redialling the discarded members when their retention time expires",
+  "a long-isolated peer stops redialling the members of its discarded member list once their retention time expires",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 5);
     stage.pass(SECOND_MS);
@@ -260,7 +260,7 @@ alone(
 );
 
 scenario(
-  "three peers reunite after a network split that lasted longer than their tombstones of each other",
+  "three peers reunite after a network split that outlasted the tombstone retention",
   { peers: 3, options: SLOW, isChecked: false },
   (stage) => {
     const { sim } = stage;

@@ -37,7 +37,7 @@ alone(
 );
 
 alone(
-  "a peer's number of links stays within one of maxLinks while `askLinks` queries 16 members that it has no link to",
+  "a peer exceeds maxLinks by at most one link while `askLinks` queries 16 unlinked members",
   ({ stage, subject, forger }) => {
     forger.members(subject, 25, 100);
     stage.pass(LINKED_MS);

@@ -15,8 +15,8 @@ import {
 /** How long a peer waits for a refutation before it applies a failure report: two probe timeouts. */
 const GRACE_MS = 1_000;
 /**
- * How long a peer waits before it applies a failure report that other watchers have not confirmed, if the reported
- * member still answers probes: eight ping periods.
+ * How long a peer waits before it applies an unconfirmed failure report about a member that still answers probes: eight
+ * ping periods. A report is unconfirmed if no other watchers have agreed with it.
  */
 const LONG_GRACE_MS = 8_000;
 const MANY = 24;
@@ -37,7 +37,7 @@ function watched({ subject }: Scene, links: readonly ForgedLink[]): ForgedLink[]
 }
 
 alone(
-  "a peer immediately applies a failure or leave report about a member that it does not monitor only if the report is plausible and its sender is a member or has just left",
+  "a peer immediately applies a death report about a member that it does not watch, unless the report is implausible or comes from a non-member",
   (scene) => {
     const { stage, subject, forger } = scene;
     const links = forger.members(subject, MANY);
@@ -109,7 +109,7 @@ alone(
 );
 
 alone(
-  "when a member that was declared failed reconnects, even after a restart, the peer sends it the record of its failure",
+  "a peer sends a failed member the record of its failure when that member reconnects, even after the member has restarted",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 3);
     const [reporter, member] = [nth(links, 0), nth(links, 1)];
@@ -136,7 +136,7 @@ alone(
 );
 
 alone(
-  "a peer raises its info version above the version in a record that it receives about its own previous process instance",
+  "a peer raises its info version when it learns that its previous process instance had a higher version",
   ({ stage, subject, forger }) => {
     const reporter = nth(forger.members(subject, 1), 0);
     stage.pass(DELIVERY_MS);
@@ -151,7 +151,7 @@ alone(
 );
 
 alone(
-  "when one member reports 40 unknown members, a peer lists at most 8 of them on trust, and dials the others to verify them",
+  "a peer lists at most 8 of 40 unknown members on the word of one sender, and dials further reported members to verify them",
   ({ stage, subject, forger }) => {
     const reporters = forger.members(subject, 3);
     stage.pass(32_000);
@@ -166,7 +166,7 @@ alone(
 );
 
 alone(
-  "a peer lists at most 8 unverified members in total from the reports of three members that have themselves just joined",
+  "three newly joined members can together get at most 8 unverified members added to a peer's list",
   ({ stage, subject, forger }) => {
     const newcomers = forger.members(subject, 3);
     stage.pass(DELIVERY_MS);
@@ -182,7 +182,7 @@ alone(
 );
 
 alone(
-  "a peer immediately dials a reported member that it has not yet verified when a rumor raises that member's incarnation",
+  "a peer immediately dials an unverified member when a rumor raises that member's incarnation",
   (scene) => {
     const { stage, subject } = scene;
     const [reporter] = twoNeighbours(scene, 2);

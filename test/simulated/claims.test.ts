@@ -47,7 +47,7 @@ describe("a forged record about another member", () => {
 });
 
 describe("the rejection reason that `explain` shows for an unlisted member", () => {
-  test("`explain` shows one rejection, not two, for a member that announces itself twice with a clock that is too far ahead", () => {
+  test("`explain` records only one rejection when a member announces itself twice with a clock that is too far ahead", () => {
     const lone = new LoneNode();
     const ahead = lone.meets(OTHER);
     const itself = forged(OTHER, { generation: GENERATION + 48 * HOUR_MS });
@@ -64,7 +64,7 @@ describe("the rejection reason that `explain` shows for an unlisted member", () 
     expect(lone.core.explain(OTHER)).toMatchObject([{ type: "rejected", reason }]);
   });
 
-  test("`explain` records no rejection for an unlisted member whose invalid record came only from a third party", () => {
+  test("`explain` records no rejection for an unlisted member if the invalid record about it came from a third party", () => {
     const { lone, forger } = coreAndForger();
     forger.tells(forged(SUBJECT, { generation: GENERATION + 48 * HOUR_MS }));
     expect(lone.core.explain(SUBJECT)).toEqual([]);
@@ -83,7 +83,7 @@ describe("a forged record about the peer itself", () => {
     ],
     ["the highest possible info version", { version: MAX_COUNTER }],
   ] as const)(
-    "a peer that receives a forged record of itself with %s starts a new generation, and stays live under its own name",
+    "a peer starts a new generation and stays live under its own name when it receives a forged record of itself with %s",
     (_, what) => {
       const { lone, forger } = coreAndForger();
       forger.tells(forged(US, what));
@@ -99,29 +99,38 @@ describe("a forged record about the peer itself", () => {
   );
 
   test.each([
-    ["24 hours ahead raises its own generation above the forged one, and warns", 24, 1],
-    ["47 hours ahead keeps its own generation, and warns", 47, 1],
-    ["30 minutes ahead raises its own generation above the forged one, without a warning", 0.5, 0],
-  ])(
-    "a peer that receives a forged record of itself with a generation (start time) %s",
-    (_, hours, warnings) => {
-      const { lone, forger } = coreAndForger();
-      for (let count = 0; count < 3; count += 1) {
-        forger.tells(forged(US, { generation: GENERATION + hours * HOUR_MS }));
-      }
-      const isFollowed = hours <= 24;
-      expect(lone.core.own.generation).toBe(GENERATION + (isFollowed ? hours * HOUR_MS + 1 : 0));
-      const told = lone.events.filter((event) => event.type === "peer-warned");
-      expect(told.map(({ warning }) => warning)).toEqual(
-        Array.from({ length: warnings }, () => "generation-ahead"),
-      );
-      expect(lone.core.warnings(lone.now)).toHaveLength(warnings);
-    },
-  );
+    [
+      "warns and raises its generation (start time) when a forged record of itself has a generation 24 hours ahead",
+      24,
+      1,
+    ],
+    [
+      "warns but keeps its generation (start time) when a forged record of itself has a generation 47 hours ahead",
+      47,
+      1,
+    ],
+    [
+      "raises its generation (start time) without a warning when a forged record of itself has a generation 30 minutes ahead",
+      0.5,
+      0,
+    ],
+  ])("a peer %s", (_, hours, warnings) => {
+    const { lone, forger } = coreAndForger();
+    for (let count = 0; count < 3; count += 1) {
+      forger.tells(forged(US, { generation: GENERATION + hours * HOUR_MS }));
+    }
+    const isFollowed = hours <= 24;
+    expect(lone.core.own.generation).toBe(GENERATION + (isFollowed ? hours * HOUR_MS + 1 : 0));
+    const told = lone.events.filter((event) => event.type === "peer-warned");
+    expect(told.map(({ warning }) => warning)).toEqual(
+      Array.from({ length: warnings }, () => "generation-ahead"),
+    );
+    expect(lone.core.warnings(lone.now)).toHaveLength(warnings);
+  });
 });
 
 describe("failure reports that do not change which members are listed", () => {
-  test("a failure report about an already dead member still raises its recorded incarnation, so a live record at incarnation 2 does not revive a member that failed at incarnation 10", () => {
+  test("a failure report raises the recorded incarnation of an already dead member, so that a live record with a lower incarnation cannot revive the member", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER), forged(SUBJECT, { incarnation: 1 }));
@@ -151,7 +160,7 @@ describe("failure reports that do not change which members are listed", () => {
     expect(third.heardOf(SUBJECT)).toMatchObject({ incarnation: 10, status: "failed" });
   });
 
-  test("a peer refutes failure reports about itself with an incarnation above the highest reported one", () => {
+  test("a peer refutes failure reports about itself by raising its incarnation above the highest incarnation in those reports", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER));
@@ -185,7 +194,7 @@ describe("a member that floods a peer with requests", () => {
   );
 });
 
-test("after maxRefutedReports of a member's failure reports were refuted, a peer does not apply that member's next failure report immediately", () => {
+test("a peer stops applying failure reports immediately once their sender has been refuted maxRefutedReports times", () => {
   const limits = { maxRefutedReports: 3 };
   const lone = new LoneNode({ limits });
   const liar = lone.meets("10.0.0.9:7946");

@@ -49,7 +49,7 @@ scenario(
 );
 
 alone(
-  "a peer that restarts with a wrong time saved in its data directory adopts another member's correct clock",
+  "a restarted peer replaces a wrong time saved in its data directory with another member's correct time",
   ({ stage, subject, forger }) => {
     const { sim } = stage;
     sim.jumpClock(subject, 20 * HOUR_MS);

@@ -6,7 +6,7 @@ import { runRandom } from "../../src/verification/random-run.js";
 import { HOUR_MS } from "./support/durations.js";
 import { ListWatch } from "./support/removals.js";
 
-test("two peers with clocks wrong in opposite directions agree once the fast clock is corrected", () => {
+test("two peers agree on the member list once one peer's fast clock is corrected, even though the other peer's clock is still slow", () => {
   const sim = new Simulator({ seed: 1, peers: 2, start: "converged" });
   for (const [index, hours] of [
     [1, 21.5],
@@ -47,7 +47,7 @@ describe("a clock that was set back before a restart", () => {
     ["three days", 3 * DAY_MS],
     ["years", 1_000 * DAY_MS],
   ])(
-    "a peer that restarts with its clock set back by %s takes its previous generation plus one, and is listed under its new name",
+    "a peer that restarts with its clock set back by %s continues from its previous generation plus one, and is listed under its new name",
     (_, byMs) => {
       restartSetBackBy(byMs);
     },
@@ -58,7 +58,7 @@ describe("a clock that was set back before a restart", () => {
     ["weeks behind", -20 * DAY_MS],
     ["two days ahead", 2 * DAY_MS],
   ])(
-    "a peer without seeds rejoins through the members saved in its data directory although its clock is %s",
+    "a restarted peer without seeds rejoins through its saved member list, even if its clock is %s",
     (_, byMs) => {
       const sim = new Simulator({
         seed: 1,
@@ -92,7 +92,7 @@ describe("a clock that was set back before a restart", () => {
   });
 });
 
-test("peers that adopted the time of the cluster's first member, whose clock was two days ahead, agree on the member list again after that clock is corrected", () => {
+test("peers agree on the member list after the founding member's clock, which had put the whole cluster two days ahead, is corrected", () => {
   const sim = new Simulator({ seed: 1, peers: 3, start: "stopped" });
   const twoDaysMs = 48 * 3_600_000;
   const [first, second] = [sim.peer(0), sim.peer(1)];
@@ -109,7 +109,7 @@ test("peers that adopted the time of the cluster's first member, whose clock was
   sim.expectAgreement({ withinMs: 20_000 });
 });
 
-test("members converge even though one peer created tombstones while its clock was years ahead, which the other members reject", async () => {
+test("member lists converge even though one peer's clock was years ahead and the other members rejected that peer's tombstones", async () => {
   const run = { seed: 8_004_605, peers: 6, faults: [2, 6, 7, 9, 10], faultsForMs: 20_000 };
   expect((await runRandom(run)).violations).toEqual([]);
 });

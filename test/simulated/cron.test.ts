@@ -31,7 +31,7 @@ test.each([
   ["older", 4_000],
   ["newer", 61_000],
 ])(
-  "gossip/cron logs exactly one warning if a member owns jobs but never called `runCoordinator`, when that member is the %s of two",
+  "gossip/cron logs exactly one warning when the %s of two members owns jobs but never called `runCoordinator`",
   async (age, withinMs) => {
     const { sim, first, add, warnings } = await start();
     const second = await add();

@@ -22,7 +22,7 @@ function cluster() {
   return { sim, address, report, health };
 }
 
-test("a member is marked as degraded only if at least two of its callers, and a majority of them, report failed calls, and successful calls restore its health", async () => {
+test("a member is marked as degraded only while a majority of its callers, and at least two, report failed calls", async () => {
   const { report, health } = cluster();
   await report([0], "failed");
   expect(health()).toEqual(["serving"]);
@@ -35,7 +35,7 @@ test("a member is marked as degraded only if at least two of its callers, and a 
   expect(health()).toEqual(["serving"]);
 });
 
-test("a member marked as degraded by callers' failure reports stays listed but owns no key, and event readers and restarted members see its health", async () => {
+test("a degraded member stays listed but owns no key, and its health is visible in events and to restarted members", async () => {
   const { sim, address, report, health } = cluster();
   const { peer } = sim.peer(3);
   const told: string[] = [];
@@ -74,7 +74,7 @@ test("a caller's report of failed calls is dropped when the caller dies, and oth
   ).toEqual([]);
 });
 
-test("`peer.report` of successful calls gossips nothing, and alternating successes and failures gossip at most five updates per second", async () => {
+test("`peer.report` gossips nothing for successful calls, and at most five updates per second when successes and failures alternate", async () => {
   const { sim, address, report } = cluster();
   const { peer } = sim.peer(0);
   const updates = () => sim.peer(1).peer.stats().rumorsNew;
@@ -89,7 +89,7 @@ test("`peer.report` of successful calls gossips nothing, and alternating success
   expect(updates() - before).toBeLessThanOrEqual(10);
 });
 
-test("`peer.report` of a call outcome ignores unknown addresses and the peer's own address, and throws on an invalid outcome", () => {
+test("`peer.report` ignores call outcomes for unknown addresses and for the peer's own address, and throws on an invalid outcome", () => {
   const { sim, address } = cluster();
   const { peer } = sim.peer(0);
   for (const each of ["__proto__", peer.address, address]) peer.report(each, "failed");

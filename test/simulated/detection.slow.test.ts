@@ -77,7 +77,7 @@ scenario(
 );
 
 scenario(
-  "in a cluster of 24, a crashed member is removed after more than 50 ms and within 200 ms, with at most 14 indirect probes",
+  "a crashed member is removed from a cluster of 24 within 50 to 200 ms, at a cost of at most 14 indirect probes",
   { peers: 24 },
   (stage) => {
     const { sim } = stage;

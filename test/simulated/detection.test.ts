@@ -65,7 +65,7 @@ function pair(): Simulator {
 }
 
 describe("in a cluster of two, a peer", () => {
-  test("in a cluster of two, a peer removes a member whose host vanished only after the maximum suspicion timeout, 8 to 12 s", () => {
+  test("in a cluster of two, a peer waits the maximum suspicion timeout of 8 to 12 s before it removes a member whose host vanished", () => {
     const sim = pair();
     const [left, dead] = [sim.peer(0), sim.peer(1)];
     sim.killHost(dead);
@@ -108,7 +108,7 @@ describe("in a cluster of two, a peer", () => {
   });
 });
 
-test("a peer that lost its only other member reports isJoined again after that member's tombstone expires", () => {
+test("a peer's `health().isJoined` turns false when its only other member crashes, and true again when that member's tombstone expires", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 2,
@@ -134,7 +134,7 @@ describe.each([
   }
 
   test.each([1, 2, 3, 4])(
-    "a peer whose network works in only one direction is the only member that the other peers remove, and it rejoins after the repair (seed %i)",
+    "the cluster removes only the peer whose network works in one direction, and that peer rejoins after the repair (seed %i)",
     (seed) => {
       const sim = new Simulator({ seed, peers: 20, start: "converged" });
       sim.runFor(5_000);
@@ -147,7 +147,7 @@ describe.each([
       expect(isListedByNone(others, bad)).toBe(true);
       expect(lists.removedByOthersThan(bad)).toEqual([bad.name]);
       expect(lists.relistedBy(bad)).toEqual([]);
-      // The isolated peer probes to check whether it is cut off, and the number of these probes must be bounded too.
+      // The isolated peer sends probes to find out whether it is cut off. Check that their number stays bounded.
       expect(bad.peer.stats().probesSent).toBeLessThan(20 * 200);
 
       sim.heal();
@@ -192,7 +192,7 @@ test("every member-suspected event is followed by suspicion-cleared, member-fail
   expect(cleared).toBeGreaterThan(0);
 });
 
-test("a peer that was declared failed while it was partitioned from the cluster emits a self-refuted event when it rejoins", async () => {
+test("a partitioned peer emits self-refuted when it rejoins a cluster that had declared it failed", async () => {
   const sim = new Simulator({ seed: 1, peers: 10, start: "converged" });
   sim.runFor(3_000);
   const cutOff = sim.peer(6);

@@ -39,7 +39,7 @@ describe.each([0, 300, 3_000, 11_000, 60_000])("a seed that restarts after %i ms
     [5, "leave"],
     [5, "crash"],
   ] as const)(
-    "a restarted seed peer rejoins a cluster of %i after its %s, and finds the cluster's existing map entries",
+    "a seed peer that restarts in a cluster of %i after a %s finds the cluster's existing map entries",
     async (peers, how) => {
       const sim = new Simulator({ seed: awayMs + peers, peers });
       const seed = sim.peer(0);
@@ -100,7 +100,7 @@ test("a seed and another member that restart together open no empty shards while
 });
 
 test.each([3_000, 3_300, 3_600])(
-  "a seed peer that restarts after %i ms does not open empty shards while another member has their state, even under shard requests with an abort signal or a short timeout",
+  "a seed peer that restarts after %i ms opens no empty shards while another member has their state, even when shard requests with short deadlines are waiting",
   async (awayMs) => {
     const sim = new Simulator({ seed: 1, peers: 3 });
     const [seed, caller] = [sim.peer(0), sim.peer(2)];
@@ -134,7 +134,7 @@ test("a seed that has left is redialled every second for five minutes, and less 
 });
 
 describe("a peer on a fixed port without seeds", () => {
-  test("a peer on a fixed port without seeds is ready and owns keys at once, but waits about 2 s for other members before it opens shards", async () => {
+  test("a peer with a fixed port and no seeds is ready and owns keys at once, but opens shards only after waiting 2 s for other members", async () => {
     const sim = new Simulator({ seed: 1, peers: 1, options: { ready: "auto" } });
     const { peer } = sim.peer(0);
     host(sim.peer(0));
@@ -148,7 +148,7 @@ describe("a peer on a fixed port without seeds", () => {
     expect([peer.health().stage, peer.stats().shardsOpen]).toEqual(["alone", 8]);
   });
 
-  test("a peer on a fixed port without seeds drops none of a burst of unretained topic messages while it waits for other members", () => {
+  test("a peer with a fixed port and no seeds drops no unretained topic message during its startup wait for other members", () => {
     const options = { limits: { maxPublishQueueBytes: 2 ** 20 } };
     const { peer } = new Simulator({ seed: 1, peers: 1, options }).peer(0);
     const room = peer.topic("room", { retain: false });
@@ -169,7 +169,7 @@ describe("a peer on a fixed port without seeds", () => {
     ];
 
     test.each(calls)(
-      "a starting peer without seeds completes %s within a timeout of 100 ms, although it normally waits 2 s for other members",
+      "a peer without seeds does not let its 2 s startup wait for other members delay %s beyond a 100 ms timeout",
       async (_, call) => {
         const sim = new Simulator({ seed: 1, peers });
         await settle(sim, call(sim.peer(0), { timeoutMs: 100 }));
@@ -177,7 +177,7 @@ describe("a peer on a fixed port without seeds", () => {
     );
 
     test.each(calls)(
-      "a starting peer without seeds completes %s before the call's signal aborts at 1.2 s, although it normally waits 2 s for other members",
+      "a peer without seeds does not let its 2 s startup wait for other members delay %s beyond an abort signal at 1.2 s",
       async (_, call) => {
         const sim = new Simulator({ seed: 1, peers });
         await settle(sim, call(sim.peer(0), { signal: abortAfter(sim, 1_200) }));
@@ -187,7 +187,7 @@ describe("a peer on a fixed port without seeds", () => {
 
   describe.each([1, 3])("as one of %i members that can hold a set of shards", (candidates) => {
     test.each(["timeout", "signal"])(
-      "when a whole cluster starts at once, a shard request to another member is answered before the request's %s ends it at 1.2 s",
+      "a shard request with a 1.2 s %s is answered in time, even when the whole cluster has only just started",
       async (limit) => {
         const sim = new Simulator({ seed: 1, peers: candidates + 1 });
         for (const peer of sim.peers.slice(0, candidates)) host(peer);
@@ -199,7 +199,7 @@ describe("a peer on a fixed port without seeds", () => {
   });
 
   test.each([0, 200])(
-    "the first peer of a cluster hands its shards over with their state when it leaves %i ms after a second member became ready",
+    "a cluster's first peer hands over its shards with their state, even if it leaves only %i ms after the second member became ready",
     async (agoMs) => {
       const sim = new Simulator({
         seed: 1,
@@ -221,7 +221,7 @@ describe("a peer on a fixed port without seeds", () => {
 });
 
 test.each([0, 2])(
-  "a peer whose seed is a legacy peer opens shards without state only if no other non-legacy member holds them (other non-legacy members: %i)",
+  "a peer that joins through a legacy seed opens empty shards only if no other member holds them (other non-legacy members: %i)",
   async (natives) => {
     const seedsOf = (index: number) => (index > natives ? [] : [natives + 1]);
     const sim = new Simulator({
@@ -265,12 +265,12 @@ describe("a peer whose other seed addresses have no running peer", () => {
     return sim.peer(0).peer.health().stage;
   };
 
-  test("a peer starts alone after 10 s of refused connections to its other seeds, if the seeds' DNS name also resolves to its own address", () => {
+  test("a peer starts alone after 10 s if its seed DNS name includes its own address and all the other addresses refuse connections", () => {
     const sim = start([NAME]);
     expect([stageAfter(sim, 9_900), stageAfter(sim, 5_500)]).toEqual(["seeking", "alone"]);
   });
 
-  test("a peer whose seeds refuse connections does not start alone if the seeds are static addresses, or if their DNS name does not resolve to its own address", () => {
+  test("refused connections do not make a peer start alone if its seeds are static addresses, or a DNS name that omits the peer's own address", () => {
     expect(stageAfter(start(addresses), 60_000)).toBe("seeking");
     expect(stageAfter(start([NAME], ips.slice(1)), 60_000)).toBe("seeking");
   });
@@ -281,7 +281,7 @@ describe("a peer whose other seed addresses have no running peer", () => {
     expect(stageAfter(sim, 60_000)).toBe("seeking");
   });
 
-  test("a peer whose seeds refuse connections does not start alone if its data directory lists earlier members", () => {
+  test("refused connections to its seeds do not make a peer start alone if its data directory lists earlier members", () => {
     const sim = start([NAME]);
     sim.peer(1).start();
     sim.runFor(5_000);

@@ -6,17 +6,17 @@ import { runRandom } from "../../src/verification/random-run.js";
 
 test.each([
   [
-    "a peer that missed a member's leave removes that member even if the other peers have no tombstone of it",
+    "a peer removes a member whose leave it missed, even if no other peer has a tombstone for that member",
     73_000_128,
     [3, 11, 12],
   ],
   [
-    "a peer repeats its indirect-probe requests to watchers whose results were lost",
+    "a peer repeats an indirect-probe request when the watcher's result is lost",
     73_004_364,
     [0, 1, 2, 3, 4, 5, 6, 7, 8],
   ],
   [
-    "a leaving peer does not count departed and forgotten members among the members that have received its leave",
+    "a leaving peer does not count departed or forgotten members as having received its leave announcement",
     73_004_607,
     [1],
   ],
@@ -26,7 +26,7 @@ test.each([
     [2, 9, 12],
   ],
   [
-    "a peer dials a reported but unverified member again after its first dial of that member was dropped",
+    "a peer redials an unverified member if the first connection attempt was dropped",
     216,
     undefined,
   ],

@@ -41,7 +41,7 @@ test("minMembers keeps a peer from starting alone after aloneAfterMs", async () 
   expect(peer.health().reason).toContain("because minMembers is 2");
 });
 
-test("with aloneAfterMs, a peer does not start alone while another member is running but rejects its link, nor until that member has been down for aloneAfterMs", async () => {
+test("the aloneAfterMs countdown to starting alone does not run while another member is up and rejects the peer's link", async () => {
   const { sim, start } = twoHosts({ allow: () => false });
   start(1);
   const peer = start(0);
@@ -56,7 +56,7 @@ test.each([
   ["was the last to leave", [1, 0]],
   ["was the first to leave", [0, 1]],
 ])(
-  "a store holder that %s, and then starts alone through aloneAfterMs, still waits for the store's recoveryMs before it serves reads",
+  "a store holder that %s still waits for recoveryMs before it serves reads, even after aloneAfterMs has let it start alone",
   async (_, order) => {
     const { sim, start } = twoHosts();
     const open = (index: number) =>

@@ -82,7 +82,7 @@ test("many short event-loop blocks are summed in the metrics and in one log warn
 });
 
 test.each([0, 10_000])(
-  "three crashes of a member are reported as a crash loop in another member's log and metrics, with %i ms between crash and restart",
+  "a member that crashes three times is reported as being in a crash loop by another member's log and metrics (%i ms of downtime per crash)",
   async (downMs) => {
     const { sim, lines } = logged();
     const registry = peerMetrics(sim.peer(0).peer);

@@ -41,7 +41,7 @@ test("a joining peer lists all 24 members although each has 8 kB of metadata and
   expect(listed?.info.metadata).toEqual(metadataOf(3));
 });
 
-test("a new member with a far smaller maxMessageBytes than the others is listed by them, and lists them", () => {
+test("a new member joins successfully even if its maxMessageBytes is far smaller than that of the other members", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 6,
@@ -103,7 +103,7 @@ scenario(
 );
 
 scenario(
-  "two clusters merge when a seed connects them, but not when a peer of one cluster reuses a dead member's address in the other",
+  "two clusters merge when a seed connects them, but not when one cluster merely reuses the address of the other's dead member",
   {
     peers: 12,
     start: "seeded",
@@ -158,7 +158,7 @@ scenario(
 );
 
 alone(
-  "a peer warns about an incoming link from a peer without a cluster ID only if that peer connects without an ID again 11 s later",
+  "a peer warns about an incoming link without a cluster ID only when the same caller still has no ID 11 s later",
   ({ stage, subject, forger }) => {
     forger.links(subject, unusedAddressOf(1), { process: 7, isMerging: true, clusterIds: [500] });
     stage.pass(DELIVERY_MS);

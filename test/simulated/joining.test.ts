@@ -51,7 +51,7 @@ test("two differently named clusters never merge, even if each has a seed in the
   expect(reasons.join()).toContain("check the option cluster of both peers");
 });
 
-test("a peer that restarts without seeds or saved state stays alone, and both it and its former cluster warn", () => {
+test("a peer that restarts without seeds or saved state stays alone, and health warnings appear at that peer and in its former cluster", () => {
   const sim = new Simulator({ seed: 1, peers: 4, start: "converged", seedsOf: () => [] });
   sim.runFor(5_000);
   const lone = sim.peer(0);
@@ -68,7 +68,7 @@ test("a peer that restarts without seeds or saved state stays alone, and both it
   expect(sim.running.map(({ listSize }) => listSize)).toEqual([4, 4, 4, 4]);
 });
 
-test("two clusters do not merge when one takes over a former seed address of the other", () => {
+test("two clusters do not merge when a peer of one cluster takes over the other cluster's former seed address", () => {
   const [ours, theirs] = ["ours.test", "theirs.test"];
   const sim = new Simulator({
     seed: 1,
@@ -88,7 +88,7 @@ test("two clusters do not merge when one takes over a former seed address of the
   expect(namesListedBy(sim.peer(3))).toEqual(["peer-3", "peer-4", "taker"]);
 });
 
-test("a single replica whose seed name resolves only to itself counts as joined within 10 s, and finds a replica that is added to the name later", () => {
+test("a sole replica counts as joined within 10 s if its seed name resolves only to itself, and later finds a replica that is added to that name", () => {
   const sim = new Simulator({ seed: 1, peers: 2, seedsOf: () => [] });
   const [sole, later] = [sim.peer(0), sim.peer(1)];
   sim.setDns("app", [sole.address.split(":")[0] ?? ""]);

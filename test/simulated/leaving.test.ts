@@ -7,7 +7,7 @@ import { eventsOf } from "./support/sim-events.js";
 
 describe("leaving a small cluster", () => {
   test.each([1, 2, 3, 4, 5])(
-    "a member with no link to a leaving peer is notified of the leave through other members, and reports no failure (seed %i)",
+    "a member without a link to a leaving peer learns of the leave from other members, and reports no failure (seed %i)",
     async (seed) => {
       const sim = new Simulator({ seed, peers: 5, start: "converged" });
       sim.runFor(3_000);
@@ -39,7 +39,7 @@ describe("leaving together", () => {
     [20, 17],
     [30, 28],
   ])(
-    "in a cluster of %i, %i peers leave within a second, and all remaining peers report them as left",
+    "in a cluster of %i, %i peers that leave together finish within a second, and all remaining peers report them as left",
     async (peers, leaving) => {
       for (const seed of [1, 2, 3, 4, 5]) {
         const sim = new Simulator({ seed, peers, start: "converged" });
@@ -89,7 +89,7 @@ test("a peer that is joining through a leaving seed never reports that seed as f
   }
 });
 
-test("a leave is reported as a leave even if the leaving peer's clock is behind by more than the tombstone retention", async () => {
+test("a leaving peer is reported as left even if its clock is behind by more than the tombstone retention", async () => {
   const minuteMs = 60_000;
   const options = { deadRetentionMs: 30 * minuteMs };
   const sim = new Simulator({ seed: 1, peers: 4, start: "converged", options });
@@ -106,8 +106,8 @@ test("a leave is reported as a leave even if the leaving peer's clock is behind 
 });
 
 test("a leaving peer whose links are all dead announces its leave over a new link", async () => {
-  // Replays a randomized simulation in which the two peers detect their dead links at different times, and one peer
-  // leaves between the two detections.
+  // Replays a randomized simulation in which two peers detect their dead links at different times. One peer leaves
+  // after the first detection and before the second.
   const run = { seed: 6_001_499, peers: 2, faults: [1, 8, 9], faultsForMs: 19_000 };
   expect((await runRandom(run)).violations).toEqual([]);
 });

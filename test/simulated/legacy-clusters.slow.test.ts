@@ -223,7 +223,7 @@ scenario(
 );
 
 scenario(
-  "with the legacy protocol, a leaving peer notifies a cluster of 40 with at most 17 concurrent calls and 90 kB",
+  "a legacy-protocol peer announces its leave to a cluster of 40 with at most 17 concurrent calls and 90 kB of traffic",
   { peers: 40, options: IMMEDIATE },
   (stage) => {
     const { sim } = stage;

@@ -187,7 +187,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a legacy-protocol peer does not list a reported address if the peer that answers there identifies itself by another address",
+  "a legacy-protocol peer does not list a reported address that turns out to be an alias of a peer with a different address",
   [1, 1],
   ({ stage, subject, members, others }) => {
     const [member, alias] = [nth(members, 0), nth(others, 0)];
@@ -220,7 +220,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer keeps raising the version of its own record, in doubling steps, while a legacy peer's answers omit that record",
+  "a peer raises its own record's version in doubling steps for as long as a legacy peer's answers omit that record",
   [0, 1],
   ({ stage, subject, others }) => {
     const original = nth(others, 0);
@@ -241,7 +241,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer does not send a restarted legacy peer that legacy peer's own record from before the restart",
+  "a peer does not send a restarted legacy peer the stale record of that legacy peer's previous run",
   [2, 1],
   ({ stage, subject, members, others }) => {
     const original = nth(others, 0);
@@ -266,7 +266,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer reports a member's leave to a legacy peer at once, but does not report a member's failure in the first exchange after detecting it",
+  "a peer tells a legacy peer about a member's leave at once, but withholds a member's failure from the first exchange after detecting it",
   [2, 1],
   (scene) => {
     const { stage, subject, members, others } = scene;
@@ -300,7 +300,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer does not gossip an address as deleted when a legacy peer has taken over that address from a non-legacy peer",
+  "a peer does not gossip a non-legacy member's address as deleted after a legacy peer has taken over that address",
   [1, 1],
   (scene) => {
     const { stage, subject, members, others } = scene;
@@ -373,7 +373,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "in the legacy protocol, a member that answers a ping refutes a report that it has left, and a later report of its leave with a stale version is ignored",
+  "a legacy-protocol peer does not record a member as left because of a leave report that a ping disproved or that has a stale version",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -389,7 +389,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a legacy-protocol peer backs off from verifying a live member that other peers repeatedly report as deleted",
+  "a legacy-protocol peer limits how often it re-checks a live member that is repeatedly reported as deleted",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -403,7 +403,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "after a member restarts with a lower version, a legacy-protocol peer ignores relayed records of that member up to its old version, and accepts higher versions",
+  "a legacy-protocol peer ignores relayed records from before a member's restart, even if the member restarted with a lower version",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -421,7 +421,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a peer does not raise the version of its own record when a legacy peer's answer omits that record but is malformed or empty",
+  "a peer does not raise its own record's version in response to a malformed or empty answer from a legacy peer",
   [0, 1],
   (scene) => {
     const { stage, subject, others } = scene;
@@ -501,7 +501,7 @@ scriptedScenario(
 );
 
 scriptedScenario(
-  "a legacy-protocol peer saves a dead member with the remaining retention time of its tombstone, and lists the member again when it answers a ping",
+  "a legacy-protocol peer saves a dead member with its remaining tombstone retention, and lists the member again once it answers a ping",
   [1, 0],
   (scene) => {
     const { stage, subject, members } = scene;
@@ -602,7 +602,7 @@ scenario(
 );
 
 scenario(
-  "a legacy-protocol peer resolves a seed's DNS name again at each attempt, and `addSeed` fails with STOPPED if the peer stops during the lookup",
+  "a legacy-protocol peer resolves a seed's DNS name again on each retry, and stopping the peer during a lookup fails `addSeed` with STOPPED",
   { peers: 3, start: "seeded", seedsOf: () => [], options: { failureDetection: "immediate" } },
   async (stage) => {
     const { peer } = stage.sim.peer(0);
@@ -618,7 +618,7 @@ scenario(
 );
 
 scenario(
-  "a peer whose clock is three years behind still starts with a record version of at least 2^24, above the versions that legacy peers use",
+  "a peer's initial record version is at least 2^24, above any legacy peer's version, even if its clock is three years behind",
   { peers: 1, isChecked: false },
   (stage) => {
     const peer = stage.sim.peer(0);
@@ -632,7 +632,7 @@ scenario(
 );
 
 scenario(
-  "a peer does not dial a native-protocol member because of a record about it that a non-member sent over the legacy protocol",
+  "a non-member's legacy-protocol record about a native-protocol member does not make a peer dial that member",
   { peers: 3, isChecked: false },
   (stage) => {
     const { sim } = stage;

@@ -75,7 +75,7 @@ function nameOf(at: SimPeer, of: SimPeer): string | undefined {
 describe.each(["failed", "left", "forgotten"] as const)(
   "a member that falsely reports live members as %s",
   (status) => {
-    test("a member that repeatedly and falsely reports a live member as dead gets it removed only a bounded number of times, and for less than 1% of the time", () => {
+    test("repeated false death reports remove a live member only a bounded number of times, and keep it unlisted less than 1% of the time", () => {
       const it = scene();
       const { sim, liar, victim, honest } = it;
       const watch = new ListWatch(sim);
@@ -98,7 +98,7 @@ describe.each(["failed", "left", "forgotten"] as const)(
       expect(relisted).toEqual(watch.removals.map(({ of }) => of));
     });
 
-    test("a member that falsely reports all other members as dead every second keeps them unlisted less than 0.1% of the time", () => {
+    test("honest members are unlisted less than 0.1% of the time while a liar reports them all as dead every second", () => {
       const it = scene();
       const { sim, liar, honest } = it;
       liar.every(1_000, () => {
@@ -107,8 +107,8 @@ describe.each(["failed", "left", "forgotten"] as const)(
       sim.runFor(WARM_UP_MS);
       const watch = new ListWatch(sim);
       expect(absence(it, WATCHED_MS, honest)).toBeLessThan(0.001);
-      // The bound allows for false reports from several senders at each peer, because honest members forward the false
-      // reports that they accept.
+      // The bound on removals allows for several senders of false reports at each peer, because honest members forward
+      // the false reports that they accept.
       const most = honest.length * FULL_MESH_MEMBERS * DEFAULT_LIMITS.maxRefutedReports;
       expect(watch.removals.length).toBeLessThanOrEqual(most);
       for (const peer of honest) expect(isListedByAll(honest, peer)).toBe(true);
@@ -184,7 +184,7 @@ describe("a forged record of another member", () => {
     },
   );
 
-  test("a member does not adopt a forged generation (start time) that is so far ahead that only one peer with a fast clock accepts it, and stays listed", () => {
+  test("a member stays listed and does not adopt a forged generation (start time) that only one peer with a fast clock accepts", () => {
     const { sim, liar, victim } = scene();
     const fast = sim.peer(7);
     const AHEAD_MS = 3_600_000;
@@ -202,7 +202,7 @@ describe("a forged record of another member", () => {
     expect(isListedByAll(sim.peers, victim)).toBe(true);
   });
 
-  test("forged records with a future generation (start time) do not push the victim's clock estimate further ahead with each restart from its data directory", () => {
+  test("forged records with a future generation (start time) do not shift the victim's clock estimate, even across restarts from its data directory", () => {
     const options = { dataDir: "disk" };
     const sim = new Simulator({ seed: 1, peers: RELAYING_PEERS, start: "converged", options });
     const liar = new HostileMember(sim, sim.peer(2));
@@ -229,7 +229,7 @@ describe("a forged record of another member", () => {
 
 describe("a watcher that lies about indirect probes", () => {
   test.each(["reachable", "silent", "refused"] as const)(
-    'a member that answers every indirect-probe request with "%s" can neither keep a dead member listed nor get a live member removed',
+    'a watcher cannot keep a dead member listed or get a live member removed by answering every indirect probe with "%s"',
     (result) => {
       const { sim, liar, victim, honest } = scene();
       liar.rewrite = (frame) =>
@@ -256,7 +256,7 @@ describe("a watcher that lies about indirect probes", () => {
 });
 
 test.each(DECEIT_NAMES)(
-  "a member that sends false membership information with the strategy %s does almost no harm to the honest members' lists",
+  "the honest members' lists stay almost unaffected when a member lies about membership with the strategy %s",
   (deceit) => {
     expectUnharmedBy((liar) => deceive(liar, [deceit], LIES_EVERY_MS, seededRandom(1)));
   },
@@ -278,7 +278,7 @@ describe("a member that reports a victim as failed to everyone except the victim
     return held;
   }
 
-  test("a member that reports a victim as failed to everyone except the victim cannot keep the victim from receiving the report and refuting it", () => {
+  test("a liar cannot keep a victim unlisted by sending a false failure report to everyone except the victim", () => {
     expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         liar.says(rumor(failed(heldOf(liar))), (address) => address !== victim);
@@ -286,7 +286,7 @@ describe("a member that reports a victim as failed to everyone except the victim
     }, FEW_PEERS);
   });
 
-  test("a member that falsely reports a victim as failed cannot keep the victim unlisted by also sending the victim a forged record of itself with a later generation", () => {
+  test("a liar cannot keep a victim unlisted by reporting it as failed while sending the victim a forged record with a later generation", () => {
     expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         const held = heldOf(liar);
@@ -323,7 +323,7 @@ describe("a member that reports members that do not exist", () => {
     return [...peer.members().keys()].filter((address) => /^10\.2\d\d\./.test(address)).length;
   }
 
-  test("a member that invents members gets only a bounded number of them listed, even by reporting them first as failed and then as live", () => {
+  test("peers list only a bounded number of invented members, even if the liar reports each first as failed and then as live", () => {
     const { honest } = expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         const records = fresh(liar);
@@ -334,7 +334,7 @@ describe("a member that reports members that do not exist", () => {
     for (const peer of honest) expect(falseMembersOf(peer)).toBeLessThanOrEqual(MOST_LISTED);
   });
 
-  test("a member that invents members and opens links in their names gets only a bounded number listed, and they are removed within 60 s after it stops", () => {
+  test("peers list only a bounded number of invented members whose links a liar fakes, and remove them within 60 s after the liar stops", () => {
     let isLying = true;
     const { sim, honest } = expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {

@@ -47,7 +47,7 @@ function shareOf({ sim, honest }: Scene, forMs: number, isSo: (peer: SimPeer) =>
 }
 
 test(
-  "a member that sends a victim many indirect-probe requests and ignores its probes cannot get the victim removed",
+  "a liar cannot get a victim removed by ignoring the victim's probes and flooding it with indirect-probe requests",
   TIMEOUT,
   () => {
     const it = scene(12);
@@ -73,7 +73,7 @@ test(
 );
 
 test(
-  "a peer does not conclude that another process has taken its address when a member that it dials claims that address in its handshake",
+  "a peer does not give up its address when a member that it dials falsely claims that address in the handshake",
   TIMEOUT,
   () => {
     const it = scene(8);
@@ -114,7 +114,7 @@ test(
 );
 
 test.each([true, false])(
-  "a peer that forwards a failure report about a member that it does not list preserves the report's `unconfirmed` flag (unconfirmed: %s)",
+  "a peer preserves a failure report's `unconfirmed` flag (%s) when it forwards a report about an unlisted member",
   (unconfirmed) => {
     const { sim, liar, victim, honest } = scene(24);
     sim.crash(victim);

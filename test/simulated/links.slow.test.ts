@@ -12,7 +12,7 @@ function linksOpened({ native }: SimPeer): number {
 }
 
 scenario(
-  "when two members need a link, the member whose address sorts later waits before it dials, so that the other member can dial first",
+  "the member with the higher address delays dialling a new neighbour, so that the neighbour can open the link first",
   {
     peers: 2,
     start: "seeded",

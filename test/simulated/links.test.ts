@@ -78,7 +78,7 @@ describe("a middlebox that silently drops every existing link of a live peer", (
 });
 
 test.each([1, 2, 3, 4])(
-  "a member's crash is suspected within 500 ms even if its host had earlier vanished and restarted at the same address (seed %i)",
+  "a member's crash is suspected within 500 ms, even if the member earlier lost its host and restarted at the same address (seed %i)",
   (seed) => {
     const sim = new Simulator({ seed, peers: 3, start: "converged" });
     const [watcher, replaced] = [sim.peer(0), sim.peer(1)];
@@ -115,7 +115,7 @@ function vanishSeenMs(setBackMs: number): number {
   return sim.runUntil(isDead, { withinMs: 20_000 }) ?? Number.POSITIVE_INFINITY;
 }
 
-test("a member that restarted with its clock set back leaves no stale links that delay the detection of its failure", () => {
+test("a vanished host is detected about as fast when its member had earlier restarted with the clock set back", () => {
   expect(vanishSeenMs(3_600_000)).toBeLessThan(1.2 * vanishSeenMs(0));
 });
 
@@ -156,14 +156,15 @@ test("`askLinks` returns another member's links and the round-trip times that th
   expect(new Set(neighbours)).toEqual(new Set(sim.peer(3).peer.watchersOf(subject.address)));
   const probed = links.filter(({ isLatestProbeTimely }) => isLatestProbeTimely === true);
   expect(probed.length).toBeGreaterThan(4);
-  // Not every link has a round-trip time, because a probe that had to wait for its link to open measures none.
+  // Only some links have a round-trip time, because no time is measured for a probe that had to wait for its link to
+  // open.
   const measured = links.filter(({ roundTripMs = 0 }) => roundTripMs > 0);
   expect(measured.length).toBeGreaterThan(2);
   // `askLinks` had to open a link to the member. Check that this link has been closed again.
   expect(sim.peer(0).connectionCount).toBe(connections);
 });
 
-test("`askLinks` shows late probes at a member that receives no answers because a link works in only one direction", async () => {
+test("`askLinks` shows late probes on a member's link when that link works in only one direction", async () => {
   const sim = newCluster(12);
   const subject = strangerOf(newCluster(12));
   const peer = sim.peers.find(({ address }) => address === subject.address) ?? sim.peer(1);

@@ -33,7 +33,7 @@ test.each([
   expect(keysIn(sim)).toEqual(Array(peers).fill("new"));
 });
 
-test("an isolated member that mistook a clock jump for a machine sleep, and expired its map keys, gets the keys back after the split heals", () => {
+test("an isolated member expires its map keys after a forward clock jump, but gets them back when the network split heals", () => {
   const sim = cluster(3);
   sim.partition([sim.peer(0)], sim.peers.slice(1));
   sim.jumpClock(sim.peer(0), HOUR_MS);
@@ -48,7 +48,7 @@ test.each([
   ["kept running during the sleep", 0],
   ["also stopped during the sleep", -400_000],
 ])(
-  "a member whose machine slept revives no expired map key and loses no new write, if its wall clock %s",
+  "a member that wakes from a machine sleep revives no expired map key and loses no new write (its wall clock %s)",
   (_, byMs) => {
     const sim = cluster(3);
     sim.sleep(sim.peer(0));
@@ -71,7 +71,7 @@ test("a map write that reaches a paused member late still expires there at the o
   expect(keysIn(sim)).toEqual(["", ""]);
 });
 
-test("a new map write replaces an entry with a future timestamp that has expired at its writer but not yet at another member", () => {
+test("a new map write replaces an older entry with a future timestamp, even if that entry has so far expired only at the writer", () => {
   const sim = cluster(2);
   sim.jumpClock(sim.peer(0), HOUR_MS);
   set(sim.peer(0), "k");

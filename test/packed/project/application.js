@@ -21,8 +21,8 @@ export async function run(dashboardDir) {
 }
 
 /**
- * Sends a buffer and provokes an error. Under a test runner, buffers and errors come from another JavaScript realm,
- * where `instanceof` fails.
+ * Sends a buffer in a request, and provokes an ADDRESS_IN_USE error. Both are worth testing because a test runner may
+ * create buffers and errors in another JavaScript realm, where `instanceof` fails.
  */
 async function talk(first, second) {
   first.handle("length", {}, (bytes) => bytes.length);

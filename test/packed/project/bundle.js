@@ -10,7 +10,8 @@ const [bundler, format, file] = process.argv.slice(2);
 const input = resolve("main.js");
 
 /**
- * A banner that defines `require`. prom-client is CommonJS and needs it, but esbuild's ESM output does not provide it.
+ * Code that is prepended to esbuild's ESM bundle to define `require`. prom-client is CommonJS and calls `require`,
+ * which an ES module does not have.
  */
 const REQUIRE = `import { createRequire } from "node:module"; const require = createRequire(import.meta.url);`;
 

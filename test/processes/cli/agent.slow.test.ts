@@ -130,7 +130,7 @@ describe("a running agent", () => {
     expect(await second.ended()).toBe(0);
   });
 
-  test("an agent whose --handle uses a reserved request name exits with code 2, and its seed does not list it as failed", async () => {
+  test("an agent exits with code 2 if --handle uses a reserved request name, and its seed does not list it as failed", async () => {
     await using first = await startAgent();
     const flags = ["--listen", "127.0.0.1:0", "--admin", "none", "--seed", first.address];
     const { code, stderr } = await gossip(["agent", ...flags, "--handle", "gossip/seen=cat"]);
@@ -140,7 +140,7 @@ describe("a running agent", () => {
     expect(stdout).not.toContain("failed");
   });
 
-  test("a restarted agent restores the name and metadata set by `gossip info set`, except for keys whose configured value has changed since", async () => {
+  test("a restarted agent restores the name and metadata set by `gossip info set`, unless a key's configured value has changed since then", async () => {
     const dataDir = ["--data-dir", testFolder()];
     const flags = [...dataDir, "--metadata", "zone=eu", "--metadata", "old=1"];
     {
@@ -175,7 +175,7 @@ describe("a running agent", () => {
   });
 });
 
-test("`gossip agent` does not load the table-printing library", async () => {
+test("`gossip agent --help` does not load the table-printing library, although `gossip members --help` does", async () => {
   // The libraries are bundled into chunks, so list the loaded files from V8's coverage output, and recognize each
   // library by a string in its code.
   const loadedBy = async (command: string) => {
@@ -229,7 +229,7 @@ seeds: ["${agent.address}"]\n`;
     });
   });
 
-  test("an agent survives a reload by SIGHUP when its config file has become malformed, huge or a named pipe", async () => {
+  test("an agent survives SIGHUP when its config file has become malformed, huge or a named pipe, and reloads once the file is valid again", async () => {
     const config = configFile("worse.yaml", "name: a\n");
     await using agent = await startAgent(["--config", config]);
     const faults = ["metadata: *nowhere\n", "k: v\n".repeat(60_000), "[".repeat(500_000)];
@@ -249,7 +249,7 @@ seeds: ["${agent.address}"]\n`;
     expect(await metadataAt(agent.admin)).toEqual({ name: "b" });
   });
 
-  test("SIGHUP changes no setting of an agent whose config file has an invalid setting, or that has no config file", async () => {
+  test("SIGHUP changes no setting if the agent's config file is invalid, or if the agent has no config file", async () => {
     const config = configFile("broken.yaml", "name: a\n");
     await using agent = await startAgent(["--config", config]);
     configFile("broken.yaml", "name: b\npingPeriod: 5\n");
@@ -359,7 +359,7 @@ describe("gossip agent --on", () => {
 });
 
 describe("gossip agent --handle", () => {
-  test("`gossip agent --handle` answers a request by running a program without a shell, with the request's value on the program's standard input", async () => {
+  test("`gossip agent --handle` answers a request by running a program without a shell, and passes the request's value on standard input", async () => {
     const program = (name: string, text: string): string => {
       const path = configFile(name, `#!/bin/sh\n${text}\n`);
       chmodSync(path, 0o755);

@@ -232,7 +232,7 @@ describe("a member as a command's argument", () => {
     expect(forgotten).toHaveLength(2);
   });
 
-  test("if a live and a failed member share a name, `gossip explain` picks the live member and `gossip forget` picks the failed member", async () => {
+  test("`gossip explain` picks the live member and `gossip forget` picks the failed member when the two members share a name", async () => {
     const asked: string[] = [];
     await using admin = await serveAdmin({
       listMembers: () => ({

@@ -262,14 +262,14 @@ describe("unusable peer and admin ports", () => {
     expectOneLine(named, 3, /no agent answers at nowhere\.invalid:7980 \(E/);
   });
 
-  test("a CLI command reports that the --admin address is not an admin port if that address is the agent's peer port", async () => {
+  test('a CLI command reports "not the admin port" when --admin points at an agent\'s peer port', async () => {
     await using agent = await startAgent();
     const ended = await gossip(["members", "--admin", agent.address]);
     expectOneLine(ended, 3, /is not the admin port of an agent/);
   });
 
   test.each([404, 200, 403, 500])(
-    "a CLI command reports that the --admin address is not an admin port if an unrelated web server there answers with status %i",
+    'a CLI command reports "not the admin port" when --admin points at an unrelated web server that answers with status %i',
     async (status) => {
       const server = createHttpServer((_request, response) => {
         response.writeHead(status, { "content-type": "application/json" }).end("{}");

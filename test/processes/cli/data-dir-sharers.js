@@ -12,8 +12,8 @@ const FILE = fileURLToPath(import.meta.url);
 const [, , role = "", dataDir = ""] = process.argv;
 
 /**
- * For each way of running peers side by side, a function that starts one of the peers that compete for the data
- * directory. It returns the peer's message channel and a function that stops the peer.
+ * Functions that start one competing peer as a cluster worker, a child process or a worker thread. Each returns the
+ * peer's message channel and a function that stops the peer.
  */
 const WAYS = {
   cluster() {

@@ -81,7 +81,7 @@ test("under Node's permission model, a peer writes its state snapshot and locks 
   });
 });
 
-test("kill -9 while the data directory's snapshot file is being written leaves a complete snapshot, and does not prevent the next start", async () => {
+test("a process that is killed while it writes its state snapshot leaves a complete snapshot file, and its data directory can be reopened", async () => {
   const folder = testFolder();
   const random = seededRandom(7);
   let lastGeneration = 0;

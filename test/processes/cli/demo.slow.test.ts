@@ -17,7 +17,7 @@ function isProcess(pid: number): boolean {
   }
 }
 
-test("`gossip demo --once` runs its scenario one time and exits even on a terminal, and serves the dashboard on a free port if 7980 is taken", async () => {
+test("`gossip demo --once` exits after one run even on a terminal, and serves the dashboard on a free port if 7980 is taken", async () => {
   const server = createServer().on("error", () => {});
   server.listen({ host: "127.0.0.1", port: 7980, exclusive: true });
   onTestFinished(() => void server.close());

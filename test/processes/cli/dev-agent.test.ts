@@ -1,5 +1,5 @@
-// Tests an agent in development mode (GOSSIP_DEV), in which it joins the application processes of the current project
-// in order to inspect them.
+// Tests an agent in development mode (GOSSIP_DEV). Such an agent joins the cluster of the current project's application
+// processes, so that a developer can inspect those processes.
 
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -61,7 +61,7 @@ test("`gossip agent --check` shows the settings that come from GOSSIP_DEV, and G
   expect(configured.stdout).not.toContain("GOSSIP_DEV");
 });
 
-test("a development-mode agent's peer that starts before the application finds the application after each restart, and creates no data folder of its own", async () => {
+test("a development-mode observer peer finds the application after each application restart, and creates no data folder of its own", async () => {
   const dataDir = join(testFolder(), "data");
   const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
   const common = { address: "127.0.0.1:0", dev: true, logger };

@@ -86,7 +86,7 @@ test("`gossip doctor` reports a certificate that is about to expire, and unencry
   ]);
 });
 
-test("`gossip doctor` reports another member's failing shards, singletons, maps and stores, and `shardStats()` clears a singleton's error when the singleton recovers", async () => {
+test("`gossip doctor` reports another member's failing shards, singletons, maps and stores, and a singleton's reported error clears when it recovers", async () => {
   const [agent, dataDir] = [await startPeer(), testFolder()];
   const app = await startPeer({ seeds: [agent.address], limits: SMALL_MAPS, dataDir });
   mkdirSync(join(dataDir, "maps.bin"));
@@ -141,7 +141,7 @@ test("the metrics count an unhealthy or cordoned member as unavailable, and `gos
   );
 });
 
-test("`gossip doctor` reports a member that lacks the new shared key during a key rotation, and a failing seed source", async () => {
+test("`gossip doctor` warns about a member that lacks the new shared key during a key rotation, and about a member whose seed source fails", async () => {
   const [old, next] = [1, 2].map((byte) => new Uint8Array(32).fill(byte));
   const [peer] = await startCluster(2, { keys: [next, old] });
   const broken = () => Promise.reject(new Error("no such file"));

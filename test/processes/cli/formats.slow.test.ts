@@ -39,7 +39,7 @@ test("the CLI's CSV output has a row for each member, and escapes text that a sp
   expect(await linesOf("stats", "--format", "csv")).toEqual(["name,value", "links,2"]);
 });
 
-test("the CLI's CSV output escapes spreadsheet formulas that follow a semicolon, a tab or a newline within a value", async () => {
+test("the CLI's CSV output escapes a spreadsheet formula even when it follows a semicolon, a tab or a newline inside a value", async () => {
   const metadata = { note: { kind: { case: "text", value: "a;@SUM(1)" } } } as const;
   const members = ["a;=1+1", 'a;"+1', "a\t-1", "a\n=1", " =1"].map((name) => ({
     info: { name, metadata },
@@ -82,7 +82,7 @@ test("`gossip members --no-header` prints only the rows", async () => {
   expect(await linesOf("members", "--no-header", "--format", "csv")).toHaveLength(2);
 });
 
-test("`gossip members` fails on an empty result only with --require-match", async () => {
+test("`gossip members` succeeds when no member matches, but exits with code 1 if --require-match is given", async () => {
   await using none = await serveAdmin({ listMembers: () => ({ counts: { live: 2 } }) });
   const list = async (...flags: readonly string[]) =>
     await gossip(["members", "--where", "role=api", "--admin", none.address, ...flags]);

@@ -24,7 +24,7 @@ test("`gossip request`, `request-any` and `ask` send the headers given with --me
   }
 });
 
-test("once `gossip subscribe --pattern --ready` has reported that it is ready, it receives a message that is published with --no-retain", async () => {
+test("`gossip subscribe --pattern --ready` receives an unretained message that is published after the command has reported that it is ready", async () => {
   const reader = await startPeer();
   const writer = await startPeer({ seeds: [reader.address] });
   const [readerHost = "", writerHost = ""] = await Promise.all(

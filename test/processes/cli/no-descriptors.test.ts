@@ -74,7 +74,7 @@ test("an agent's health check fails while no file descriptor is free, and passes
   });
 });
 
-test("an agent that has no free file descriptor logs that a config reload failed and changed nothing, and can reload afterwards", async () => {
+test("an agent's config reload fails with a logged error while no file descriptor is free, and succeeds after descriptors are freed", async () => {
   const config = join(testFolder(), "settings.yaml");
   writeFileSync(config, "name: a\n");
   await using agent = await startAgent(["--config", config], { descriptors: DESCRIPTORS });

@@ -58,8 +58,8 @@ function problemsOf(blocks: ReadonlyMap<string, string>): Map<string, string[]> 
 
 test("every TypeScript block in the documents compiles", { timeout: 120_000 }, () => {
   expect(BLOCKS.size).toBeGreaterThan(5);
-  // Add a deliberately wrong block. Its error proves that the compiler options, which are those of src/, are strict and
-  // that errors are reported.
+  // Add a deliberately wrong block. Its error proves that type errors are reported, and that the compiler options taken
+  // from src/ are strict.
   const problems = problemsOf(
     new Map([...BLOCKS, ["wrong block", "const port: number = undefined;"]]),
   );
@@ -111,11 +111,11 @@ describe.each(DOCUMENTS.filter((name) => commandsOf(name).length > 0))("%s", (do
   );
 });
 
-test("the check of documented CLI commands finds more than 20 commands, so it cannot pass by finding none", () => {
+test("the scan of the documents for `gossip` commands finds more than 20, so the tests of those commands cannot pass vacuously", () => {
   expect(DOCUMENTS.flatMap(commandsOf).length).toBeGreaterThan(20);
 });
 
-test.each(DOCUMENTS)("the npm scripts and benchmark suites that %s names exist", (document) => {
+test.each(DOCUMENTS)("every npm script and benchmark suite mentioned in %s exists", (document) => {
   const text = read(document);
   const { scripts } = JSON.parse(read("package.json"));
   const named = Array.from(text.matchAll(/\bnpm run (?:-s )?([\w:-]+)/g), ([, script]) => script);

@@ -81,7 +81,7 @@ test("the `gossip simulate --seed` command in docs/internals/simulation.md runs 
 
 describe.each(DOCUMENTS.filter((document) => programsOf(document).length > 0))("%s", (document) => {
   test.each(programsOf(document))(
-    "example program %# of a documentation page runs to completion without error output",
+    "example program number %# on a documentation page runs to completion and writes nothing to stderr",
     { timeout: 3 * BOUND_MS },
     async (block) => {
       const { code } = transformSync(block, { loader: "ts" });
@@ -151,7 +151,7 @@ test("the admin service accepts every curl example in docs/reference/admin-api.m
 
 // Skipped without Python, so that the test suite needs only Node. `.ci/run` installs Python.
 test.skipIf(spawnSync("python3", ["--version"]).error !== undefined)(
-  "the Python example uses an agent's admin API to publish, subscribe, send a request to all members and answer it",
+  "the Python example can publish, subscribe, send a request to all members and answer that request through an agent's admin API",
   async () => {
     const peer = await startPeer();
     await using admin = await startAdmin(peer, { address: "127.0.0.1:0" });

@@ -20,7 +20,7 @@ test("the soak test's growth check compares only a metric's first and last sampl
   expect(grown([100, 100, 100, 500, 500, 100, 100, 100])).toBe(false);
 });
 
-test("the soak test does not count an increase within a metric's absolute tolerance (`slack`) as growth, even from zero", () => {
+test("the soak test does not count an increase as growth if it is within the metric's absolute tolerance, even when the metric starts at zero", () => {
   expect(grown([0, 0, 0, 2, 2, 2], 2)).toBe(false);
   expect(grown([0, 0, 0, 3, 3, 3], 2)).toBe(true);
 });

@@ -6,8 +6,8 @@ import { median } from "../../../src/verification/experiments/statistics.js";
 export interface Series {
   readonly name: string;
   /**
-   * An absolute increase that is tolerated on top of `MAX_GROWTH`. Without it, a value near zero would exceed the
-   * relative limit by rising by one.
+   * An absolute increase that is tolerated on top of `MAX_GROWTH`. Without this tolerance, a value near zero would
+   * exceed the relative limit as soon as it rose by 1.
    */
   readonly slack: number;
   readonly values: readonly number[];

@@ -16,7 +16,7 @@ export interface SoakPlan {
 
 /** The measurements of a soak test. */
 export interface SoakResult {
-  /** The resource samples of each process, taken after the first minute. */
+  /** The resource samples of each process. Sampling starts after a warm-up of one minute. */
   readonly samples: readonly (readonly Sample[])[];
   /** The number of samples at the start and at the end that are compared to detect growth. */
   readonly window: number;

@@ -5,7 +5,10 @@ import { readdirSync } from "node:fs";
 import { type Member, Peer, type PeerEvent } from "../../../src/index.js";
 import type { Departure, PeerList, Sample, WorkerReport, WorkerRequest } from "./messages.js";
 
-/** A peer, with the number of its own latest update and of the latest update that it has received from each member. */
+/**
+ * A running peer and its update counters. `updates` is the sequence number of the peer's own latest update. `heard`
+ * maps each member's address to the sequence number of the latest update received from that member.
+ */
 interface Watched {
   readonly peer: Peer;
   updates: number;

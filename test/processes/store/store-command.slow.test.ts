@@ -26,7 +26,7 @@ async function startHolder(options = {}) {
   return { store, run, address };
 }
 
-test("a store export in format version 1 can be imported and exported again unchanged, and `gossip store` escapes control characters in keys and values", async () => {
+test("`gossip store` round-trips an export file in format version 1, apart from expired keys, and escapes control characters when it prints keys and values", async () => {
   const { store, run } = await startHolder();
   await store.set("null", "mine");
   expect((await run(["import"], SAMPLE)).stdout).toMatch(
@@ -71,7 +71,7 @@ test("`gossip store usage` prints key prefixes and the largest entries, with con
   expect(csv.stdout).toContain(`prefix,"'=a\\u001b[2J\n\\u202e:",1,213,false`);
 });
 
-test("`gossip store export` without permission names the missing flag, and prints no data", async () => {
+test("`gossip store export` prints no data and names the missing flag when store access is disabled or the admin token is missing", async () => {
   const peer = await startPeer();
   for (const [missing, options] of [
     ["--admin-stores", {}],
@@ -97,7 +97,7 @@ test.each([
   },
 );
 
-test("an agent's store survives a crash, and holding a store does not make `owners()` return the agent for a key", async () => {
+test("an agent's store survives a crash, and the agent does not become a key owner in `owners()` by holding that store", async () => {
   needsPosix("signals");
   const flags = ["--store", "sessions", "--admin-stores", "--data-dir", testFolder()];
   {

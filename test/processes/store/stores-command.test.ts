@@ -7,7 +7,7 @@ import { gossip } from "../../support/command.js";
 import { eventually } from "../../support/eventually.js";
 import { startCluster } from "../../support/peers.js";
 
-test("`gossip stores` sums a store's statistics over its holders and callers, and the statistics contain no keys or values", async () => {
+test("`gossip stores` sums a store's statistics over the members that hold or call the store, and the statistics reveal no keys or values", async () => {
   const [agent, holder, caller, other] = await startCluster(4);
   const admin = await serve(agent);
   const run = (...argv: string[]) => gossip(["stores", ...argv, "--admin", admin.url]);
@@ -36,7 +36,7 @@ test("`gossip stores` sums a store's statistics over its holders and callers, an
   });
 });
 
-test("a nearly full store appears in `gossip stores`, the metrics and the diagnosed problems, but a full cache that evicts keys is not diagnosed as a problem", async () => {
+test("`gossip stores` and the metrics show how full each store is, and the diagnosis flags a nearly full store but not a full evicting cache", async () => {
   const [agent, holder] = await startCluster(2);
   const sessions = holder.store("sessions", { maxBytes: 1_000_000 });
   const cache = holder.store("cache", { maxBytes: 500_000, whenFull: "evict" });

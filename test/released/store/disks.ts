@@ -9,8 +9,9 @@ import { load } from "../build.js";
 const KEYS = Array.from({ length: 100 }, (_, index) => `key-${index}`);
 
 /**
- * Checks how store files from two members are reconciled across builds. The files of the member that left first must be
- * opened as possibly stale, and must be superseded by the files of the member that stopped last.
+ * Checks that one build correctly reconciles the store files that two members wrote with the other build. The files of
+ * the member that left first must be opened as possibly stale. They must then be superseded by the files of the member
+ * that left last.
  */
 export async function openOldCopies(writer: BuiltRevision, reader: BuiltRevision) {
   const before = await worldOf(writer);
@@ -34,8 +35,8 @@ export async function openOldCopies(writer: BuiltRevision, reader: BuiltRevision
 }
 
 /**
- * Checks that after a disk filled up, the other build still restores from the journal the keys that were written before
- * the disk was full.
+ * Checks that the build `reader` can recover a journal that the build `writer` left on a full disk. The keys that were
+ * written before the disk filled up must be restored.
  */
 export async function openFailedJournal(writer: BuiltRevision, reader: BuiltRevision) {
   const before = await worldOf(writer);
@@ -52,8 +53,8 @@ export async function openFailedJournal(writer: BuiltRevision, reader: BuiltRevi
 }
 
 /**
- * Checks that a file backup that is restored over a store's newer files is recognized and used. Only the store's
- * manifest file (`snapshot.json.store-*`) distinguishes the backup from the newer files.
+ * Checks that a store recognizes and uses a file backup that was copied over its newer files. Only the store's manifest
+ * file (`snapshot.json.store-*`) distinguishes the backup from the newer files.
  */
 export async function restoreBackup(writer: BuiltRevision, reader: BuiltRevision) {
   const before = await worldOf(writer);

@@ -24,8 +24,8 @@ export class StoreLedger {
 
   /**
    * Makes one batch ("round") of writes, with one write of each kind, and records them in the model. Calls must not
-   * overlap. Each batch also changes the keys of a much earlier batch, so that one build deletes keys that the other
-   * build wrote and that old files still contain.
+   * overlap. Each batch also changes the keys of a much earlier batch. That way one build deletes keys that the other
+   * build wrote, while old files still contain those keys.
    */
   async writeRound(member: Child): Promise<void> {
     const round = this.rounds;

@@ -70,8 +70,9 @@ export async function reopenStore(release: BuiltRevision, build: BuiltRevision, 
 }
 
 /**
- * Checks that the new build recovers a store from the release's journals after a crash, and keeps appending to them.
- * Finally rolls back to the release, after a graceful stop, because a rollback is only supported after a graceful stop.
+ * Checks that the new build recovers a store from the release's journals after a crash, and keeps appending to those
+ * journals. The last step stops the holders gracefully and rolls back to the release. A rollback after a crash is not
+ * supported.
  */
 export async function recoverJournals(release: BuiltRevision, build: BuiltRevision) {
   await using holders = new Holders();
@@ -109,8 +110,8 @@ async function runStoreCommand(build: BuiltRevision, holder: Child, verb: string
 }
 
 /**
- * Writes through the members in round-robin order until the promise `change` settles, and for at least `ROUNDS` batches
- * of writes.
+ * Writes batches through the members in round-robin order. Stops when the promise `change` has settled and at least
+ * `ROUNDS` batches have been written.
  */
 async function writeDuring(ledger: StoreLedger, members: Child[], change: Promise<void>) {
   let isChanging = true;
