@@ -1,19 +1,20 @@
 // Limits the bytes in flight when a shard's copy is transferred in batches (pages), so that calls do not queue behind
 // the transfer for long. Without this limit, calls time out while a shard is copied over a slow link.
 //
-// The link's rate is estimated from the spacing of acknowledgements. Their latency would be misleading: a busy member
-// acknowledges late, but several pages at once, and a smaller window would only slow its transfer down.
+// The link's rate is estimated from the intervals between acknowledgements, not from their latency. Latency would be
+// misleading: a busy member acknowledges late, but acknowledges several pages at once, and a smaller window would only
+// slow the transfer down.
 
 /** The queueing delay that a copy transfer's flow-control window may add on top of one round trip. */
 const QUEUE_MS = 50;
 /**
- * The minimum number of acknowledged bytes from which the link's rate is sampled. It exceeds one frame of a slow link,
- * because all data in such a frame is acknowledged together.
+ * The minimum number of acknowledged bytes in one sample of the link's rate. A sample must span more than one frame on
+ * a slow link, because all data in a frame is acknowledged at the same moment.
  */
 const SAMPLE_BYTES = 48_000;
 /**
- * The minimum flow-control window. It fits two rate samples, because only back-to-back samples can show that the link
- * has become faster.
+ * The minimum flow-control window of a copy transfer. It is large enough for two rate samples, because only data that
+ * is sent back to back can show that the link has become faster.
  */
 const MIN_WINDOW_BYTES = 2 * SAMPLE_BYTES;
 /** The rate estimate is the maximum of this many recent samples. */

@@ -35,7 +35,7 @@ export class MissingHolders {
     this.#directory = directory;
   }
 
-  /** How long ago the most recent holder went missing, or Infinity if none is missing. */
+  /** The time since a holder last went missing, or Infinity if no holder is missing. */
   latestForMs(now: number): number {
     let latestMs = Number.NEGATIVE_INFINITY;
     for (const { sinceMs } of this.#absences.values()) latestMs = Math.max(latestMs, sinceMs);

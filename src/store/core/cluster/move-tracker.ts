@@ -29,8 +29,8 @@ interface OpenMove {
 /** Tracks one store's failover, hand-over or recovery in progress, in order to summarise it when it completes. */
 export class MoveTracker {
   /**
-   * For each shard, the `holderEpoch` before the current failover, hand-over or recovery. This ID changes whenever a
-   * holder opens the shard.
+   * For each shard, its `holderEpoch` before the current failover, hand-over or recovery began. The epoch changes
+   * whenever a holder opens the shard, so comparing epochs shows which shards have moved.
    */
   #epochs: Map<number, number>;
   #move: OpenMove | undefined;
@@ -106,8 +106,8 @@ function epochsIn(directory: StoreDirectory, shardCount: number): Map<number, nu
 }
 
 /**
- * Whether a copy listed in the registry was loaded from disk. Such a copy has a `holderEpoch` that no holder assigned
- * to it, and its member has not opened the shard.
+ * Whether a copy listed in the registry was loaded from disk. Such a copy is complete, has a nonzero `holderEpoch`
+ * although no holder controls it, and belongs to a member that has not opened the shard.
  */
 function isFromDisk({ state, round, holderEpoch }: Listing, claim: Claim | undefined): boolean {
   const hasOpened = claim?.state === "open" || claim?.state === "moving";
@@ -119,8 +119,8 @@ function kindOf(
   shards: number,
 ): Move["kind"] | undefined {
   if (recovered.size > 0) return "recovery";
-  // A failure counts as a failover only if a new copy was made. A member that was blocked before it failed may already
-  // have been replaced.
+  // A failure counts as a failover only if a new copy was made. If the failed member was blocked first, other members
+  // may already have taken over its shards.
   if (failed.size > 0 && hasNewCopy) return "failover";
   return shards > 0 ? "hand-over" : undefined;
 }

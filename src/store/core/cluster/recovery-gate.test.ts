@@ -19,8 +19,8 @@ function fields(id: number, { hasLostTwo = false, awaited = [], givenUp = [] } =
 }
 
 /**
- * A fake member with a `RecoveryGate`, which keeps shards closed while absent journals may have newer copies. Each
- * event method also runs `update`, and returns its result.
+ * A fake member with a `RecoveryGate`, which keeps shards closed while absent journals may have newer copies. The
+ * methods that simulate an event also call the gate's `update`.
  */
 class Member {
   now = 0;
@@ -108,8 +108,8 @@ function restarted(): Member {
 }
 
 /**
- * Returns a member with journal id 1 that has been running alongside the members with journals 2 to 4. Those in
- * `failedIds` have failed.
+ * Returns a member with journal id 1 that has been running alongside the members with journal ids 2 to 4. The members
+ * whose ids are in `failedIds` have failed.
  */
 function survivorOf(...failedIds: number[]): Member {
   const member = new Member([2, 3, 4]).begin(1);
@@ -118,7 +118,7 @@ function survivorOf(...failedIds: number[]): Member {
 }
 
 describe("a member's list of known journals", () => {
-  test("a member's list of known journals has the other members' journals, and update() returns true only when that list changes", () => {
+  test("the recovery gate remembers the other members' journal ids, and its update() returns true only when that list changes", () => {
     const member = new Member([2]).begin(1);
     expect([3, 3, 0].map((id) => member.hear(fields(id)))).toEqual([true, false, false]);
     expect(member.gate.roster).toEqual([2, 3]);
@@ -138,7 +138,7 @@ describe("a member's list of known journals", () => {
     ["during", 0],
     ["after", 10_000],
   ])(
-    "a member forgets absent journals when every shard has its copies again, %s the wait for them",
+    "a member forgets absent journals as soon as every shard is fully replicated again (%s the wait for those journals)",
     (_, now) => {
       const member = survivorOf(2, 3).at(now);
       expect(member.gate.roster).toEqual([2, 3, 4]);
@@ -148,7 +148,7 @@ describe("a member's list of known journals", () => {
     },
   );
 
-  test("a restarted member forgets no absent journal while it still waits for them, even if every shard has its copies", () => {
+  test("a restarted member remembers absent journals until its wait for them times out, even if every shard is fully replicated", () => {
     const member = restarted();
     member.regainAllCopies();
     expect(member.gate.roster).toEqual([2, 3]);
@@ -172,7 +172,7 @@ describe("after a restart", () => {
     ["opened empty ten seconds ago", "open", openedEmpty(10_000)],
     ["has just opened empty after a known data loss", "open", openedEmpty(0, true)],
   ])(
-    "while a restarted member waits for absent journals, a shard whose copy %s gets the decision '%s'",
+    "while a restarted member waits for absent journals, a shard whose copy %s is told to '%s'",
     (_, verdict, copy) => {
       expect(restarted().verdictOn(copy)).toBe(verdict);
     },
@@ -186,7 +186,7 @@ describe("after a restart", () => {
     [undefined, 10_500],
     [3_000, 3_500],
   ])(
-    "with recoveryMs %s, a restarted member stops waiting for absent journals at %i ms and marks its copy 'unsure', even if another member starts during the wait",
+    "a restarted member's wait for absent journals is not extended when another member starts (recoveryMs: %s, the wait ends at %i ms)",
     (recoveryMs, endMs) => {
       const member = new Member().at(500);
       member.rules.recoveryMs = recoveryMs;
@@ -199,14 +199,14 @@ describe("after a restart", () => {
     },
   );
 
-  test("a restarted member extends its wait for absent journals while it has not found its cluster", () => {
+  test("a restarted member keeps waiting for absent journals beyond the timeout if it has not found its cluster yet", () => {
     const member = restarted();
     member.isSeeking = true;
     member.at(10_000);
     expect([member.verdictOn(FROM_DISK), member.timers.nextAtMs]).toEqual(["wait", 21_000]);
   });
 
-  test("a copy loaded from disk stops being marked 'unsure' when the absent journals return after the timeout", () => {
+  test("a shard loaded from disk no longer counts as possibly missing writes when the absent journals return after the timeout", () => {
     const member = restarted().at(10_000);
     for (const id of [2, 3]) member.hear(fields(id));
     expect(member.verdictOn(FROM_DISK)).toBe("open");
@@ -223,14 +223,14 @@ describe("after a restart", () => {
 });
 
 describe("in a running cluster", () => {
-  test("when a single member with a journal fails, shards with a complete in-memory copy open without waiting, and no wait is announced", () => {
+  test("the failure of one member with a journal does not delay shards that have a complete copy in memory, and no wait is announced", () => {
     const member = survivorOf(2);
     const verdicts = [RUNNING, openedEmpty(0), PARTIAL].map((copy) => member.verdictOn(copy));
     expect(verdicts).toEqual(["open", "open", "wait"]);
     expect(member.announced).toEqual([fields(1)]);
   });
 
-  test("when two members with journals fail, a shard without an up-to-date copy stays closed until one of them returns", () => {
+  test("a shard without an up-to-date copy stays closed after two members with journals fail, until one of those members returns", () => {
     const member = survivorOf(2, 3);
     expect([member.verdictOn(RUNNING), member.verdictOn(RUNNING, true)]).toEqual(["wait", "open"]);
     expect(member.announced.at(-1)).toEqual(fields(1, { hasLostTwo: true, awaited: [2, 3] }));
@@ -238,7 +238,7 @@ describe("in a running cluster", () => {
     expect(member.verdictOn(RUNNING)).toBe("open");
   });
 
-  test("a shard does not wait for journals if one member with a journal fails and other members only leave, change their journal id, or fail without a journal", () => {
+  test("members that leave, change their journal id or have no journal do not count as a second failed journal, so shards stay open", () => {
     const member = survivorOf(2);
     member.lose(3, "left");
     member.hear(fields(5), "host-4");
@@ -247,7 +247,7 @@ describe("in a running cluster", () => {
     expect(member.verdictOn(RUNNING)).toBe("open");
   });
 
-  test("the timeout for failed members' journals restarts when the first member starts up, but not for later starts or other announcements", () => {
+  test("the timeout for failed members' journals restarts only once, when the first member starts up during the wait", () => {
     const member = survivorOf(2, 3).at(1_000);
     member.hear(fields(4));
     member.hear(fields(0, { hasLostTwo: true }));
@@ -258,7 +258,7 @@ describe("in a running cluster", () => {
     expect(member.timers.nextAtMs).toBe(12_000);
   });
 
-  test("a shard that has just opened empty waits while another, restarted member is waiting for absent journals", () => {
+  test("a shard that has just opened empty is held back while a restarted member waits for absent journals", () => {
     const member = survivorOf();
     member.hear(fields(5, { awaited: [1, 2, 6] }));
     expect([member.verdictOn(openedEmpty(0)), member.gate.awaitedCount]).toEqual(["wait", 1]);
@@ -266,7 +266,7 @@ describe("in a running cluster", () => {
     expect(member.verdictOn(openedEmpty(0))).toBe("open");
   });
 
-  test("when another member announces two failed journals, a shard waits for them unless it has an up-to-date copy", () => {
+  test("a shard without an up-to-date copy stays closed when another member reports that two members with journals have failed", () => {
     const member = survivorOf();
     member.hear(fields(2, { hasLostTwo: true, awaited: [5, 6] }));
     expect(member.verdictOn(RUNNING)).toBe("wait");
@@ -280,7 +280,7 @@ describe("in a running cluster", () => {
     expect(member.timers.set).not.toHaveBeenCalled();
   });
 
-  test("the recovery gate notifies the holder only when its decision to keep shards closed may have changed", () => {
+  test("the recovery gate notifies the holder only when the decision to open or close shards may have changed", () => {
     const member = survivorOf();
     const counts = [2, 3, 4].map((id) => {
       member.lose(id);
@@ -291,7 +291,7 @@ describe("in a running cluster", () => {
 });
 
 describe("journal announcements", () => {
-  test("a member that is loading its journal makes other members wait for it until it has listed its copies in the registry", () => {
+  test("a member that is loading its journal announces that journal as awaited, until it has listed its copies in the registry", () => {
     const member = new Member();
     member.gate.announceLoading(1, 0);
     member.hear(fields(2));
@@ -315,7 +315,7 @@ describe("journal announcements", () => {
     ]);
   });
 
-  test("a member announces at most 200 journals as awaited, and at most 200 as given up", () => {
+  test("a member's registry entry lists at most 200 journals that it waits for, and at most 200 that it has given up on", () => {
     const roster = Array.from({ length: 201 }, (_, index) => index + 2);
     const named = roster.slice(0, 200);
     const { announced } = new Member().begin(1, roster).at(10_000);
@@ -343,7 +343,7 @@ test.each([
   [[true, false], false],
   [[true, undefined], false],
 ])(
-  "a member may suspend its slow journal only if all other holders announce fast journals: their isQuick flags %j give %s",
+  "a member may suspend its slow journal only if all other holders announce fast journals (their isQuick flags: %j, may suspend: %s)",
   (others, mayYield) => {
     const member = new Member().begin(1);
     for (const [index, isQuick] of others.entries())

@@ -1,8 +1,9 @@
 // Keeps a shard closed while members may still return with a newer copy in their journals. A journal is identified by
 // the id of its data directory, because addresses change.
 //
-// Invariant: this member's roster lists every journal that it has seen since all shards last had their copies. Any
-// journal with a later write than ours is either in our roster, or in the roster of a journal that is in our roster.
+// Invariant: this member's roster (its list of journal ids) has every journal that it has seen since all shards were
+// last fully replicated. Any journal with a later write than this member's is either in this roster, or in the roster
+// of a journal that is in this roster.
 
 import { assert } from "../../../base/core/assert.js";
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
@@ -22,11 +23,17 @@ const MAX_ANNOUNCED = 200;
 interface Announcement {
   /** The id of the member's journal, or 0 if it has none. */
   readonly id: number;
-  /** Whether the member has seen two journals fail. They may have belonged to a holder and its backup. */
+  /**
+   * Whether the member has seen two members with journals fail. Those two may have been a shard's holder and its
+   * backup.
+   */
   readonly hasLostTwo: boolean;
   readonly awaited: readonly number[];
   readonly givenUp: readonly number[];
-  /** The journals of absent members that this announcer has read, and whose copies it lists. */
+  /**
+   * The ids of absent members' journals that the announcing member has read, and whose copies it lists in the registry
+   * in their place.
+   */
   readonly standsFor: readonly number[];
   /** Whether the member's journal works and its appends are fast. Version 0.4.0 of the library never sets this. */
   readonly isQuick: boolean;
@@ -46,12 +53,15 @@ type Context = Pick<
 
 /** Decides whether a store's shards may open at this member, or must wait for absent journals. */
 export class RecoveryGate implements Gate {
-  /** The new id that this member's journal got because another journal had the same id. */
+  /**
+   * The replacement id that this member picked for its journal, because another member's journal had the same id.
+   * Undefined if there was no such conflict.
+   */
   drawnId: number | undefined;
   readonly #roster = new Set<number>();
   /**
-   * The ids of the journals that this member's previous process knew, as read from disk. They are added to `#roster`
-   * when this member has listed its copies in the registry.
+   * The ids of the other members' journals that this member knew before it restarted, as read from disk. They are added
+   * to `#roster` when this member has listed its copies in the registry.
    */
   #restored: readonly number[] = [];
   readonly #context: Context;
@@ -94,8 +104,8 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Whether there are other holders, and all have a fast journal. If so, every write reaches a disk even without this
-   * member's journal.
+   * Whether the store has other holders, and all of them have a fast journal. If so, every write reaches a disk even
+   * without this member's journal.
    */
   get areOthersQuick(): boolean {
     const { directory, mesh } = this.#context;
@@ -122,8 +132,8 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Records that this member has read an absent member's journal, and has listed its copies in the registry. This
-   * member then also waits for the journals in `roster`, which the absent member knew.
+   * Records that this member has read the journal `id` of an absent member, and has listed that journal's copies in the
+   * registry. This member then also waits for the journals in `roster`, which the absent member knew.
    */
   standIn(id: number, roster: readonly number[]): void {
     this.#standsFor.add(id);
@@ -133,8 +143,8 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Makes other members wait for this journal while it loads. A replay may take seconds, during which a member without
-   * a journal must not open the shards empty.
+   * Makes other members wait for this member's journal while it loads. The replay may take seconds, and during that
+   * time a member without a journal must not open the shards empty.
    */
   announceLoading(id: number, now: number): void {
     const { registry, directory } = this.#context;
@@ -152,8 +162,8 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Call this when this member has listed its copies in the registry. `id` is its journal's id, or 0 if it has no
-   * journal.
+   * Starts this member's part in the recovery. Call it when this member has listed its copies in the registry. `id` is
+   * the id of this member's journal, or 0 if it has no journal.
    */
   begin(id: number, now: number): void {
     if (this.#restored.length > 0) {
@@ -229,8 +239,9 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Picks a new journal id if another member announces the same id, as with a cloned data directory. Of the two
-   * processes, the one that started later keeps the id, because the earlier process may be its dead predecessor.
+   * Picks a new journal id if a member that started later announces the same id, as happens with a cloned data
+   * directory. The later process keeps the id, because the earlier process may be its dead predecessor. Returns true if
+   * the id was replaced.
    */
   #replaceDuplicateId(): boolean {
     const { membership } = this.#context.mesh;
@@ -305,8 +316,9 @@ export class RecoveryGate implements Gate {
   }
 
   /**
-   * Publishes this member's journal state in the registry if it has changed. The journals that it waits for are
-   * included only after a restart or two failures, because every member observes a single failure or a leave itself.
+   * Publishes this member's journal state in the registry if it has changed. The journals that this member waits for
+   * are included only after a restart or after two failures. A single failure or a leave needs no announcement, because
+   * every member observes it directly.
    */
   #announce(awaited: readonly number[], now: number): void {
     const { registry, directory } = this.#context;

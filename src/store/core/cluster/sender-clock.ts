@@ -6,8 +6,8 @@ const PUNCTUAL_MS = 500;
 /** The maximum relative drift between two monotonic clocks. */
 const DRIFT = 0.001;
 /**
- * If frames appear delayed by a constant amount for this long, that amount is accepted as a new clock offset: the
- * sender's clock stopped while its machine slept.
+ * If frames appear delayed by a constant amount for this long, the delay is accepted as a new clock offset. The likely
+ * cause is that the sender's clock stopped while its machine slept.
  */
 const LASTING_MS = 1_000;
 

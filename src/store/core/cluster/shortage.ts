@@ -12,13 +12,13 @@ import { encodeShortage, NO_SHORTAGE, SHORTAGES_TABLE } from "./store-directory.
 /** A change in the memory limit for each copy is announced only if it exceeds this fraction. */
 const NOTABLE_CHANGE = 0.03;
 /**
- * An easing of the memory shortage is announced no sooner than this after the previous announcement, so that a member
- * at its limit does not flood the registry.
+ * The minimum time between the previous announcement and an announcement that the memory shortage has eased. It keeps a
+ * member at its memory limit from flooding the registry.
  */
 const RELIEF_MS = 500;
 /**
- * A member that is short of memory keeps refusing new copies for at least this long, because each change of that state
- * makes shards move.
+ * A member that was short of memory keeps refusing new copies for at least this long, because shards move each time it
+ * starts or stops refusing.
  */
 const NO_COPIES_MS = 15_000;
 const REPORT_EVERY_MS = 600_000;
@@ -29,8 +29,8 @@ type Context = Pick<StoreContext, "registry" | "directory" | "guard" | "report">
 export class OwnShortage implements GuardedStore {
   allowance = FULL_ALLOWANCE;
   /**
-   * Whether all holders are set to evict. A holder that is set to refuse writes may have data, such as sessions, that
-   * must not be evicted.
+   * Whether the store may evict values, which requires all holders to be set to evict. A holder that is set to refuse
+   * writes may have data, such as sessions, that must not be evicted.
    */
   evicts = false;
   readonly #host: Context;

@@ -2,7 +2,7 @@ import { expect, test, vi } from "vitest";
 import { Timers } from "../model/timers.js";
 import { Silence } from "./silence.js";
 
-test("a holder pings a backup that owes it an answer after 100 ms, before the backup counts as silent", () => {
+test("a holder pings a backup whose answer is 100 ms overdue, before it regards the backup as silent", () => {
   const [timers, watch] = [new Timers(), vi.fn()];
   const patience = { factorAt: () => 1, onTick: () => {}, watch };
   const silence = new Silence({ want: () => {} }, timers, 500, patience);

@@ -1,5 +1,5 @@
-// Detects members that owe an answer and send nothing. It counts ticks instead of time, so that a stall of this process
-// does not make other members look silent.
+// Detects members from which an answer is expected but no frame arrives. It counts timer ticks instead of time, so that
+// a stall of this process does not make other members look silent.
 
 import type { ReadyLinks } from "../../../mesh/core/ready-links.js";
 import type { Timers } from "../model/timers.js";
@@ -7,8 +7,8 @@ import type { Patience } from "./patience.js";
 
 export const TICKS_UNTIL_SILENT = 10;
 /**
- * `untilPing`: for how many timer ticks a member may owe an answer before it is pinged. `untilDoubt`: for how many
- * ticks it may owe a pong before it is reported in the registry as possibly blocked.
+ * Thresholds for an unresponsive member, in timer ticks. After `untilPing` ticks without an answer, the member is
+ * pinged. After `untilDoubt` ticks without a pong, it is reported in the registry as possibly blocked.
  */
 export const TICKS = { untilPing: 2, untilDoubt: 5 };
 
@@ -18,7 +18,7 @@ export interface Waiter {
   onTick(now: number): Iterable<string>;
   /**
    * Whether this part of the store still needs to know if the member is silent. If so, a silent member stays marked as
-   * silent even after its work has moved to other members.
+   * silent even when no answer is expected from it any more.
    */
   hasUseFor?(address: string): boolean;
   /** Called when a member becomes silent, or stops being silent. */
@@ -59,7 +59,9 @@ export class Silence {
     this.#timers.setIfEarlier("tick", now + this.tickMs);
   }
 
-  /** Whether the member has owed an answer for at least `periods` times `silenceMs`. */
+  /**
+   * Whether the member has sent nothing for at least `periods` times `silenceMs` while an answer was expected from it.
+   */
   isSilent(address: string, periods = 1): boolean {
     return (this.#ticks.get(address) ?? 0) >= periods * TICKS_UNTIL_SILENT;
   }

@@ -5,15 +5,19 @@
 import type { Membership } from "../../../mesh/core/member-lookup.js";
 
 /**
- * Timestamps more than a year ahead do not advance the clock. Other members reject timestamps that are decades ahead,
- * so a forged timestamp must not spread to every shard.
+ * A timestamp that is more than this (one year) ahead of the wall clock does not advance the hybrid logical clock.
+ * Otherwise one forged timestamp would spread to every shard, and other members reject timestamps that are decades
+ * ahead.
  */
 const MAX_LEAD_MS = 365 * 86_400_000;
 
 /** Generates the hybrid logical timestamps, in microseconds, of one store at one member. */
 export class StampClock {
   readonly #membership: Pick<Membership, "wallMs">;
-  /** The largest offset from the local monotonic clock that is implied by any write timestamp seen so far. */
+  /**
+   * The largest difference so far between a write's timestamp and the local monotonic clock at the time when that write
+   * was seen.
+   */
   #seenOffsetMs = Number.NEGATIVE_INFINITY;
 
   constructor(membership: Pick<Membership, "wallMs">) {

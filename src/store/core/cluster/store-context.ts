@@ -23,8 +23,8 @@ export interface StoreRules {
   readonly ttlMs: number | undefined;
   readonly timeoutMs: number;
   /**
-   * How long to wait for absent journals. Undefined means the default, with which the wait also ends before a call
-   * would time out.
+   * How long to wait for absent members' journals. If undefined, the default applies, and the wait then also ends early
+   * enough that a waiting call does not time out.
    */
   readonly recoveryMs: number | undefined;
   /** Whether a member with a data directory writes a journal. */
@@ -40,7 +40,7 @@ export interface StoreHost {
   readonly shardCount: number;
   readonly rules: StoreRules;
   readonly guard: MemoryGuard;
-  /** A member that owes an answer for this long counts as silent. */
+  /** A member counts as silent if it sends nothing for this long while an answer is expected from it. */
   readonly silenceMs: number;
   readonly patience: Patience;
   /**

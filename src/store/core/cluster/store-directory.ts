@@ -28,8 +28,8 @@ export const JOURNALS_TABLE = "store-journals";
 /** The registry table with one entry for each member that is low on memory. The key is the store's name. */
 export const SHORTAGES_TABLE = "store-shortages";
 /**
- * The registry table with one entry for each member whose call timeout is too short to wait for a lease to expire. The
- * key is the store's name.
+ * The registry table with one entry for each member whose call timeout is so short that a call could time out while it
+ * waits for a cache lease to expire. The key is the store's name.
  */
 export const SHORT_TIMEOUTS_TABLE = "store-hurried";
 /**
@@ -61,8 +61,8 @@ export const NO_SHORTAGE: Shortage = {
 const COPY_STATES = ["partial", "whole", "current"] as const;
 
 /**
- * The size of the cache of decoded registry entries that describe copies. It is enough for the copies of all shards
- * during a move.
+ * The maximum number of decoded registry entries about copies that are cached. The cache is large enough for the copies
+ * of all shards during a move.
  */
 const MAX_DECODED_LISTINGS = 512;
 
@@ -74,7 +74,7 @@ export interface Listing {
   readonly holderEpoch: number;
   /**
    * The sequence number of the `adopt` frame with which the holder took control of the copy. It increases within one
-   * `holderEpoch`. Undefined if no other member controls the copy.
+   * `holderEpoch`. Undefined if the copy is the holder's own, or if no holder controls it.
    */
   readonly round: number | undefined;
   readonly state: (typeof COPY_STATES)[number];
@@ -184,9 +184,9 @@ export class StoreDirectory {
   }
 
   /**
-   * The members that would claim a shard. Members that only have a `reserveWeight`, because they are still joining or
-   * their application keeps failing, are included only if there are no others. The getter returns a new set whenever a
-   * holder, a weight or the set of blocked holders has changed, so callers can compare it by identity.
+   * The members that are willing to claim a shard. Members that are still joining or whose application keeps failing
+   * have only a `reserveWeight`, and are included only if no other member is willing. The getter returns a new set
+   * whenever a holder, a weight or the set of blocked holders has changed, so callers can compare it by identity.
    */
   get takers(): ReadonlySet<string> {
     if (!this.#areTakersStale) return this.#takers;
@@ -274,8 +274,8 @@ export class StoreDirectory {
   }
 
   /**
-   * The members that still have the shard open although another holder took it over. Their claims have a different
-   * `origin` from the holder's claim, whereas a voluntary hand-over preserves the `origin`.
+   * The members that still have the shard open although another holder has taken it over. They are recognised by a
+   * claim whose `origin` differs from that of the holder's claim. A voluntary hand-over preserves the `origin`.
    */
   replacedHoldersOf(shard: number): string[] {
     const claims = this.claimsOf(shard);
@@ -327,8 +327,8 @@ export class StoreDirectory {
     const { silent } = this.noticeOf(holder);
     let currentCount = 0;
     for (const [address, { holderEpoch, state }] of copies) {
-      // A third copy that is still being transferred does not affect the existing backup. But a holder with an older
-      // library version (without `movesByCopy`) has already dropped that backup by then.
+      // A third copy that is still being transferred does not make the shard unbacked, because the holder keeps its
+      // existing backup. Older library versions (without `movesByCopy`) drop that backup first, so with them it does.
       const isArriving = state === "partial" && this.dialect.movesByCopy;
       if (holderEpoch !== own.holderEpoch || (state !== "current" && !isArriving))
         return "unbacked";

@@ -1,5 +1,5 @@
-// Sends a shard's copy to another member in batches (pages). For records that the receiver has already seen, a resync
-// sends only hashes and the expiry time, called the record's name. If the receiver lacks such a record, the resync
+// Sends a shard's copy to another member in batches (pages). For a record that the receiver has already seen, a resync
+// sends only the record's "name": its hashes and its expiry time. If the receiver lacks a named record, the resync
 // starts again with all records in full.
 //
 // Invariant: the set of keys is fixed when the first page is sent, and each page contains its records as they are when
@@ -18,9 +18,9 @@ import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
 import type { Channel } from "./channel.js";
 
 /**
- * The minimum bytes of the flow-control window that are charged for each record, and for each hash (`name`) sent in
- * place of a record. The receiver may handle a full window in one event-loop iteration, and small records take nearly
- * as long as large records.
+ * The minimum number of bytes that the flow-control window is charged for each record, and for each hash (`name`) sent
+ * in place of a record. The minimum bounds the receiver's work: it may handle a full window in one event-loop
+ * iteration, and a small record takes nearly as long as a large one.
  */
 const WINDOW_BYTES_OF = { record: 1_400, name: 50 };
 const NAME_BYTES = 15;
@@ -80,8 +80,8 @@ export function* pagesOf(
 }
 
 /**
- * Strips the version vector down to the entries that a backup needs before the resync's last frame: those that show
- * which of its own current writes the holder had committed.
+ * Returns the summary with only those version vector entries that a backup needs before the resync's last frame. They
+ * show the backup which writes of the holder's current term the holder had already committed.
  */
 function withOpenMarks(summary: Summary): Summary {
   const marks = summary.marks?.filter(({ term }) => term === summary.openTerm || term === NO_TERM);
@@ -127,8 +127,8 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
     else sendCopy(channel, { ...transfer, theirs: undefined }, now);
   };
   const sendPage = (sentAtMs: number): number => {
-    // Stop if the copy has been discarded or the transfer is cancelled. The receiver would treat the records that a
-    // discarded copy lacks as deleted.
+    // Stop if the transfer is cancelled or the copy has been discarded. A discarded copy is empty, so the receiver
+    // would treat all its remaining records as deleted.
     if (!isWanted() || transfer.copy.state === "discarded") return 0;
     clock.ms = clockAt(sentAtMs);
     const page = pages.next().value as Page;
@@ -145,8 +145,8 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
     if (!page.isLast) channel.pages.proceed(sendPage);
     return windowBytes;
   };
-  // A transfer that a new holder has requested (kind `page`) takes priority, because calls wait for it. They do not
-  // wait for a backup's resync.
+  // A transfer that a new holder has requested (kind `page`) takes priority over a backup's resync, because calls wait
+  // for the former but not for the latter.
   channel.pages.begin(sendPage, kind === "page");
   channel.pages.startWaiting(now);
 }

@@ -11,7 +11,7 @@ import { TOMBSTONE_MS } from "../model/store-record.js";
 
 /** The store protocol features that one version of the library supports. */
 export interface Dialect {
-  /** Whether the member issues leases, and allows near caches to keep its answers. */
+  /** Whether the member, as a holder, grants leases and lets other members keep its answers in their near caches. */
   readonly hasLeases: boolean;
   /** Whether the member accepts reports of which keys were read, which it uses for its eviction order. */
   readonly takesUses: boolean;
@@ -40,8 +40,8 @@ export interface Dialect {
    */
   readonly takesReceiptAges: boolean;
   /**
-   * Whether the member keeps one copy of each shard away from the older holders that a rolling deploy may be about to
-   * kill together.
+   * Whether the member avoids placing both copies of a shard on the older holders, which a rolling deploy may be about
+   * to kill together.
    */
   readonly protectsDeploys: boolean;
   knows(operation: OperationName): boolean;
@@ -126,8 +126,8 @@ function forOldestRelease<Body extends FrameBody>(body: Body, clockMs: number): 
     ({ answer }) => (answer.value?.length ?? 0) <= MAX_RECEIPT_VALUE_BYTES,
   );
   if (!("isLast" in body)) return { ...body, receipts };
-  // Renew the tombstones' lifetime. If library version 0.3.0 purges a tombstone during a transfer, it treats the older
-  // records that arrive afterwards as deleted.
+  // Extend the lifetime of the tombstones that are sent. If library version 0.3.0 purges a tombstone during a transfer,
+  // it treats the older records that arrive afterwards as deleted.
   const renewed = (record: StoreRecord): StoreRecord =>
     record.kind === "value" ? record : { ...record, expiresAtMs: clockMs + TOMBSTONE_MS };
   return { ...body, receipts, records: body.records.map(renewed) };

@@ -11,8 +11,8 @@ import { lastChangeOf } from "../model/store-record.js";
 export const NO_TERM = 0;
 
 /**
- * Whether a copy that lacks the record is assumed to have dropped it. The copy opened empty at the timestamp `since`,
- * and `floor` is the highest timestamp that it has dropped.
+ * Whether a copy that lacks the record is assumed to have had it and dropped it. `since` is the timestamp at which the
+ * copy opened empty, and `floor` is the highest timestamp of any record that the copy has dropped.
  */
 export function isBelowFloor(record: StoreRecord, since: number, floor: number): boolean {
   return record.stamp > since && lastChangeOf(record) <= floor;
@@ -28,9 +28,9 @@ export class FloorRule {
   }
 
   /**
-   * Returns the timestamp to which dropping this record raises the copy's floor (its highest dropped timestamp).
-   * Library version 0.3.0 purges expired keys much later. So an expired key must not raise the floor above records
-   * written by that version that this copy has not seen yet.
+   * Returns the timestamp to which the copy's floor (its highest dropped timestamp) rises when this record is dropped.
+   * For an expired key, the result is capped at the latest stored record from library version 0.3.0. That version
+   * purges expired keys much later, and a higher floor would make its unseen records count as deleted.
    */
   floorAfter({ kind, stamp }: StoreRecord): number {
     return kind === "expired" ? Math.min(stamp, this.#latestWithoutTerm) : stamp;

@@ -41,7 +41,7 @@ test.each([
     undefined,
   ],
   [
-    "a member that cannot fit the whole store objects when another member declines shards",
+    "a member that is too small for the whole store announces 'too-large' when a new member declines shards",
     [SMALL],
     ["too-large", "declines"],
     "too-large",
@@ -67,7 +67,7 @@ test.each([
   expect(written).toEqual([expected]);
 });
 
-test("a new member's announcement that it declines shards counts only while no holder reports the store as too large for one member", () => {
+test("a new member may decline shards only while no holder reports that the store is too large for one member", () => {
   const directories = [[], ["declines"], ["declines", "too-large"]].map(directoryWith);
   expect(directories.map((each) => declinesOnProbation(each, 0))).toEqual([false, true, false]);
 });

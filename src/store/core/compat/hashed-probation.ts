@@ -1,6 +1,6 @@
-// Protects rolling deploys in a cluster with library version 0.4.0, where a hash chooses the holders. A new member (one
-// on probation) declines to hold shards if spreading over zones or machines would put their backups on other new
-// members.
+// Protects rolling deploys in a cluster with library version 0.4.0, where a hash chooses the holders. Backups are
+// placed in another zone or on another machine. If that would put a new member's backups on other new members, the new
+// member (which is "on probation") declines to hold shards.
 
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
 import type { Registry } from "../../../registry/core/registry.js";
@@ -9,8 +9,8 @@ import type { HolderNotice } from "../model/holder-notice.js";
 import type { Site } from "../model/site.js";
 
 /**
- * The registry table with one entry for each new holder that declines shards, and for each holder that objects to that.
- * The key is the store's name.
+ * The registry table with one entry for each new holder that declines shards, and for each holder that overrules the
+ * new holders because the store is too large for it. The key is the store's name.
  */
 export const PROBATION_TABLE = "store-probation";
 
@@ -20,8 +20,8 @@ interface Directory {
 }
 
 /**
- * `declines`: a new holder declines to hold shards. This has no effect while any holder announces that the store is
- * `too-large` for one member.
+ * A holder's entry in the probation table. `declines`: this new holder declines to hold shards. `too-large`: the whole
+ * store does not fit into this holder. While any holder announces `too-large`, `declines` has no effect.
  */
 type ProbationNotice = "declines" | "too-large";
 
@@ -42,8 +42,8 @@ export function declinesOnProbation(directory: Directory, address: string): bool
 }
 
 /**
- * Publishes in the registry whether this member declines shards because it is new, or objects to other members
- * declining them. If `survey` is undefined, the entry is withdrawn.
+ * Publishes in the registry that this member declines shards because it is new, or that no member may decline shards
+ * because the store is too large for this member. If neither applies, or `survey` is undefined, the entry is withdrawn.
  */
 export function announceProbation(
   { registry, directory }: { registry: Pick<Registry, "set" | "delete">; directory: Directory },

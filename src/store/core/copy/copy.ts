@@ -43,8 +43,8 @@ export class Copy {
   versions = new VersionVector();
   highestStamp = 0;
   /**
-   * True if the expiry times are unreliable, for example because the machine may have slept. Such a copy has no digest,
-   * so it never equals another copy.
+   * True if the copy's expiry times are unreliable, for example because the machine may have slept. The copy then
+   * reports no digest, so it never counts as equal to another copy.
    */
   isDoubtful = false;
   /**
@@ -104,8 +104,8 @@ export class Copy {
   }
 
   /**
-   * Whether the version vector covers every record, or did so before its oldest entries were pruned. This scans all
-   * records.
+   * Whether the version vector covers every record in the copy. A record also counts as covered if its vector entry may
+   * have been pruned. This scans all records.
    */
   isAllSeen(): boolean {
     const { records, versions } = this;
@@ -121,8 +121,8 @@ export class Copy {
   }
 
   /**
-   * The time against which expiry is checked. Values loaded from disk do not expire before the merge, because the clock
-   * may be wrong.
+   * Returns the time against which this copy's expiry times are checked. For a copy loaded from disk it is 0, so that
+   * no value expires before the merge: the clock that was used to load the copy may be wrong.
    */
   expiryClock(clockMs: number): number {
     return this.isRecovered ? 0 : clockMs;
@@ -152,8 +152,8 @@ export class Copy {
   }
 
   /**
-   * Stores the values that arrived as raw bytes (`packed`) and whose keys are certainly new, and returns the remaining
-   * values as records. No value's timestamp may exceed `highestStamp`.
+   * Stores those values in `packed` (raw bytes from a resync) whose keys are certainly new to this copy. Returns the
+   * other values as records, without storing them. No value's timestamp may exceed `highestStamp`.
    */
   addPacked(packed: PackedValues, highestStamp: number): StoreRecord[] {
     assert(this.state !== "discarded", "a discarded copy takes no record");

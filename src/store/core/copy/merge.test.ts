@@ -65,7 +65,7 @@ describe("merging a record that one copy lacks", () => {
     expectEitherWay({ records, marks: [mark(1, 10)] }, { marks: [mark(1, 9)] }, records);
   });
 
-  test("a merge counts a record as revived if an outdated copy adds it to a copy that opened empty later", () => {
+  test("a merge counts a record as revived if it comes from an outdated copy and the other copy opened empty after the record was written", () => {
     expectEitherWay({ records, isOld: true }, { since: 15 }, records, { revived: 1 });
   });
 
@@ -73,15 +73,15 @@ describe("merging a record that one copy lacks", () => {
     expectEitherWay({ records }, { marks: [mark(1, 10)] }, []);
   });
 
-  test("a merge drops a record and counts a possible loss if the record's copy has missed a later delete whose tombstone is already purged", () => {
+  test("a merge drops a record, and counts a possible loss, if its copy missed a later delete of an unknown key", () => {
     expectEitherWay({ records }, { marks: [mark(2, 20, 10)] }, [], { doubted: 1 });
   });
 
-  test("a merge keeps a record that is newer than a missed delete whose tombstone is already purged", () => {
+  test("a merge keeps a record if its copy missed only an earlier delete of an unknown key", () => {
     expectEitherWay({ records }, { marks: [mark(2, 20, 9)] }, records);
   });
 
-  test("a merge keeps a tombstone even if its copy has missed a later delete whose tombstone is already purged", () => {
+  test("a merge keeps a tombstone even if its copy missed a later delete of an unknown key", () => {
     const tombstones = [record(10, { kind: "deleted" })];
     expectEitherWay({ records: tombstones }, { marks: [mark(2, 20, 20)] }, tombstones);
   });
@@ -105,13 +105,13 @@ describe("merging two versions of a key", () => {
     ["neither", []],
     ["each", marks],
   ])(
-    "in a merge, the later version of a key wins if %s copy has seen the other copy's version",
+    "in a merge, the version of a key with the later timestamp wins if %s copy has seen the other copy's version",
     (_, seen) => {
       expectEitherWay({ records: [early], marks: seen }, { records: [late], marks: seen }, [late]);
     },
   );
 
-  test("in a merge, a version of a key that has replaced the other version wins, even with an earlier timestamp", () => {
+  test("in a merge, a key's version wins despite an earlier timestamp if only its copy has seen both versions", () => {
     expectEitherWay({ records: [early], marks }, { records: [late] }, [early]);
   });
 
@@ -122,7 +122,7 @@ describe("merging two versions of a key", () => {
     expectEitherWay({ records: [touched] }, { records: [deleted] }, [deleted]);
   });
 
-  test("in a merge, a value from the copy that opened earlier wins over a write that assumed the key was absent", () => {
+  test("in a merge, a write that assumed its key was absent loses to a value from a copy that opened earlier", () => {
     expectEitherWay({ records: [early], since: 4 }, { records: [guess], since: 5 }, [early], {
       undone: 1,
     });
@@ -133,7 +133,7 @@ describe("merging two versions of a key", () => {
     ["a tombstone", { records: [record(10, { kind: "deleted" })] }, 0],
     ["a value from an outdated copy", { records: [early], isOld: true }, 0],
     [
-      "a write that assumed the same in a copy that opened later",
+      "a write that made the same assumption in a copy that opened later",
       { records: [record(30, { guessedSince: 6 })] },
       1,
     ],
@@ -168,7 +168,7 @@ describe("a write based on a stale value, in an outdated copy that began to serv
       ["a stale value", 11],
       ["the key's absence", summary().since],
     ])(
-      "in a merge, a write made ten minutes after an outdated copy began to serve wins over a write that the copy missed, even if it relies on %s",
+      "in a merge, a write that relies on %s wins over a write that its outdated copy missed, once that copy has served for ten minutes",
       (_, guessedSince) => {
         const records = [{ ...late, guessedSince }];
         const earlier = [{ ...late, guessedSince, stamp: late.stamp - 1 }];
@@ -177,12 +177,12 @@ describe("a write based on a stale value, in an outdated copy that began to serv
       },
     );
 
-    test("in a merge, a write made ten minutes after an outdated copy began to serve still loses to a delete that the copy missed", () => {
+    test("in a merge, an outdated copy's write loses to a delete that the copy missed, even after the copy has served for ten minutes", () => {
       const records = [record(20, { kind: "deleted" })];
       expectEitherWay({ records: [late], marks }, { records }, records, { undone: 1 });
     });
 
-    test("in a merge, an outdated copy's late write wins over a missed write if the copy ran version 0.5.0, which does not record when it began to serve", () => {
+    test("in a merge, an outdated copy's late write wins over a write that it missed if version 0.5.0 left no record of when the copy began to serve", () => {
       expectEitherWay({ ...forked, records: [late] }, missed, [late]);
     });
   });
@@ -195,7 +195,7 @@ describe("a write based on a stale value, in an outdated copy that began to serv
     ["a touch that the outdated copy missed", { records: [record(10, { touched: 20 })] }],
     ["a missed write that has expired", { records: [record(20, { kind: "expired" })] }],
     [
-      "an earlier write that descends from the same outdated copy",
+      "an earlier write made in a replica of the same outdated copy",
       { records: [record(20)], marks: [fork] },
     ],
     ["a write from a copy that opened empty", { records: [record(20)], since: 15 }],
@@ -207,12 +207,12 @@ describe("a write based on a stale value, in an outdated copy that began to serv
 test.each([
   ["is dropped if it comes from a disk", { isRecovered: true }, {}, 1],
   [
-    "is dropped if it was written before its own outdated copy began to serve",
+    "is dropped if its copy is outdated and began to serve after the value was written",
     { marks: [mark(11, 11)] },
     {},
     1,
   ],
-  ["is kept if its own copy has stayed in a running process", {}, {}, 0],
+  ["is kept if its copy has stayed in a running process's memory", {}, {}, 0],
   [
     "is kept if the other copy opened empty after the value was written",
     { isRecovered: true },
@@ -220,7 +220,7 @@ test.each([
     0,
   ],
 ])(
-  "in a merge, a value that is older than the pruned part of the other copy's version vector %s",
+  "in a merge, a value that is too old for the other copy's pruned version vector %s",
   (_, own, other, tooOld) => {
     const records = [record(10)];
     const expected = tooOld > 0 ? [] : records;
@@ -228,7 +228,7 @@ test.each([
   },
 );
 
-test("a merge drops a value older than the pruned part of the other copy's version vector without counting a loss, if both vectors share a later entry", () => {
+test("a merge counts no loss when it drops a value that is too old for the pruned version vector, if both copies share a later vector entry", () => {
   const marks = [mark(2, 30)];
   const returning = { records: [record(10)], isRecovered: true, marks };
   expectEitherWay(returning, { foldedUntil: 20, marks }, []);
@@ -324,14 +324,14 @@ describe("before the last page of a merge", () => {
     expect(state()).toEqual([[record(10)], [receipt(1)], marks]);
   });
 
-  test("an incomplete copy stores a merge's records at once, but does not take the version vector before the last batch", () => {
+  test("an incomplete copy stores merged records immediately, but takes over the other copy's version vector only with the last batch", () => {
     const copy = copyOf({ isComplete: false });
     new Merge(copy, summary({ marks })).add(page({ records: [record(10)] }), 0);
     expect(recordsIn(copy)).toEqual([record(10)]);
     expect(copy.summary).toMatchObject({ isComplete: false, marks: [] });
   });
 
-  test("a merge reports the size of the records and write results that it buffers to the memory guard, excluding records that the copy already has", () => {
+  test("a merge reports its buffered records and write results to the memory guard, but not the records that the local copy already has", () => {
     const copy = copyOf({ records: [record(10)] });
     const growths: number[] = [];
     copy.usage.guard.onGrown = (bytes) => growths.push(bytes);
@@ -343,7 +343,7 @@ describe("before the last page of a merge", () => {
 
   test.each([
     [
-      "applies its buffered records and write results if they are large and the heap is low",
+      "applies its buffered records and write results if they are large and little heap is free",
       HARMLESS_BYTES + 1,
       true,
       1,

@@ -24,21 +24,24 @@ const DISPUTED_EXPIRY_MS = 60_000;
 /** Counts of the keys that a merge has dropped or changed without proof that this was correct. */
 export interface MergeLosses {
   /**
-   * Keys dropped because their copy missed a delete that may have been for them. That delete's tombstone is already
-   * purged, so its key is unknown.
+   * The number of keys that were dropped because their copy missed a delete that may have been for them. That delete's
+   * tombstone is already purged, so its key is unknown.
    */
   doubted: number;
   /**
-   * Keys of an outdated copy that were dropped because the other copy's version vector no longer reaches back to their
-   * writes.
+   * The number of keys of an outdated copy that were dropped because they are too old. The other copy has pruned its
+   * version vector, so it cannot tell whether it has deleted them.
    */
   tooOld: number;
   /**
-   * Keys whose latest write was undone, because it relied on a stale value or on the key's absence, and the other copy
-   * contradicts that.
+   * The number of keys whose latest write was undone. The write had relied on a stale value or on the key's absence,
+   * and the other copy has a change to the key that the write did not know of.
    */
   undone: number;
-  /** Keys that an outdated copy added to a copy that opened empty. They may have been deleted in between. */
+  /**
+   * The number of keys that an outdated copy added to a copy that had opened empty. These keys may have been deleted
+   * after the outdated copy was last in sync.
+   */
   revived: number;
   /** Keys whose expiry times differ between two disks. */
   disputed: number;
@@ -55,8 +58,9 @@ export class Merge {
   /** The keys that both copies have. */
   readonly #sharedKeys = new Set<string>();
   /**
-   * Records and receipts (write results that deduplicate retries), buffered until the last batch arrives. A complete
-   * copy may start to serve if the sender goes silent, so it must apply records only together with their receipts.
+   * The received records and receipts (write results that deduplicate retries), buffered until the last batch arrives.
+   * If the sender goes silent, a complete local copy may start to serve, and it must not then have records without
+   * their receipts.
    */
   #heldBack = nothingHeldBack();
   #hasNewClear = false;
@@ -68,8 +72,8 @@ export class Merge {
   }
 
   add({ summary, records, receipts, isLast }: Page, now: number): void {
-    // Take the other copy's digest from this frame. The first description of that copy has no digest if its stored
-    // write results did not fit into the same frame.
+    // Update the other copy's digest from this frame. The summary with which the merge began has no digest if that
+    // copy's stored write results did not fit into the summary's frame.
     this.#summary = { ...this.#summary, digest: summary.digest };
     const { versions, usage } = this.#copy;
     const held = this.#heldBack;
@@ -169,8 +173,9 @@ function nothingHeldBack(): { records: StoreRecord[]; receipts: Receipt[]; bytes
 }
 
 /**
- * Ranks how reliable a copy's expiry times are; higher is better. A copy whose clock has jumped has no digest, and the
- * times of a copy loaded from disk depend on the wall clock.
+ * Ranks how reliable a copy's expiry times are; higher is better. A copy loaded from disk ranks lowest, because its
+ * times depend on the wall clock. A copy without a digest ranks lower than one with a digest, because its clock has
+ * jumped.
  */
 function trustIn({ digest, isRecovered }: Pick<Summary, "digest" | "isRecovered">): number {
   return 2 * Number(!isRecovered) + Number(digest !== undefined);

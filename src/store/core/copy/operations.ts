@@ -35,7 +35,8 @@ export interface Effect {
 }
 
 /**
- * Whether the operation invalidates cached answers. A conditional touch that only slightly extends a lifetime does not.
+ * Whether the operation invalidates the key in near caches. Every write does, except a conditional touch that finds no
+ * value or only slightly extends the value's lifetime.
  */
 export function invalidatesReads(operation: Operation, view: ShardView, now: number): boolean {
   if (operation.name !== "touch" || operation.ifVersion === undefined)
@@ -201,10 +202,12 @@ function put(
 }
 
 /**
- * Returns the write's `guessedSince`. It is nonzero if the write depends on data that may be wrong: a value from before
- * an outdated copy began to serve, or a key's absence in a copy that opened empty. A merge may undo such a write. Even
- * an unconditional write over such a value counts: saving a session must not undo a logout that the outdated copy
- * missed.
+ * Returns the write's `guessedSince`, which is nonzero if the write depends on data that may be wrong. Such data is a
+ * value that an outdated copy had before it began to serve, or a key's absence in a copy that opened empty. A merge may
+ * undo such a write.
+ *
+ * Even an unconditional write counts if it overwrites such a value. For example, saving a session must not undo a
+ * logout that the outdated copy missed.
  */
 function guessOf(
   found: StoreRecord | undefined,

@@ -7,9 +7,9 @@ import { compareVersions, lastChangeOf } from "../model/store-record.js";
 import type { VersionVector } from "./version-vector.js";
 
 /**
- * For this long after an outdated copy starts to serve (ten minutes, in microseconds), its writes lose in a merge to
- * values that it missed. After that, the member with the newer copy is not merely late, and its values would undo real
- * work.
+ * Ten minutes, in microseconds. If an outdated copy makes a write within this time after it starts to serve, a merge
+ * prefers the value that the copy had missed. Later writes win instead: by then the member with the newer copy is not
+ * merely starting late, and its values would undo real work.
  */
 const GUESSING_PERIOD = 600_000_000;
 
@@ -20,17 +20,21 @@ interface History {
 
 /** One copy's history, relative to the other copy of the merge. */
 export interface Side extends History {
-  /** The timestamp from which this copy has served without the other copy's changes, or Infinity if it has not. */
+  /**
+   * The timestamp at which this copy began to serve although it lacked changes that the other copy may have. Infinity
+   * if that never happened.
+   */
   readonly fork: number;
   /**
-   * This copy's writes with this timestamp or a later one win over the values that the copy missed while it was
-   * outdated.
+   * The timestamp from which this copy's writes win over values that the copy missed while it was outdated. Its earlier
+   * writes may lose to those values.
    */
   readonly guessesEnd: number;
   /** The timestamp of the latest delete that this copy missed and whose tombstone the other copy has purged, or 0. */
   readonly missedDelete: number;
   /**
-   * Whether both copies' version vectors share an entry that is later than all entries that the other copy has pruned.
+   * Whether the two copies were in sync recently: their version vectors share an entry that is later than every entry
+   * that the other copy has pruned.
    */
   readonly isRecent: boolean;
 }
@@ -95,7 +99,8 @@ function refutes(version: Version, guess: Version): boolean {
   if (dependsOnStaleValue(guess)) return beatsGuesses;
   if (absentSince(guess) === 0) return false;
   if (beatsGuesses) return true;
-  // An outdated copy's value does not count, because it may have been deleted long before the other copy opened empty.
+  // An outdated copy's value does not refute a write that assumed the key was absent. The value may have been deleted
+  // long before the writer's copy opened empty.
   return !side.versions.isOld && (absentSince(version) || side.versions.since) < absentSince(guess);
 }
 

@@ -19,7 +19,7 @@ test("a stored write result is found only by its own caller and call id", () => 
   expect([receipts.find(2, 5), receipts.find(1, 6)]).toEqual([undefined, undefined]);
 });
 
-test("a stored write result that is transferred with an age expires sooner, unless the sending copy lacks the caller's latest call", () => {
+test("a transferred write result keeps its age and so expires sooner, unless the receiver has a later result from the same caller", () => {
   const idsAfter = (id: number): number[] => {
     const receipts = holding(receipt(5));
     receipts.add({ ...receipt(id), ageMs: 59_000 }, 0);
@@ -53,7 +53,7 @@ test("storing a write result drops the results of the calls for which its caller
   expect(idsIn(holding(receipt(1), receipt(2, { oldestId: 2 })))).toEqual([2]);
 });
 
-test("the result of a call that its caller has already finished is not stored, but still causes earlier results to be dropped", () => {
+test("a write result is not stored if its caller no longer waits for it, but that caller's earlier results are still dropped", () => {
   expect(idsIn(holding(receipt(1), receipt(2, { oldestId: 3 })))).toEqual([]);
 });
 
@@ -110,7 +110,7 @@ test("a caller's stored write results are kept for the maximum call timeout afte
   expect(idsIn(receipts)).toEqual([]);
 });
 
-test("after an idle caller's write results expire, its calls up to the highest stored id count as completed, and later calls are accepted", () => {
+test("an idle caller's earlier calls count as completed after its write results expire, and its later calls are still accepted", () => {
   const receipts = holding(receipt(7), receipt(3));
   receipts.dropIdle(60_000);
   expect([7, 8].map((id) => receipts.hasEnded(1, id))).toEqual([true, false]);
@@ -130,7 +130,7 @@ test("a forged write result with a huge call id blocks its caller for only one m
   expect(receipts.hasEnded(1, 5)).toBe(false);
 });
 
-test("a shard remembers the completed calls of only the latest 1,024 idle callers", () => {
+test("a shard remembers which calls have completed for at most 1,024 idle callers, and forgets the oldest caller first", () => {
   const receipts = holding(...Array.from({ length: 1_025 }, (_, caller) => receipt(1, { caller })));
   receipts.dropIdle(60_000);
   expect([0, 1].map((caller) => receipts.hasEnded(caller, 1))).toEqual([false, true]);

@@ -44,8 +44,8 @@ export class Receipts {
   /** The stored write results and call ids of each caller, by caller ID. */
   readonly #accounts = new Map<number, Account>();
   /**
-   * For each idle caller, the id below which its calls have completed. A duplicate of such a call may still arrive over
-   * a link that was stalled.
+   * For each idle caller, the call id below which all its calls have completed. It is kept because a duplicate of a
+   * completed call may still arrive over a link that was stalled.
    */
   readonly #idle = new Map<number, number>();
 
@@ -63,9 +63,9 @@ export class Receipts {
   }
 
   /**
-   * Called when a call arrives that is recorded as completed. A stalled link delivers all such duplicates within one
-   * timeout, so the record of the caller's completed calls is set to expire after that. If calls keep arriving for
-   * longer, the caller is alive, and the record came from forged write results.
+   * Called when a call arrives whose id is already marked as completed for an idle caller. Makes that mark expire after
+   * one maximum call timeout, because a stalled link delivers all its duplicates within that time. If such calls arrive
+   * for longer, the caller is alive and the mark came from forged write results.
    */
   onDelayedDuplicate(caller: number, now: number): void {
     const oldestId = this.#idle.get(caller);
@@ -109,8 +109,8 @@ export class Receipts {
     if (answer.id < account.oldestId || this.bytes > MAX_SHARD_BYTES) return;
     const old = account.byId.get(answer.id);
     this.#accounts.set(caller, account);
-    // Ignore the age if the sending copy lacks the caller's latest call, or that call's stored result would expire too
-    // early.
+    // A transferred result's age backdates the expiry of all of this caller's results. Ignore the age if this copy has
+    // a result of a later call, because that result would expire too early.
     if (ageMs === undefined) account.usedAtMs = now;
     else if (answer.id + 1 >= account.nextId) account.usedAtMs = now - ageMs;
     account.nextId = Math.max(account.nextId, answer.id + 1);

@@ -28,22 +28,25 @@ test("a summary is a snapshot that later changes to the vector do not affect", (
 });
 
 test.each([
-  ["at the timestamp of its version vector entry", true, record(5)],
-  ["that is later than its version vector entry", false, record(6)],
-  ["that was touched later than its version vector entry", false, record(4, { touched: 6 })],
-  ["without a version vector entry", false, record(4, { term: 2 })],
-])("for a record %s, hasSeen() and hasDropped() both return %s", (_, isSeen, each) => {
-  const versions = vector({ floor: 9, marks: [mark(1, 5)] });
-  expect([versions.hasSeen(each), versions.hasDropped(each)]).toEqual([isSeen, isSeen]);
-});
+  ["that is as old as the vector's entry for its term", true, record(5)],
+  ["that is later than the vector's entry for its term", false, record(6)],
+  ["that was touched after the vector's entry for its term", false, record(4, { touched: 6 })],
+  ["whose term has no entry in the vector", false, record(4, { term: 2 })],
+])(
+  "a version vector's hasSeen() and hasDropped() agree for a record %s: both return %s",
+  (_, isSeen, each) => {
+    const versions = vector({ floor: 9, marks: [mark(1, 5)] });
+    expect([versions.hasSeen(each), versions.hasDropped(each)]).toEqual([isSeen, isSeen]);
+  },
+);
 
-test("a record from version 0.3.0 counts as dropped if it is no later than the copy's highest dropped timestamp, unless it predates the copy", () => {
+test("a version 0.3.0 record counts as dropped by a copy if its timestamp lies after the copy's start and at or below the copy's highest dropped timestamp", () => {
   const versions = vector({ since: 3, floor: 5, marks: [mark(NO_TERM, 4)] });
   const hasDropped = (stamp: number) => versions.hasDropped(record(stamp, { term: NO_TERM }));
   expect([3, 4, 5, 6].filter(hasDropped)).toEqual([4, 5]);
 });
 
-test("for a copy from version 0.3.0, which has no version vector, any record up to its highest dropped timestamp counts as dropped", () => {
+test("a version 0.3.0 copy, which has no version vector, counts as having dropped every record up to its highest dropped timestamp", () => {
   const versions = vector({ floor: 5, marks: undefined });
   expect([5, 6].filter((stamp) => versions.hasDropped(record(stamp)))).toEqual([5]);
   expect(versions.summary.marks).toEqual([mark(NO_TERM, 5)]);
@@ -56,12 +59,15 @@ test.each([
   ["began earlier", false, { since: 2 }],
   ["belongs to an incomplete copy", false, { isComplete: false }],
   ["comes from version 0.3.0 and has no entries", false, { marks: undefined }],
-])("if another version vector %s, includes() returns %s for it", (_, isIncluded, fields) => {
-  const versions = vector({ since: 3, marks: [mark(1, 5), mark(2, 7)] });
-  expect(versions.includes(summary({ since: 3, ...fields }))).toBe(isIncluded);
-});
+])(
+  "a version vector's includes() is true only if it covers everything that the other vector has seen (the other vector %s: %s)",
+  (_, isIncluded, fields) => {
+    const versions = vector({ since: 3, marks: [mark(1, 5), mark(2, 7)] });
+    expect(versions.includes(summary({ since: 3, ...fields }))).toBe(isIncluded);
+  },
+);
 
-test("a version vector includes that of a recently outdated copy, even if it has pruned one of that copy's entries", () => {
+test("a version vector's includes() treats its own pruned entries as seen, if the other, outdated vector also has a recent entry", () => {
   const versions = vector({ foldedUntil: 5, marks: [mark(2, 7)] });
   const includes = (...marks) => versions.includes(summary({ isOld: true, marks }));
   expect([includes(mark(1, 5), mark(2, 6)), includes(mark(1, 5))]).toEqual([true, false]);
@@ -92,7 +98,7 @@ test("a version vector keeps its wasLost flag when it merges a vector with the s
   expect(versions.wasLost).toBe(true);
 });
 
-test("a version vector stores neither an empty entry nor a purged delete from version 0.3.0", () => {
+test("a version vector ignores an empty entry, and a purged delete from version 0.3.0", () => {
   expect(vector({ marks: [mark(1, 0), mark(NO_TERM, 0, 5)] }).summary.marks).toEqual([]);
 });
 
@@ -109,13 +115,13 @@ describe("the latest purged delete that another copy has missed", () => {
     [0, "began later, as a cluster of its own", { since: 2 }],
     [20, "began later, after a data loss", { since: 2, wasLost: true }],
   ])(
-    "latestDeleteMissedBy() returns timestamp %i for two purged deletes, at 10 and 20, if the other copy %s",
+    "of two purged deletes, at timestamps 10 and 20, latestDeleteMissedBy() returns %i if the other copy %s",
     (stamp, _, other) => {
       expect(vector({ marks }).latestDeleteMissedBy(vector(other))).toBe(stamp);
     },
   );
 
-  test("an older copy counts as having missed a younger copy's purged delete only if the younger copy opened empty after a known data loss", () => {
+  test("a younger copy's purged delete counts as missed by an older copy only if the younger copy opened empty after a known data loss", () => {
     const younger = [true, false].map((wasLost) => vector({ since: 2, wasLost, marks }));
     expect(younger.map((each) => each.latestDeleteMissedBy(vector()))).toEqual([20, 0]);
   });
@@ -158,7 +164,7 @@ describe("pruning old entries of a version vector", () => {
     expect(termsOf(versions)).toEqual([2, 5, ...range(130, 257)]);
   });
 
-  test("pruning keeps the version vector entries that record when an outdated copy began to serve, if a value depends on that event", () => {
+  test("pruning a version vector keeps the record of when an outdated copy began to serve, if a stored value depends on it", () => {
     const versions = withTerms(257);
     versions.beginFork(301, 5_000);
     versions.beginFork(401, 6_000);

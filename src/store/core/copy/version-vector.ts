@@ -40,11 +40,14 @@ export class VersionVector {
   #extent: Extent = "partial";
   /** The timestamp at which this copy, or the oldest copy that it descends from, opened empty. */
   since = Infinity;
-  /** Whether, when the copy opened empty, earlier copies were known to have existed. */
+  /**
+   * Whether this copy opened empty after a known data loss, which means that earlier copies of the shard were known to
+   * have existed.
+   */
   wasLost = false;
   /**
-   * The highest timestamp of any record that the copy has dropped. It replaces the version vector for records from
-   * library version 0.3.0.
+   * The highest timestamp of any record that the copy has dropped. Records from library version 0.3.0 have no version
+   * vector entries, so they are compared with this timestamp instead.
    */
   #floor = 0;
   /** Version vector entries that ended at or before this timestamp may have been pruned from `#marks`. */
@@ -88,8 +91,8 @@ export class VersionVector {
   includes({ isComplete, since, marks, isOld }: VectorSummary): boolean {
     if (this.isOld && !isOld) return false;
     if (!isComplete || since < this.since || marks === undefined) return false;
-    // Treat the entries that this vector has pruned as seen. Otherwise a leaving member's recent copy would bring them
-    // back at every deploy.
+    // If the other copy is outdated but recent, treat the entries that this vector has pruned as seen. Otherwise every
+    // deploy would merge a leaving member's copy, and so restore the pruned entries.
     const isRecent = isOld && marks.some(({ seen }) => seen > this.#foldedUntil);
     const ofUnknownTerm = isRecent ? this.#foldedUntil : 0;
     return marks.every(({ term, seen }) => seen <= (this.#seenOf(term) || ofUnknownTerm));
@@ -110,7 +113,8 @@ export class VersionVector {
    * The key of that delete is unknown.
    */
   latestDeleteMissedBy(other: VersionVector): number {
-    // The deletes of a process that ran as a separate cluster must not empty the cluster that it joins, and vice versa.
+    // Ignore missed deletes if one copy began as a separate cluster. Otherwise, when a lone process joins a cluster,
+    // the deletes of either side could empty the other side.
     const younger = this.since > other.since ? this : other;
     if (this.since !== other.since && younger.isComplete && !younger.wasLost) return 0;
     let latest = 0;
@@ -146,8 +150,8 @@ export class VersionVector {
   }
 
   /**
-   * The timestamp from which this copy has served without changes that the other copy may have, or Infinity if it has
-   * not.
+   * Returns the timestamp at which this copy began to serve although it lacked changes that the other copy may have.
+   * Returns Infinity if that never happened.
    */
   forkFrom(other: VersionVector): number {
     const fork = this.#firstForkUnknownTo(other);
@@ -166,8 +170,8 @@ export class VersionVector {
   }
 
   /**
-   * The time at which the outdated copy that began `fork` first served. Library version 0.5.0 does not record this
-   * time, so for its copies the result is `fork` itself, which is a timestamp.
+   * Returns the time at which an outdated copy first served, given the timestamp `fork` that was recorded for that
+   * event. Library version 0.5.0 does not record the time, so for its copies the result is `fork` itself.
    */
   firstServedAt(fork: number): number {
     const dates = [...this.#marks.values()].filter(
@@ -220,8 +224,8 @@ export class VersionVector {
   }
 
   /**
-   * Prunes the version vector's old entries, except those to which a value belongs and those that record a fork (an
-   * outdated copy starting to serve) on which a value depends. The writes of a pruned entry count as unseen.
+   * Prunes the version vector's old entries. An entry is kept if one of `values` belongs to its term, or depends on the
+   * fork that it records (a fork is an outdated copy starting to serve). The writes of a pruned entry count as unseen.
    */
   fold(values: Iterable<StoreRecord>): void {
     if (this.#marks.size <= 2 * RECENT_TERMS) return;
@@ -256,8 +260,8 @@ export class VersionVector {
   }
 
   /**
-   * The version vector entries that may be pruned, oldest first. The entry with the latest purged delete is excluded,
-   * because it represents the deletes of all pruned entries.
+   * Returns the version vector entries that may be pruned, oldest first. The entry with the latest purged delete is
+   * never pruned, because it stands in for the purged deletes of all pruned entries.
    */
   #oldMarks(): Mark[] {
     const marks = [...this.#marks.values()].sort((a, b) => endOf(a) - endOf(b));

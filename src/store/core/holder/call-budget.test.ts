@@ -18,7 +18,7 @@ test.each([
   [false, 128],
   [true, 32],
 ])(
-  "a holder refuses calls from a flooding link, but not from other links (heap is low: %s, queued: %i MiB)",
+  "a holder refuses calls from a link that floods it, but not from other links (little heap free: %s, queued: %i MiB)",
   (isHeapShort, count) => {
     const callBudget = new CallBudget({ isHeapShort, onGrown: () => {} }, (call) => call());
     const job = { channel: {}, call: { operation: { key: "k", value: "x".repeat(2 ** 20) } } };

@@ -16,7 +16,10 @@ const MAX_BYTES = 128 * 1_024 * 1_024;
  * callers use a much smaller flow-control window.
  */
 const LINK_BYTES = 32 * 1_024 * 1_024;
-/** After scans have visited this many records, the next scan waits for a later event-loop iteration. */
+/**
+ * The number of records that scans of shards (`keys` and `clear`) may visit in one event-loop iteration. After that,
+ * the next scan waits for a later iteration.
+ */
 const SCANNED_RECORDS = 5_000;
 
 /** Tracks the total size of the calls at one holder. */
@@ -30,8 +33,8 @@ export class CallBudget {
   #hasWaitingWrite = false;
   #scannedRecords = 0;
   /**
-   * The number of tombstones from clears that await a backup's acknowledgement. The backup may process them all in one
-   * event-loop iteration.
+   * The number of tombstones that `clear` calls have written and that backups have not acknowledged yet. Further scans
+   * wait while it is high, because a backup may process all these tombstones in one event-loop iteration.
    */
   #pendingDeletes = 0;
   readonly #resumeAfterInput: (call: () => void) => void;
@@ -57,7 +60,10 @@ export class CallBudget {
     return mayRun;
   }
 
-  /** Returns true, a single time, when enough capacity is free for the waiting writes to be retried. */
+  /**
+   * Whether writes that had to wait should be retried now, because enough capacity is free. Returns true only once for
+   * each time that writes had to wait.
+   */
   shouldRetryWrites(): boolean {
     if (!this.#hasWaitingWrite || this.#pendingBytes > this.#maxPendingBytes / 2) return false;
     this.#hasWaitingWrite = false;

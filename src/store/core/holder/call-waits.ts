@@ -19,8 +19,8 @@ import type { Job, JobQueue } from "./job-queue.js";
 /** When more frames than this are queued for a link, the calls from that link wait (backpressure). */
 const MAX_UNSENT_FRAMES = 1_024;
 /**
- * How long a read waits for a lease, in periods of `silenceMs`. This is roughly the time needed to declare the other
- * holders failed.
+ * The longest time for which a read waits for the holder's lease, as a multiple of `silenceMs`. This is roughly the
+ * time needed to declare the other holders failed.
  */
 const CUT_OFF_SILENCES = 6;
 
@@ -59,9 +59,9 @@ export class CallWaits {
   }
 
   /**
-   * Whether there is memory to store this write's result for deduplication. Above the limit, two kinds of call may
-   * still run: a caller's oldest call, which lets the holder drop that caller's earlier results, and a retry, whose
-   * result is already stored.
+   * Whether there is memory to store this write's result for deduplication. Two kinds of call may run even above the
+   * memory limit. One is a caller's oldest pending call, because it lets the holder drop that caller's earlier results.
+   * The other is a retry, because its result is already stored.
    */
   #hasRoomForReceipt({ caller, call }: Job): boolean {
     const { usage, receipts } = this.#copy;
@@ -71,8 +71,8 @@ export class CallWaits {
   }
 
   /**
-   * Whether a read must wait for this holder's lease. A holder that gets no answer for a long time assumes that it is
-   * cut off, and serves the read before it would time out.
+   * Whether a read must wait until this holder has a lease. If the lease requests stay unanswered for a long time, the
+   * holder assumes that it is isolated, and serves the read without a lease before the read times out.
    */
   #needsLease({ call, channel, endsAtMs }: Job, now: number): boolean {
     const { context, leases } = this.#parts;

@@ -21,7 +21,7 @@ test("after a hand-over, the new holder's epoch number is ordered after the prev
   ]);
 });
 
-test("the holder epoch of a blocked member's copy is still ordered before the shard's current epoch after a hundred failovers", () => {
+test("a shard's holder epoch is still ordered after the epoch of a blocked member's copy, even after a hundred failovers", () => {
   let epoch = FIRST;
   for (let crash = 0; crash < 100; crash += 1) {
     const next = epochAfter({ blocked: backup(FIRST), own: backup(epoch) });
@@ -37,7 +37,7 @@ test("a shard's holder epochs on the two sides of a split are unordered, even af
   expect([follows(returning, takenOver), follows(takenOver, returning)]).toEqual([false, false]);
 });
 
-test("a much higher holder epoch, as from a disk or an older version, is unordered relative to the next holder's epoch", () => {
+test("a new holder's epoch is ordered neither before nor after a much higher epoch, such as one from a disk or an older version", () => {
   const next = epochAfter({ giver: holder(FIRST), other: backup(2 ** 47) });
   expect([follows(2 ** 47, next), follows(next, 2 ** 47)]).toEqual([false, false]);
 });
@@ -55,25 +55,35 @@ const adoptedIn = (round) => ({ ...backup(FIRST), round });
 
 test.each([
   [
-    "a backup has all acknowledged writes of a backup that the same holder attached earlier",
+    "a backup counts as having all acknowledged writes of another backup that the same holder attached earlier",
     adoptedIn(8),
     adoptedIn(7),
     true,
   ],
   [
-    "a backup has all acknowledged writes of a backup that the same holder attached at the same time",
+    "a backup counts as having all acknowledged writes of another backup that the same holder attached at the same time",
     adoptedIn(7),
     adoptedIn(7),
     true,
   ],
   [
-    "a backup may lack writes of a backup that the same holder attached later",
+    "a backup does not count as having all writes of another backup that the same holder attached later",
     adoptedIn(7),
     adoptedIn(8),
     false,
   ],
-  ["a holder has all acknowledged writes of its backup", holder(FIRST), backup(FIRST), true],
-  ["a backup has all acknowledged writes of its holder", backup(FIRST), holder(FIRST), true],
+  [
+    "a holder's copy counts as having all acknowledged writes of its backup's copy",
+    holder(FIRST),
+    backup(FIRST),
+    true,
+  ],
+  [
+    "an in-sync backup's copy counts as having all acknowledged writes of its holder's copy",
+    backup(FIRST),
+    holder(FIRST),
+    true,
+  ],
   [
     "a copy with a later holder epoch has all acknowledged writes of a copy with an earlier epoch",
     backup(FIRST + 1),

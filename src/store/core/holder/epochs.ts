@@ -25,8 +25,9 @@ export function follows(epoch: number, earlier: number): boolean {
 }
 
 /**
- * Returns the epoch number for a holder that opens the shard. It lies just above the epoch of a blocked member's copy,
- * or else of a serving holder's copy, so that the two can be ordered. If there is no such copy, the number is random.
+ * Returns the epoch number for a holder that opens the shard. If a blocked member has a copy, the number lies just
+ * above that copy's epoch. Otherwise it lies just above a serving holder's epoch. This lets the old and new epochs be
+ * ordered. If neither copy exists, the number is random.
  */
 export function nextEpoch(
   context: Pick<StoreContext, "mesh" | "directory">,

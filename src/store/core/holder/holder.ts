@@ -59,7 +59,10 @@ export class Holder implements Waiter {
   readonly #dirty = new Set<number>();
   /** The shards whose waiting calls may run now. */
   readonly #resumed = new Set<number>();
-  /** The shards that the next tick must check. */
+  /**
+   * The shards that the next timer tick must check, for example because they have waiting calls or await a backup's
+   * answer.
+   */
   readonly #busy = new Set<number>();
 
   constructor(context: StoreContext, copies: LocalCopies, leases: Leases) {
@@ -115,8 +118,8 @@ export class Holder implements Waiter {
     this.readers.revokeShard(shard, now);
     if (held !== undefined && (claim?.state !== "open" || claim.id !== held.claimId)) {
       this.#close(shard, held, now);
-      // Keep the waiting calls while the claim id is unchanged. The claim may reopen, and its callers may not have seen
-      // it close.
+      // Drop the waiting calls only if the claim id has changed. Otherwise the shard may open again under the same
+      // claim, and callers that did not see it close would not resend their calls.
       if (claim?.id !== held.claimId) {
         held.jobs.dropTimedOut(Infinity);
         this.#held.delete(shard);
@@ -133,8 +136,8 @@ export class Holder implements Waiter {
   }
 
   /**
-   * Called when a member's link changes, or when the member stops or resumes answering. Without an address, any holder
-   * may have changed.
+   * Called when a member's link changes, or when the member stops or resumes answering. If `address` is omitted, the
+   * change may concern any holder.
    */
   onMemberChanged(address?: string): void {
     this.#isReviewDue ||= address === undefined;

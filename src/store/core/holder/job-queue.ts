@@ -22,8 +22,8 @@ export class JobQueue {
   #ready = new LinkedQueue<Job>();
   #parked: Job[] = [];
   /**
-   * The key hashes and links for which a call has been set aside, with the reason for its wait. Later calls to those
-   * keys or from those links are set aside too.
+   * The key hashes and links that are blocked by a call that was set aside, each with the reason why that call waits.
+   * Later calls to those keys or from those links are set aside too.
    */
   readonly #held = new Map<number | Channel, WaitReason>();
 

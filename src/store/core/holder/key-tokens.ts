@@ -8,8 +8,8 @@
  */
 const MAX_PARALLEL_LOADS = 100;
 /**
- * A key's `getOrSet` loaders run one at a time for this long after the first one starts. During a brief outage,
- * parallel loaders would fail all waiting calls at once.
+ * For this long after the first `getOrSet` loader of a key starts, failures do not allow loaders to run in parallel.
+ * During a brief outage, parallel loaders would fail all waiting calls at once.
  */
 const BRIEF_OUTAGE_MS = 2_000;
 /**
@@ -33,7 +33,10 @@ export interface Token {
   readonly endsAtMs: number;
 }
 
-/** The number of `getOrSet` loaders that may run at once for one key. It doubles with each failure. */
+/**
+ * Returns how many `getOrSet` loaders may run at once for one key. The number doubles with each failure, up to
+ * `MAX_PARALLEL_LOADS`.
+ */
 export function parallelLoadsAfter(failures: number): number {
   return Math.min(MAX_PARALLEL_LOADS, 1 << Math.min(failures, 30));
 }
@@ -47,8 +50,8 @@ export class KeyTokens {
   #failures = 0;
   #failedAtMs = 0;
   /**
-   * The waiting member with the fewest running loaders. The next permission to load is reserved for it, because a
-   * member whose loader has just ended would otherwise always ask first.
+   * The waiting member for which the next permission to load is reserved: the member with the fewest running loaders.
+   * Without the reservation, a member whose loader has just ended would always ask first and win.
    */
   #next: { readonly address: string; readonly untilMs: number } | undefined;
 
@@ -89,8 +92,9 @@ export class KeyTokens {
   }
 
   /**
-   * Whether the member at `address` has had no loader failure, while all running loaders belong to members that have
-   * had one. A healthy member never waits for members whose loaders hang or keep failing.
+   * Whether the member at `address` may load immediately because only failing members are loading: it has had no loader
+   * failure, and every running loader belongs to a member that has had one. A healthy member never waits for members
+   * whose loaders hang or keep failing.
    */
   #isOnlyHealthy(address: string): boolean {
     const failed = this.#failedMembers;

@@ -76,7 +76,8 @@ export class LoadTokens {
     const token = tokens?.find(id);
     if (tokens === undefined || token === undefined) return;
     tokens.onFailed(token, now);
-    // Forget the failure history, so that it does not use up the `MAX_KEYS` capacity needed for new loads.
+    // If the table is over half full, forget this key's loader failures, so that they do not use up the `MAX_KEYS`
+    // capacity needed for new loads.
     if (tokens.running.length === 0 && this.#keys.size > MAX_KEYS / 2) this.#keys.delete(key);
   }
 

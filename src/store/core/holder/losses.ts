@@ -9,7 +9,7 @@ import type { MergeLosses } from "../copy/merge.js";
 
 type Context = Pick<StoreContext, "directory" | "shardCount" | "report" | "missing" | "stamps">;
 
-/** Messages for lost shards. Each is appended to a count of shards. */
+/** The messages that report lost shards. Each message is printed after the number of affected shards. */
 const SHARD_LOSSES = {
   empty:
     "opened empty at this member, because all members with a copy have failed or cannot be reached. Their keys are lost, unless one of those members returns with them",
@@ -17,7 +17,7 @@ const SHARD_LOSSES = {
     "opened at this member although members with a journal have not returned or are still reading it, so keys may be missing or old. Start those members with their data directories, and raise recoveryMs if they need longer",
   old: "opened at this member from old copies, so keys may be missing or old. Unless you have restored a backup, start the members whose data directories have later copies",
 };
-/** Messages for lost keys. Each is appended to a count of keys. */
+/** The messages that report lost keys. Each message is printed after the number of affected keys. */
 const KEY_LOSSES: Record<keyof MergeLosses, string> = {
   doubted:
     "were dropped after a long split, because the other side may have deleted them and had no room or time left to remember. Heal splits within a day, and keep the store from filling up",
@@ -60,8 +60,9 @@ export class Losses {
     const { isComplete, isOld } = copy.versions;
     this.#context.stamps.see(copy.highestStamp, now);
     if (!isComplete) return this.#beginEmpty(copy, now);
-    // Only a copy that is known to be outdated is marked as a fork, whose writes a later merge may undo. Any other copy
-    // probably has all acknowledged writes, and an unacknowledged write must not undo its later writes.
+    // Mark the copy as a fork only if it is known to be outdated, because a later merge may undo a fork's writes. Any
+    // other copy probably has all acknowledged writes, so its new writes must not lose to an unacknowledged write that
+    // another copy brings back.
     if (!isOld) return;
     if (!isUnsure) this.#onCopyMissing("old", now);
     copy.raiseStamp(copy.highestStamp + 1);

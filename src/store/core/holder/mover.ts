@@ -17,8 +17,9 @@ import type { MovableShard, Plan } from "./planning.js";
 import { Planning } from "./planning.js";
 
 /**
- * How many shards may be copied at once. Writes to a shard that is being copied wait for two backups, so the number is
- * low, unless the shards total less than `orBytes`.
+ * Limits how many shards a holder copies at once: `forSafety` for moves that reduce a risk, and `forBalance` for moves
+ * that balance the load. The limits are low because writes to a shard that is being copied wait for two backups. They
+ * do not apply while the shards being copied total less than `orBytes`.
  */
 const COPYING = { forSafety: 4, forBalance: 1, orBytes: 1_024 * 1_024 };
 /**
@@ -109,8 +110,8 @@ export class Mover {
   }
 
   /**
-   * Announces that this new holder has seen an older holder go. Holders that joined later did not see that, and all
-   * holders must plan from the same facts.
+   * Announces that this new holder has seen an older holder leave or fail. Holders that joined later did not see that
+   * event, and need the announcement because all holders must plan from the same facts.
    */
   #announceReplacement(now: number): void {
     if (!this.#notice.isNew || this.#notice.isReplacement) return;
@@ -158,8 +159,8 @@ export class Mover {
         plan.holder !== own ||
         backups.some((site) => !plan.sites.includes(site));
     }
-    // A departing holder may run out of time. So it names the members that take its shards over only after all its own
-    // transfers are done, because each of them then starts to send another copy to a new backup.
+    // A leaving holder names successors for its shards only after all its own transfers are done. Each successor
+    // immediately starts another transfer, to a new backup, and the leaving holder may run out of time.
     const mayName = own.mayHold || copying.size === 0;
     const allowed = [...successors].filter(([shard]) => mayName || named.has(shard));
     const silent = situation.sites.filter(({ isSilent }) => isSilent).map(({ address }) => address);
