@@ -39,8 +39,8 @@ const FRAMES_PART = 1 / 2;
  */
 const MAX_UNREAD = 64;
 /**
- * A received chunk shorter than this must not end in the middle of a message. Every release splits a message only at
- * the end of a far longer chunk, so this would mean that the stream is corrupt.
+ * A received chunk shorter than this must not end in the middle of a message, or the stream is treated as corrupt.
+ * Senders of every release split a message only at the end of a far longer chunk.
  */
 const SHORT_PIECE_BYTES = 4_096;
 const OUT_OF_STEP = "The stream of messages is out of step.";
@@ -71,8 +71,9 @@ interface MessageStream {
   readonly inbox: MessageInbox;
   rate: RateLimit;
   /**
-   * A token bucket that measures the link's throughput: sent bytes drain it, so it stays nearly empty while the link is
-   * fast. Undefined if the other end lacks the `longFrames` capability.
+   * A token bucket that detects whether the link is fast enough for long frames. Sent bytes drain the bucket, so a link
+   * counts as fast while the bucket is less than half full. Undefined if the other end lacks the `longFrames`
+   * capability.
    */
   slowBytes: RateLimit | undefined;
   /** Whether messages have been queued since the last attempt to send. */

@@ -56,7 +56,7 @@ test("the mesh sends messages in frames larger than FRAME_BYTES only on a fast l
   expect(longestFrame(OWN_CAPABILITIES - CAPABILITIES.longFrames, 1)).toBeLessThan(FRAME_BYTES);
 });
 
-test("a burst of large messages leaves fewer unsent bytes on a link than a maxUnsentBytes of only 64 KiB", () => {
+test("the mesh keeps a link's unsent bytes below a maxUnsentBytes of 64 KiB during a burst of large messages", () => {
   let unsentBytes = 0;
   const send = (_linkId, { length }) => {
     unsentBytes += length;
@@ -68,7 +68,7 @@ test("a burst of large messages leaves fewer unsent bytes on a link than a maxUn
   expect(unsentBytes).toBeLessThan(65_536);
 });
 
-test("a member that requests a large answer a thousand times without reading is disconnected before its queued answers reach four times maxUnsentBytes", () => {
+test("the mesh buffers less than four times maxUnsentBytes of answers to a burst of 1,000 requests, if the link closes on exceeding that limit", () => {
   let mostBytes = 0;
   const { mesh } = meshOn({
     isOpen: () => mostBytes <= DEFAULT_LIMITS.maxUnsentBytes,
@@ -92,11 +92,14 @@ test.each([
   ["a truncated request", "04 0a02 0880", true],
   ["a short chunk that ends in the middle of a message", "e807 0a01", true],
   ["a message of a kind that only a later release knows", "05 a21f020801", false],
-])("when a link's message stream receives %s (%s), the link is closed: %s", (_, hex, isClosed) => {
-  const close = vi.fn();
-  meshOn({ close }).mesh.onData(1, Buffer.from(hex.replaceAll(" ", ""), "hex"));
-  expect(close).toHaveBeenCalledTimes(Number(isClosed));
-});
+])(
+  "the mesh closes a link for malformed data but not for an unknown message kind (input: %s, hex: %s, closed: %s)",
+  (_, hex, isClosed) => {
+    const close = vi.fn();
+    meshOn({ close }).mesh.onData(1, Buffer.from(hex.replaceAll(" ", ""), "hex"));
+    expect(close).toHaveBeenCalledTimes(Number(isClosed));
+  },
+);
 
 test("mesh.run() for one service updates the other services only if their deadline is due or the call affects them", () => {
   const { mesh } = meshOn({});
@@ -138,7 +141,7 @@ test("a mesh service whose deadline has passed is updated when the mesh next run
   expect(alone.update.mock.calls).toEqual([[5, true]]);
 });
 
-test("after the mesh has updated all services once in an event-loop iteration, it coalesces further updates unless an effect is pending", async () => {
+test("the mesh runs one full service update per event-loop iteration and coalesces the rest, unless an effect is pending", async () => {
   const environment = { ...ENVIRONMENT, now: () => 0, defer: queueMicrotask };
   const mesh = new Mesh(LEGACY_BASE, environment, DEFAULT_LIMITS);
   const service = { update: vi.fn() };

@@ -84,7 +84,7 @@ export class Mesh implements MessageSide {
       onBatch: () => this.#runServices(),
       onFull: (linkId, isFull) => {
         this.#core.onLinkFull(linkId, isFull, environment.now());
-        // Services hold messages back while a link is full.
+        // The link has capacity again, so run the services soon. They hold messages back while a link is full.
         if (!isFull) this.#drainSoon();
       },
     });
@@ -150,7 +150,7 @@ export class Mesh implements MessageSide {
     this.run((now) => this.#core.onBlocked(address, isBlocked, now));
   }
 
-  /** Recovers from a wake-up timer that never fired. */
+  /** Sets a fallback timer if the mesh's wake-up timer is long overdue and may never fire. */
   checkWake(): void {
     this.#wakeUp.check();
   }

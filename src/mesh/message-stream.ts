@@ -71,12 +71,13 @@ export class MessageOutbox<Message> {
       const end = this.#writeNext();
       if (end - start > maxBytes) return this.#split(PIECE.taken(), maxBytes);
       if (end > maxBytes) {
-        // The receiver must copy a split message to reassemble it, so a message that fits into a single chunk is held
-        // back for the next chunk.
+        // This message overflows the current chunk, but would fit into an empty chunk. Move all of it to the next chunk
+        // instead of splitting it, because the receiver would have to copy a split message to reassemble it.
         this.#keep(PIECE.taken(start));
         PIECE.rewind(start);
       }
-      // Stop if another message of this size would not fit, because it would then have to be copied for the next chunk.
+      // End the chunk here if another message as large as the last would not fit. Encoding that message now would only
+      // mean copying it to the next chunk.
       if (2 * end - start > maxBytes) break;
       start = end;
     }

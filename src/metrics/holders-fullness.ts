@@ -1,5 +1,5 @@
-// Measures how full each store is that this peer uses without holding any of its shards. Only the store's holders know
-// that, so a metrics scrape queries them.
+// Measures the fullness of stores that this peer uses only as a client, without holding any shards. Only a store's
+// holders know its fullness, so each metrics scrape queries them.
 
 import * as v from "valibot";
 import { setTimer } from "../base/platform-timers.js";

@@ -48,7 +48,7 @@ function measuredOnce(peer: Peer, holders: HoldersFullness, sources: MetricSourc
   const [topics, stores, groups] = [new NameLabels(), new NameLabels(), new NameLabels()];
   return {
     address: peer.address,
-    // The legacy protocol has no start times.
+    // Fall back to `knownSinceMs`, because the legacy protocol has no start times.
     startedAtMs: own?.startedAtMs ?? own?.knownSinceMs ?? 0,
     crashLoops: () => engine.crashLoops(),
     blockedMs: () => eventLoop.blockedMs,
@@ -87,7 +87,8 @@ function register(
       ...options,
       async collect() {
         if (needsHolders) await holders.refresh();
-        // A topic that the peer has forgotten must not keep its last value.
+        // Clear all series first, so that a label that has disappeared, such as a forgotten topic, does not keep its
+        // last value.
         if (labels.length > 0) this.reset();
         for (const [of, value] of read(peer)) this.set(of, value);
       },

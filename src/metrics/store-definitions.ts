@@ -89,8 +89,8 @@ function highestShare(name: string, help: string, key: keyof StoreShare): Metric
 }
 
 /**
- * A gauge that reports the fullest holder's value if this peer is not a holder, so that scraping any single member
- * reveals a full store.
+ * Defines a gauge that reports this peer's own value for a store, or the fullest holder's value if this peer is not one
+ * of the store's holders. Scraping a member that only uses a store then still reveals that the store is full.
  */
 function ofHolder(name: string, help: string, key: keyof Fullness): MetricDefinition {
   const read = ({ own, fullestHolder }: MeasuredStore): number =>

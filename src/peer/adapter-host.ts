@@ -13,7 +13,10 @@ export interface RegistryTable {
   /** Returns the addresses of the members that have an entry for `key`, which may include this peer. */
   ownersOf(key: string): Iterable<string>;
   isEmpty(): boolean;
-  /** Calls `onChange` for each changed entry, with no value for a deleted entry. Returns a function that ends the calls. */
+  /**
+   * Calls `onChange` for each changed entry, with an undefined value for a deleted entry. Returns a function that
+   * unsubscribes.
+   */
   observe(
     onChange: (key: string, owner: string, value: Uint8Array | undefined) => void,
   ): () => void;
@@ -115,7 +118,8 @@ export class AdapterHost {
   }
 
   /**
-   * Returns the context with which the first pub/sub client starts the protocol in `src/pubsub`.
+   * Returns the dependencies of the pub/sub protocol in `src/pubsub`. The first pub/sub client of a peer uses them to
+   * start that protocol.
    *
    * @throws GossipError INVALID_OPTION for a legacy peer.
    */

@@ -58,8 +58,8 @@ export interface PeerStats extends CurrentStats {
 }
 
 /**
- * Adds the deprecated aliases to the statistics. In the per-kind tables they are not enumerable, so that summing a
- * table counts nothing twice.
+ * Adds the deprecated aliases to the statistics. In the nested tables, such as `framesIn` and `rejected`, the aliases
+ * are not enumerable, so that summing a table counts nothing twice.
  */
 export function withDeprecatedStats(stats: CurrentStats): PeerStats {
   return {
@@ -81,7 +81,7 @@ export type Convicted = history.DeclaredFailed;
 /** @deprecated Use {@link IndirectProbeAnswered}. */
 export type EvidenceHeard = IndirectProbeAnswered;
 
-/** @deprecated Use {@link ProbeResult}, in which `answered` is `reachable`. */
+/** @deprecated Use {@link ProbeResult}, which has the value `reachable` instead of `answered`. */
 export type Finding = "answered" | "silent" | "refused";
 
 /** A watcher sent us the result of an indirect probe. */

@@ -1,8 +1,8 @@
 // Measures how long the application's event loop is blocked, for the log, the metrics and `gossip doctor`.
 //
-// An idle peer must not wake up more often for this, so blocked periods are detected from the lateness of timers that
-// run anyway. Those timers fire about once a second, so they miss the beginning of a blocked period. A faster sampling
-// timer also runs for as long as somebody reads the event loop delay.
+// The measurement must not add wake-ups to an idle peer, so blocked periods are detected from the lateness of timers
+// that run anyway. Those timers fire about once a second, so they miss the beginning of a blocked period. A faster
+// sampling timer also runs for as long as somebody reads the event loop delay.
 
 import type { KindLogger } from "../base/logger.js";
 import type { Clock } from "../base/time/clock.js";

@@ -88,11 +88,11 @@ export function wire(options: NodeOptions, now: number) {
     silentLinks,
     periods,
     absence,
-    // This module must come before `detector`. A peer that is alone trusts a single other clock, so it must compare
-    // clocks before the detector lists a linked member as live again.
+    // `clockCorrection` must come before `detector`. A peer adopts a single other peer's clock only while it is alone,
+    // so it must compare clocks before the detector lists a linked member as live again.
     clockCorrection,
-    // This module must come before `detector`, so that a probe's outcome counts towards our view of our own network
-    // before it can make us declare a member failed.
+    // `refutation` must come before `detector`. A missed probe must first count as evidence about our own network,
+    // before it can make the detector declare a member failed.
     refutation,
     // This module must come before `detector`, so that a reported leave can explain a lost link before the detector
     // investigates the loss.

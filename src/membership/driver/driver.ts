@@ -99,7 +99,10 @@ export abstract class Driver<Input, Effect> {
     this.#wakeUp.set(this.isStopped ? undefined : this.#core.nextTimeoutMs(this.now()));
   }
 
-  /** Recovers from a wake-up timer that never fired. Call it on activity that does not reach the core. */
+  /**
+   * Sets a fallback timer if the core's wake-up timer is long overdue and may never fire. Call this on activity that
+   * does not reach the core.
+   */
   checkWake(): void {
     this.#wakeUp.check();
   }
@@ -128,8 +131,8 @@ export abstract class Driver<Input, Effect> {
   }
 
   /**
-   * Detects a clock jump. It runs before each input, because a peer that slept must not advertise members that it has
-   * had no contact with since.
+   * Checks whether the wall clock has jumped, and if so calls `onClockStep`. This runs before each input, so that a
+   * peer whose machine has slept does not advertise its stale member list.
    */
   protected checkClock(): void {
     const stepMs = this.#clockSteps.take();

@@ -32,7 +32,7 @@ test.each<[string, (each: number) => MemberEvent]>([
     }),
   ],
 ])(
-  "a hundred events that report a member as %s, each with a different reason, write only a few log lines",
+  "a peer writes only a few log lines for a hundred events that report a member as %s, even if their reasons differ",
   (_, eventOf) => {
     const logger = new RecordingLogger();
     const log = new EngineLog(new RepeatedLogLines(logger, () => 0), "10.0.0.1:7946", 0);

@@ -5,8 +5,9 @@ import type { Rejection } from "../../base/core/rejection.js";
 import type { ReadyLink } from "../core/links/link-details.js";
 
 /**
- * Frames of application messages may arrive at this multiple of `maxFramesPerSecond`, because sequential requests need
- * one frame each. Peers without the `requestHeaders` capability apply the ordinary frame rate to them.
+ * The rate limit for frames of application messages is this multiple of `maxFramesPerSecond`. It is higher because
+ * sequential requests need one frame each. Peers without the `requestHeaders` capability limit these frames to
+ * `maxFramesPerSecond` itself.
  */
 export const MESSAGE_FRAMES_FACTOR = 25;
 
@@ -35,8 +36,8 @@ export interface MessageLinks {
   /** Closes a link whose stream can no longer be decoded. */
   close(linkId: number, reason: string): void;
   /**
-   * Signals that the message layer (the mesh) has finished handling an input, so membership may now execute the effects
-   * of the calls that the mesh made meanwhile.
+   * Signals that the message layer (the mesh) has finished handling an input. Membership may now execute the effects
+   * that it deferred while the mesh was calling into it.
    */
   onSettled(): void;
 }

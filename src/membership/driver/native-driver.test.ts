@@ -99,7 +99,7 @@ test("a link may have maxUnsentBytes queued, and is closed if it has one byte mo
   expect(driver.rejected["reader-too-slow"]).toBe(1);
 });
 
-test("at maxLinks, a peer closes a link of the remote caller that has the most links, to admit a link from another caller", () => {
+test("a peer at its link limit admits a new caller by closing a link of the caller that has the most links", () => {
   const limits = { ...DEFAULT_LIMITS, maxLinks: 32 };
   const driver = driverAt(200_000, limits);
   const refused: string[] = [];
@@ -114,7 +114,7 @@ test("at maxLinks, a peer closes a link of the remote caller that has the most l
   expect(refused).toEqual(["greedy"]);
 });
 
-test("a peer rejects probes and compressed records that exceed their sender's share of maxRequestsOfAllPerSecond and maxInflatedBytesPerSecond", () => {
+test("a peer rejects probes beyond the sender's share of maxRequestsOfAllPerSecond, and compressed records beyond its share of maxInflatedBytesPerSecond", () => {
   const limits = { ...DEFAULT_LIMITS, maxRequestsOfAllPerSecond: 4, maxInflatedBytesPerSecond: 4 };
   const driver = driverAt(200_000, limits);
   const link: Link = {

@@ -309,8 +309,8 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
   }
 
   /**
-   * Encodes a frame, counts it and logs it. The log lines use the legacy protocol's wording, although most native
-   * exchanges carry no records.
+   * Encodes a frame, counts it in the traffic statistics and logs it. The debug lines reuse the legacy protocol's
+   * wording, such as "sent self data", even if the frame carries no records.
    */
   #encode(frame: Frame, to: string): Uint8Array {
     if (frame.type === "probe" && frame.fingerprint !== undefined) {

@@ -31,7 +31,7 @@ test("a link's send queue yields rumor frames before member list frames, and kee
   expect([waiting.take(), waiting.length]).toEqual([undefined, 0]);
 });
 
-test("a link's send queue counts the metadata of queued rumors in its byteLength, but not the metadata of queued member lists", () => {
+test("a link's send queue counts the metadata of rumors towards its byteLength, but not the metadata in member list frames", () => {
   const value = "x".repeat(60_000);
   const record = wholeRecord({
     ...nativeRecord("10.0.0.2:7946"),

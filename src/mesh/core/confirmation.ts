@@ -1,5 +1,6 @@
-// Tracks which members have confirmed something, such as an update. A confirmation is valid for one process instance of
-// a member. A member that restarts must confirm again, and a member that fails or leaves is not waited for.
+// Tracks which members have confirmed something, such as an update. A confirmation is valid only for the process
+// instance that sent it, so a member that restarts must confirm again. A member that fails or leaves does not need to
+// confirm.
 
 /** The members from which a confirmation, such as the acknowledgement of an update, is needed. */
 export interface Audience {
@@ -16,8 +17,8 @@ export interface Audience {
 export type Spares = (address: string, confirmed: ReadonlyMap<string, number>) => boolean;
 
 /**
- * Lets a wait for confirmations skip members whose application thread is blocked, as soon as any member has confirmed.
- * Use it if any serving member can substitute for a blocked member.
+ * A `Spares` policy that stops waiting for members with a blocked application thread as soon as at least one member has
+ * confirmed. Use it if any responsive member can substitute for a blocked member.
  */
 export const ONCE_SUPPLIED: Spares = (_address, confirmed) => confirmed.size > 0;
 

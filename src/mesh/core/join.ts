@@ -31,9 +31,9 @@ export interface JoinFacts {
 export type FoundBy = "fixed-port" | "saved-members";
 
 /**
- * How long a peer that knows no other address waits for contact with members, before it considers itself alone. With a
- * fixed port, it waits for members to dial it, because they redial a lost seed once a second. With saved members, it
- * dials them itself.
+ * How long a peer that knows no other address waits for contact with members, before it considers itself alone. A peer
+ * with a fixed port waits to be dialled, because members redial a lost seed once a second. A peer that saved its
+ * members before a restart dials those members itself.
  */
 const LISTEN_MS: Record<FoundBy, number> = { "fixed-port": 2_000, "saved-members": 3_000 };
 /**
@@ -65,8 +65,8 @@ export class Join implements Service {
    */
   #listensUntilMs: number;
   /**
-   * The time by which the peer must stop its precautionary wait for members to find it, so that a pending call with a
-   * short timeout does not fail.
+   * The deadline for ending this peer's precautionary wait for members to dial it. It is set when an application call
+   * with a short timeout is waiting for the join, so that the call does not time out.
    */
   #neededAtMs = Infinity;
   #reported: JoinStage | undefined;
@@ -155,10 +155,10 @@ export class Join implements Service {
   }
 
   /**
-   * Shortens the time that a starting peer waits for members to find it, because a call with this timeout is waiting
-   * for the join. On a fixed port that wait is only a precaution and must not make the call fail, so it may take at
-   * most half of the timeout. If the call has an abort signal, its deadline is unknown, so the wait is cut to the
-   * shortest time in which members can find a restarted seed.
+   * Shortens the time that a starting peer waits for members to find it, so that a call that is waiting for the join
+   * does not time out. The wait may take at most half of the call's `timeoutMs`, because on a fixed port it is only a
+   * precaution. If the call has an abort signal, its deadline is unknown. The wait is then cut to the shortest time in
+   * which members can find a restarted seed.
    */
   fitInto(timeoutMs: number | undefined, hasSignal = false): void {
     if (hasSignal) this.fitSafelyInto(0);
@@ -184,8 +184,8 @@ export class Join implements Service {
     const isOver = now >= this.#listensUntilMs;
     if (isOver) this.#listensUntilMs = Infinity;
     const stage = isOver ? this.stage : before;
-    // If a new member joined us while we waited for members to find us, do not delay our own join beyond that wait for
-    // the two lists to match.
+    // Count the join as complete when the wait on a fixed port ends, even if our list has not yet matched that of a new
+    // member that joined us during the wait.
     this.#hasJoined ||=
       isOver && this.#foundBy === "fixed-port" && stage === "met" && !this.isLearning;
     if (stage === this.#reported && !isOver) return;
@@ -210,9 +210,10 @@ export class Join implements Service {
   }
 
   /**
-   * After our member list has matched another member's, keeps waiting for further members to find us only until the
-   * oldest member has run for `LISTEN_MS["fixed-port"]`. Members that have all just started may be a restarted seed and
-   * the peers that joined it, which the rest of the cluster has yet to find.
+   * Called when our member list has matched another member's. Shortens our wait for further members to find us, so that
+   * it ends when the oldest member has run for `LISTEN_MS["fixed-port"]`. We do not stop waiting immediately, because a
+   * group of newly started members may be a restarted seed and its joiners, which the rest of the cluster has yet to
+   * find.
    */
   #listenAfterAgreeing(now: number): void {
     if (this.#listensUntilMs === Infinity) return;

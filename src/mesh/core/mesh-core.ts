@@ -22,8 +22,8 @@ interface FrameRoute {
 }
 
 /**
- * A service and its scheduling state. Its methods are bound once, because a method look-up across so many classes is
- * slow.
+ * A service and its scheduling state. The service's methods are bound in advance, because looking them up on every call
+ * across so many different service classes would be slow.
  */
 interface Runner {
   readonly service: AnyService;
@@ -43,7 +43,10 @@ export class MeshCore {
   concernsAll = false;
   readonly #all: Runner[] = [];
   readonly #runners = new Map<AnyService | undefined, Runner>();
-  /** The earliest deadline at which all services must be updated. */
+  /**
+   * The earliest deadline that requires an update of all services. It excludes the deadlines of services with
+   * `timesOutAlone`.
+   */
   #dueAtMs = Number.POSITIVE_INFINITY;
   readonly #routes = new Map<string, FrameRoute>();
   readonly #fullLinks = new Set<number>();

@@ -50,7 +50,7 @@ test.each([
   expect(linked().hear(type, route)).toEqual([]);
 });
 
-test("a member that relays a tunnel closes it if the member has no link to the next hop, or if too much data is queued on that link", () => {
+test("a relaying member closes a tunnel if its link to the next hop is missing or has too much data queued", () => {
   const { lone, hear } = linked();
   const piece = () => hear("tunnel-data", [RELAY, OWN, OTHER], { data: new Uint8Array(400_000) });
   expect(piece()).toEqual(["tunnel-close"]);

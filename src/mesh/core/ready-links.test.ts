@@ -21,7 +21,7 @@ function newLinks() {
   return { links, usedBy };
 }
 
-test("a link that a service needs is requested repeatedly until it is ready, and is then marked as used periodically to keep it open", () => {
+test("the mesh keeps requesting a needed link until it is ready, and then periodically marks it as used to keep it open", () => {
   const { links, usedBy } = newLinks();
   links.want("a", 0, "keeping");
   expect(usedBy(0)).toEqual(["a"]);

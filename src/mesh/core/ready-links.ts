@@ -65,9 +65,9 @@ export class ReadyLinks {
   }
 
   /**
-   * Returns the link on which to answer a member: preferably the link on which the member's latest request arrived,
-   * because the member retries the request if that link ends. Any other link may already have been closed by the member
-   * before it sent the request. The member would then never notice that an answer on that link was lost.
+   * Returns the link on which to answer a member. We prefer the link on which the member's latest request arrived,
+   * because the member retries the request if that link ends. The member may have closed any other link before it sent
+   * the request, and would not notice the loss of an answer sent on such a link.
    */
   replyLinkTo(address: string): ReadyLink | undefined {
     return this.#askedOver.get(address) ?? this.to(address);

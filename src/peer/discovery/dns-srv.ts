@@ -71,9 +71,9 @@ export function dnsSrv(name: string, options: DnsSrvOptions = {}): SeedSource {
 }
 
 /**
- * Resolves the target hosts of SRV records to IP addresses through the given name servers. A target is kept as a host
- * name if those servers do not know it. It is also kept as a name if the peer's own resolver finds the same address,
- * because certificate validation may need the name.
+ * Resolves the target hosts of SRV records to IP addresses through the given name servers. A target stays a host name
+ * if those servers do not know it. A target also stays a host name if the peer's own resolver returns one of the same
+ * addresses, because certificate validation may need the name.
  */
 async function resolvedAt(
   servers: readonly string[],

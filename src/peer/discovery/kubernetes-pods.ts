@@ -32,10 +32,16 @@ interface PodList {
   readonly rows?: readonly { readonly cells: readonly unknown[] }[];
 }
 
-/** Requests the table format, because a row has about 150 bytes and a complete pod object has several kilobytes. */
+/**
+ * The Accept header that requests the pod list as a table. A table row has about 150 bytes, while a complete pod object
+ * has several kilobytes.
+ */
 const TABLE = "application/json;as=Table;g=meta.k8s.io;v=v1, application/json";
 const PAGE_PODS = 100;
-/** Excludes terminated pods. They still show their IP address, which may have been reassigned to another pod. */
+/**
+ * A field selector that excludes terminated pods. Such pods still show their IP address, which may have been reassigned
+ * to another pod.
+ */
 const NOT_ENDED = "status.phase!=Succeeded,status.phase!=Failed";
 
 /**
@@ -90,7 +96,8 @@ async function listIps(
   if (table.items !== undefined) return table.items.flatMap((pod) => ipOf(pod, family));
   const first = firstIpsOf(table);
   if (first?.every((ip) => family === 0 || isIP(ip) === family)) return first;
-  // The table shows only a pod's first address, so fetch the complete pod objects. Paging bounds the memory.
+  // Fall back to fetching the complete pod objects, because the table lacks a needed column or shows an address of the
+  // wrong IP family. The table shows only each pod's first address. Paging bounds the memory.
   const ips: string[] = [];
   let next = "";
   do {

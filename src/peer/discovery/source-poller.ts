@@ -89,8 +89,8 @@ export class SourcePoller {
     const [first = own] = addresses;
     const only = addresses.length === 1 ? parseAddress(first) : undefined;
     if (only?.hostType === "name" && first !== own) {
-      // Resolve the name, because a sole replica may be listed under a host name, as in an SRV record, and must
-      // recognise itself.
+      // If the only result is a host name, resolve it to check whether it is our own address. A sole replica may be
+      // listed under a host name, as in an SRV record, and must recognise itself.
       environment.lookup(only.host, (ips) => {
         const isOwn = ips.some((ip) => formatAddress(ip, only.port) === own);
         if (!this.#isStopped) suggest([isOwn ? own : first]);
@@ -105,8 +105,8 @@ export class SourcePoller {
     const ranked = addresses
       .map((address) => ({ address, rank: Number(isKnown(address)) + environment.random() }))
       .sort((a, b) => a.rank - b.rank);
-    // If the source returned no address, this peer is the first member. Suggesting its own address lets it conclude
-    // that.
+    // If the source returned no address, suggest our own address. The peer then finds that its seed leads only to
+    // itself, and becomes the first member.
     suggest(
       ranked.length === 0 ? [own] : ranked.slice(0, maxAddresses).map((each) => each.address),
     );

@@ -20,7 +20,8 @@ export function sourceAt(url: string): SeedSource | undefined {
       ...(port !== undefined && { port: Number(port) }),
     });
   } catch {
-    // The caller reports an invalid setting, with a message that shows the correct form.
+    // Return undefined for an invalid URL. The caller then reports the invalid setting, with a message that shows the
+    // correct form.
     return undefined;
   }
 }

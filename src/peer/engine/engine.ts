@@ -124,7 +124,10 @@ export abstract class Engine {
   abstract updateInfo(info: PeerInfo): void;
   /** Counts and logs rejected input. */
   abstract reject(reason: RejectionReason, from: string): void;
-  /** Recovers from a wake-up timer that never fired. Call it whenever the application reads the peer's state. */
+  /**
+   * Sets a fallback timer if the protocol's wake-up timer is long overdue and may never fire. Call this whenever the
+   * application reads the peer's state.
+   */
   abstract checkWake(): void;
   abstract stop(): void;
   protected abstract announceLeave(now: number): void;
@@ -138,8 +141,9 @@ export abstract class Engine {
   }
 
   /**
-   * Whether our member list has matched another member's in an exchange since we last added a member. After the first
-   * such match it stays true. It is also true if there is no member of the native protocol to compare with.
+   * Whether our member list is considered complete. It becomes true when an exchange finds our list identical to
+   * another member's, with no member added since, and then stays true. It is also true if there is no member of the
+   * native protocol to compare with.
    */
   get isListComplete(): boolean {
     return true;
@@ -161,8 +165,8 @@ export abstract class Engine {
   }
 
   /**
-   * Whether the member may be chosen as the owner of keys. If this peer runs the native protocol, legacy peers and
-   * members that do not support requests may not.
+   * Whether the member may be chosen as the owner of keys. In the native protocol, this is false for legacy peers, and
+   * normally also for members that do not support requests.
    */
   mayOwn(address: string): boolean {
     return address === this.address || this.native?.capabilities.mayOwn(address) !== false;

@@ -24,8 +24,8 @@ export class NativeEngine extends Engine {
   protected readonly bridge: LegacyBridge;
   protected readonly driver: NativeDriver;
   /**
-   * How many exchanges had found identical member lists by the time the latest member joined. A higher count means that
-   * a list has matched ours since that join.
+   * The number of exchanges that had found identical member lists when the latest member joined. If the current number
+   * is higher, another member's list has matched ours since that join.
    */
   #matchesBefore = 0;
   #hasMatched = false;

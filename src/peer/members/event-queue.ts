@@ -122,8 +122,8 @@ export class EventReaders {
 
   onEvent(event: MemberEvent): void {
     if (this.#queues.size === 0) return;
-    // The spread comes last, because V8 is several times slower if a key follows it, and because an event from a worker
-    // thread already has its own time.
+    // Put the spread last for two reasons. V8 is several times slower if a key follows a spread. Also, an event from a
+    // worker thread already has an `at` timestamp, which must not be overwritten.
     const timed = { at: this.#wallClockMs(), ...event };
     for (const queue of this.#queues) this.dropped += queue.push(timed);
   }

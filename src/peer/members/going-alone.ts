@@ -29,8 +29,8 @@ export class GoingAlone {
   readonly #context: Context;
   readonly #timer: WakeUpTimer;
   /**
-   * The time since which no seed has answered. Undefined unless the peer is still waiting for its seeds to lead to a
-   * first member.
+   * The start of the current period in which no seed has answered. Undefined if the peer is not waiting for its seeds
+   * to lead to a first member.
    */
   #absentSinceMs: number | undefined;
   #wrongKeyCount = 0;

@@ -44,7 +44,7 @@ export interface WatchOptions {
 export interface MovesOptions extends OwnerOptions {
   /**
    * The keys whose changes of owner are reported. An array, a Set or a Map is read again whenever the owners change, so
-   * you may modify it. An iterator is read only once.
+   * you may add and remove keys later. An iterator is read only once.
    */
   readonly keys: Iterable<string> | ReadonlyMap<string, unknown>;
   /** Ends the iteration when it is aborted. */
@@ -115,8 +115,8 @@ export class ListWatchers {
       const present = ownership.setOf(where);
       if (present.epoch === previous.epoch) return;
       const watched = readKeys();
-      // Compute both the previous and the present owner for the keys as they are now, so that a key that was added
-      // since the last change is also reported with its previous owner.
+      // Compute both the previous and the present owner for every currently watched key. A key that the application
+      // added since the last change is then also reported with its previous owner.
       changes.update(ownersOf(watched, present), ownersOf(watched, previous));
       previous = present;
     });

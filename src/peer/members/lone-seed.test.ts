@@ -3,7 +3,7 @@ import { LoneSeed } from "./lone-seed.js";
 
 const found = (findings: object) => new Map(Object.entries(findings));
 
-test("a seed whose addresses are dialled a few at a time counts as leading only to this peer after all its other addresses have refused connections for 10 s", () => {
+test("a peer concludes that a seed leads only to itself after all the seed's other addresses have refused connections for 10 s, even across separate attempts", () => {
   const seed = new LoneSeed(false);
   const listed = ["a:1", "b:1", "c:1"];
   const isLoneAt = (now: number, findings: object) => {
@@ -16,7 +16,7 @@ test("a seed whose addresses are dialled a few at a time counts as leading only 
   expect(isLoneAt(31_000, { "c:1": "other" })).toBe(false);
 });
 
-test("the seed localhost counts as leading only to this peer although one of its two loopback addresses is closed, even if the peer has saved members", () => {
+test("a peer with saved members concludes that the seed localhost leads only to itself, although the other loopback address refuses connections", () => {
   const seed = new LoneSeed(true);
   for (const now of [0, 3_000])
     seed.onAttempt(found({ "127.0.0.1:1": "self", "[::1]:1": "closed" }), [], now);

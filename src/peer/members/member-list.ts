@@ -21,7 +21,10 @@ export class MemberList {
    */
   #others: "present" | "left" | "failed" | undefined;
 
-  /** `checkWake` recovers from a wake-up timer that never fired. It is called on every read of the list. */
+  /**
+   * `checkWake` is called on every read of the list. It sets a fallback timer if the protocol's wake-up timer is long
+   * overdue and may never fire.
+   */
   constructor(engine: EngineApi, callReports: CallReports, checkWake: () => void) {
     this.#callReports = callReports;
     this.#engine = engine;

@@ -86,7 +86,7 @@ export class Seeds {
   get faults(): string {
     const faults = this.latest.flatMap(({ seed, ended }) => {
       if (ended?.type !== "failed") return [];
-      // Most reasons name the address already.
+      // Prefix the seed only if the reason does not already start with it, as most reasons do.
       return [ended.reason.startsWith(seed) ? ended.reason : `${seed}: ${ended.reason}`];
     });
     return faults.join("; ");

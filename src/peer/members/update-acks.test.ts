@@ -5,7 +5,7 @@ import { UpdateAcks } from "./update-acks.js";
 /** Creates a request context. Each request gets its own abort signal. */
 const asker = (from = "10.0.0.2:7946") => ({ from, signal: new AbortController().signal });
 
-test("a peer limits how many requests to confirm an update (seenBy) one member may have pending, and still accepts those of other members", async () => {
+test("a peer limits the pending update confirmation (seenBy) requests per sender, and still accepts requests from other senders", async () => {
   let ask: (version: Uint8Array, by: ReturnType<typeof asker>) => Promise<void> = () =>
     Promise.reject();
   const requests = {

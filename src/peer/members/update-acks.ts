@@ -14,8 +14,8 @@ import type { RequestOptions, Requests } from "../../requests/requests.js";
 export interface SeenOptions extends Pick<RequestOptions, "signal" | "timeoutMs"> {
   /**
    * Which members must have received the update: `"neighbours"` (the members that this peer is linked to), `"all"`, or
-   * a number of members. The call does not wait for members that fail or leave while it is pending, or whose version or
-   * protocol cannot acknowledge updates.
+   * a number of members. The call does not wait for a member that fails or leaves in the meantime. It also skips
+   * members whose release or protocol cannot acknowledge updates.
    */
   readonly seenBy: "neighbours" | "all" | number;
 }

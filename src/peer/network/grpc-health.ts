@@ -1,4 +1,5 @@
-// A peer's status for gRPC's health check, on its own port and on that of its admin service.
+// Provides a peer's status for the standard gRPC health check, which is served on the peer's own port and on the port
+// of its admin service.
 
 import { onAbort } from "../../base/abort-listeners.js";
 import { pause } from "../../base/platform-timers.js";
@@ -10,7 +11,7 @@ const POLL_PERIOD_MS = 250;
 
 /** Reports a peer as serving from the time it is part of a cluster until it leaves. */
 export class HealthChecks {
-  /** The number of open `Watch` calls. */
+  /** The number of open `Watch` calls of the gRPC health check. */
   watchers = 0;
   readonly #services: ReadonlySet<string>;
   readonly #health: () => PeerHealth;

@@ -29,10 +29,9 @@ export interface PeerHealth {
    */
   readonly isCutOff?: boolean;
   /**
-   * Current problems that need an operator, each with advice. A warning is given when this machine's clock differs
-   * greatly from most other members' clocks, when another process uses this peer's address, when a peer of another
-   * cluster answers at a former member's address, and when this peer went on alone after `aloneAfterMs`. Undefined if
-   * there are none.
+   * Current problems that need an operator, each with advice. Examples: this machine's clock differs greatly from most
+   * other members' clocks, another process uses this peer's address, a peer of another cluster answers at a former
+   * member's address, or this peer started working alone after `aloneAfterMs`. Undefined if there are none.
    */
   readonly warnings?: readonly string[] | undefined;
   /**

@@ -47,9 +47,10 @@ export function resolveLimits(given: Partial<Limits>): CurrentLimits {
 }
 
 /**
- * Returns a copy in which deprecated names are replaced by current names, and undefined values are removed. An object
- * like `{ ...DEFAULT_LIMITS, name: 8 }` contains both names of a renamed limit, so the value that differs from the
- * default wins.
+ * Returns a copy in which deprecated names are replaced by current names, and undefined values are removed. Both names
+ * of a renamed limit may be present, as when the caller spreads `DEFAULT_LIMITS` and overrides one of them. The value
+ * that differs from the default then wins. Throws INVALID_OPTION if the two values differ from each other and from the
+ * default.
  */
 export function withCurrentNames<T extends object>(
   given: T,

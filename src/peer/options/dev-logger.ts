@@ -13,8 +13,9 @@ function print(fields: object, message: string): void {
 }
 
 /**
- * Prints the info messages about replaced registrations. Development mode replaces a name that is registered twice, but
- * production throws, so the developer should see each replacement.
+ * Prints an info message only if it reports a replaced registration, such as a request handler. Registering a name
+ * twice replaces the first registration in development mode but throws in production, so the developer should see each
+ * replacement.
  */
 function printReplacement(fields: object, message: string): void {
   if ("replaced" in fields) print(fields, message);

@@ -33,7 +33,7 @@ test("a peer needs only the address option, and its other options have defaults"
   });
 });
 
-test("peer options that are given replace their defaults, and the other timings and limits keep theirs", () => {
+test("given peer options override their defaults, while omitted timings and limits keep their default values", () => {
   const options: PeerOptions = {
     address: ADDRESS,
     pingPeriodMs: 100,
@@ -151,7 +151,7 @@ describe("the advertised address", () => {
   });
 
   test.each(["0.0.0.0", "[::]", "[::0]", "[0::]", "[0:0:0:0:0:0:0:0]"])(
-    "a peer that listens on the wildcard %s leaves its advertised address to be detected at start, and advertiseAddress cannot be that wildcard",
+    "a peer may listen on the wildcard %s without an advertiseAddress, but may not advertise that wildcard",
     (host) => {
       const address = `${host}:7946`;
       expect(resolveOptions({ address }).advertiseAddress).toBeUndefined();

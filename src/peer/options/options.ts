@@ -96,9 +96,8 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly tls?: TlsOptions | undefined;
   /**
-   * The IP addresses and networks (`127.0.0.0/8`) that this peer accepts, dials and lists. Default
-   * all. The list must cover every member. It does not authenticate them, as
-   * {@link PeerOptions.tls} does.
+   * The IP addresses and networks (`127.0.0.0/8`) that this peer accepts, dials and lists. Default all. The list must
+   * cover every member. It does not authenticate members: use {@link PeerOptions.tls} for that.
    */
   readonly allowedAddresses?: readonly string[] | undefined;
   /**
@@ -142,14 +141,14 @@ export interface PeerOptions extends DeprecatedOptions {
   readonly pingTimeoutMs?: number | undefined;
   /**
    * How long a member that failed or left is remembered. Default 86,400,000 (a day). From 1,000 to 2,147,483,647; the
-   * native protocol rounds it up to ten minutes. A failed member is redialled during that time, so a network split that
-   * ends within it heals without seeds.
+   * native protocol rounds the expiry up to a multiple of ten minutes. A failed member is redialled during that time,
+   * so a network split that ends before the expiry heals without seeds.
    */
   readonly deadRetentionMs?: number | undefined;
   /**
-   * The longest time that `leave` spends notifying the other members. The same timeout applies to the waits before
-   * that: for running requests to finish, and for a store whose handover of copies makes no progress. Default 5,000.
-   * From 0 to 600,000.
+   * The longest time that `leave` spends notifying the other members. Before that step, `leave` also waits up to this
+   * long for running requests to finish, and for a store's handover of copies that has stopped making progress. Default
+   * 5,000. From 0 to 600,000.
    */
   readonly leaveTimeoutMs?: number | undefined;
   /**
@@ -187,9 +186,9 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly ownsKeys?: OwnsKeys | undefined;
   /**
-   * If the peer has found no member for this long, it logs a warning and starts working alone, while it keeps dialling
-   * its seeds. Default: never. From 0 to 2,147,483,647. If other members are in fact running, singletons may run twice,
-   * and deleted keys may return.
+   * If no seed has answered for this long and the peer has found no member, it logs a warning and starts working alone,
+   * while it keeps dialling its seeds. Default: never. From 0 to 2,147,483,647. The option is ignored if `minMembers`
+   * is above 1. If other members are in fact running, singletons may run twice, and deleted keys may return.
    */
   readonly aloneAfterMs?: number | undefined;
   /**

@@ -35,7 +35,7 @@ test.each([
   ["failed", "live", ["member-joined"]],
   ["left", "live", ["member-joined"]],
 ] as const)(
-  "when a member's status changes from %s to %s, the application receives the matching member event, if any",
+  "a member's status change from %s to %s emits only the expected member event, if any",
   (before, after, told) => {
     expect(toldOf(before, after)).toEqual(told);
   },

@@ -28,7 +28,7 @@ test("a peer that receives a rumor about itself replies with its own record only
   expect(framesOn(parts, link)).toMatchObject([{ records: [{ address: parts.address }] }]);
 });
 
-test("a leave that a third party reported for a still linked member takes effect as soon as the link to that member ends", () => {
+test("a peer applies a third party's report of a member's leave as soon as its own link to that member ends", () => {
   const parts = loneParts();
   const link = linkedMember(parts, BOB);
   parts.dispatcher.onFrame(linkedMember(parts, ALICE), rumorOf(forged(BOB, { status: "left" })), 0);
@@ -38,7 +38,7 @@ test("a leave that a third party reported for a still linked member takes effect
   expect(parts.table.get(BOB)?.record.status).toBe("left");
 });
 
-test("a leave reported by a third party is forwarded after a short delay, or immediately once the member itself announces it", () => {
+test("a peer delays forwarding a third party's report of a leave, but forwards it immediately when the leaving member's own announcement arrives", () => {
   const parts = loneParts();
   const [alice, bob] = [linkedMember(parts, ALICE), linkedMember(parts, BOB)];
   const leave = rumorOf(forged(BOB, { status: "left" }));
@@ -48,7 +48,7 @@ test("a leave reported by a third party is forwarded after a short delay, or imm
   expect(parts.rumors.flushAtMs).toBe(1);
 });
 
-test("in the largest full mesh, a name change reported by a third party is deferred, and the member is asked once to confirm it", () => {
+test("a peer in a full mesh defers a name change reported by a third party, and asks the renamed member once to confirm it", () => {
   const parts = loneParts();
   const alice = linkedMember(parts, ALICE);
   const bob = linkedMember(parts, BOB);
@@ -70,7 +70,7 @@ test("a peer accepts the tombstone of a member that it does not know only if the
   expect(lone.record(BOB)?.status).toBe("left");
 });
 
-test("when a silent neighbour answers again, it receives the newest rumor about each member in a single frame", () => {
+test("a peer batches the rumors held for a silent neighbour into one frame when it answers again, keeping only the newest per member", () => {
   const parts = loneParts();
   const [alice, bob] = [ALICE, BOB].map((address) => linkedMember(parts, address));
   const others = [addressOf(8), addressOf(9)];

@@ -119,12 +119,12 @@ export class Updates implements Module {
     this.#noteOwnWord(sent, link);
     const record = completedRecord(sent, table.get(sent.address)?.record);
     if (record === undefined) return exchanges.compareOver(link, from, now);
-    // In a full mesh the origin sends the rumor to all peers, so it needs no forwarding. Leaves are forwarded anyway. A
-    // peer that has no link to the leaving member, for example just after its own start, would otherwise declare it
-    // failed before the next exchange.
+    // In a full mesh the origin sends the rumor to all peers, so it needs no forwarding. Leaves are the exception and
+    // are always forwarded. Otherwise a peer without a link to the leaving member, such as a peer that has just
+    // started, would miss the leave and declare that member failed.
     const isToldToAll = table.liveCount <= FULL_MESH_MEMBERS && first && record.status !== "left";
-    // A failure rumor that was queued during our stall reached the other peers long ago, and may have been refuted by
-    // now.
+    // Do not forward a failure rumor that was queued during our own stall. It reached the other peers long ago, and may
+    // have been refuted by now.
     const isOld = record.status === "failed" && control.congestion.isCatchingUp(now);
     const passOn = !isToldToAll && !isOld;
     const claimKind = unconfirmed ? "reported" : "passed";
@@ -208,9 +208,10 @@ export class Updates implements Module {
   }
 
   /**
-   * The time that a member gets to refute an unconfirmed failure. It is shorter right after another member has failed.
-   * When a whole zone is lost, the watchers cannot rule out that they are cut off themselves, so all the zone's
-   * failures arrive as unconfirmed reports. Once one report has taken effect, the rest probably will too.
+   * The time that a member gets to refute an unconfirmed failure report. It is shorter right after another member has
+   * failed, because further reports are then probably true too. This speeds up detection when a whole zone is lost. All
+   * the zone's failures then arrive as unconfirmed reports, because the watchers cannot rule out that they are cut off
+   * themselves.
    */
   #doubtedGraceMs(address: string, now: number): number {
     const { table, timing, control } = this.#context;
@@ -243,16 +244,16 @@ export class Updates implements Module {
     }
     if (!this.#context.admission.admits(record, from, now)) return false;
     const listed = this.#listedUnder(record);
-    // Treat a record with the status `failed` as a third party's declaration even if the member itself sent it. A
-    // member stores and passes on other peers' declarations about it until it refutes them. Of the dead statuses, only
+    // Treat a record with the status `failed` as a third party's declaration even if the failed member itself sent it.
+    // A member stores and passes on declarations of its own failure until it refutes them. Of the dead statuses, only
     // `left` originates with the member.
     if (listed !== undefined && (from !== record.address || record.status === "failed")) {
       if (record.status === "failed" && this.#isCutOff(from)) return false;
       if (claimKind !== "passed" || this.#isDoubtful(record, listed, from, now)) {
         return this.#reportFailure(record, source, removalReason(record, from), now);
       }
-      // Hold the sender responsible for this declaration only if we do not suspect the member ourselves. Otherwise a
-      // later refutation must not reduce our trust in the sender.
+      // Remember who sent this declaration, so that a later refutation reduces our trust in that sender. Skip this if
+      // we suspect the member ourselves, because the declaration was then reasonable.
       if (this.#context.detector.isTrusted(record.address))
         this.#reporterTrust.onBelieved(record, from, now);
     } else if (record.status === "live") {
@@ -294,13 +295,13 @@ export class Updates implements Module {
     if (!passOn || !links.hasReadyBeside(from)) return true;
     const isAsSent = waiting === undefined && merged.version === sent?.version;
     const pauseMs = isJoin ? massJoin.pauseMs(now) : undefined;
-    // Other peers may list a member that we do not, so we forward its failure as confirmed only if we received it as
-    // confirmed.
+    // Forward a failure as confirmed only if we received it as confirmed. Other peers may still list the member even if
+    // we do not, and they would apply a confirmed failure immediately.
     const isToldConfirmed = record.status === "failed" && claimKind === "passed";
     const isUnconfirmed = merged.status === "failed" && !isToldConfirmed;
     rumors.add(isAsSent ? sent : wholeRecord(merged), from, isUnconfirmed, now, pauseMs);
-    // The member that we are joining through, usually our seed, learns of new members before we do, so do not forward
-    // their records to it.
+    // Do not forward a new member's record to the member that we are joining through, usually our seed. The seed
+    // receives such records before we do.
     const seed = isUnheard ? this.#context.newcomers.joiningThrough(now) : undefined;
     if (seed !== undefined) rumors.noteKnown(record.address, seed);
     return true;
@@ -332,9 +333,9 @@ export class Updates implements Module {
   }
 
   /**
-   * Whether a change of name or metadata must be deferred. It must be if the member changes its info too quickly. A
-   * change from a third party must also be deferred while the info is disputed, or in a full mesh, where the member
-   * sends us its changes itself.
+   * Whether a change of a member's name or metadata must be deferred. A change is deferred if the member exceeds its
+   * rate limit for changes. A change reported by a third party is also deferred while the member's info is disputed.
+   * The same applies in a full mesh while the member answers us, because it then sends us its changes itself.
    */
   #mustWait(record: MemberRecord, from: string, now: number): boolean {
     const { table } = this.#context;
@@ -392,8 +393,8 @@ export class Updates implements Module {
   }
 
   /**
-   * Whether we list the peer that reported a failure as dead itself. Such a peer may just be cut off from all the
-   * members that it reports as failed.
+   * Whether the peer `reporter` is marked as dead in our own table. Its failure reports are then ignored, because it
+   * may simply be cut off from the members that it reports.
    */
   #isCutOff(reporter: string): boolean {
     const record = this.#context.table.get(reporter)?.record;
@@ -424,8 +425,8 @@ export class Updates implements Module {
     const isDoubted = claimKind !== "passed";
     const isUnconfirmed = isDoubted && record.status === "failed";
     const usualMs = isUnconfirmed ? this.#doubtedGraceMs(record.address, now) : timing.graceMs;
-    // If the member still answers us, an unconfirmed report of its failure is no stronger than a suspicion that nobody
-    // confirms, so it waits as long as such a suspicion would.
+    // Give the member a longer grace period, `maxSuspicionMs`, if it still answers us. Another peer's unconfirmed
+    // report is then no stronger evidence than a suspicion that nobody confirms.
     const isWeak = isUnconfirmed && from !== undefined && this.#isAnswering(record.address, now);
     const graceMs = isWeak ? Math.max(usualMs, timing.maxSuspicionMs) : usualMs;
     const held = this.#failureReports.hold({ record, from, isDoubted, reason }, now, graceMs);
