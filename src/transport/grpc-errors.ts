@@ -19,7 +19,8 @@ export function callError(address: string, cause: GrpcStatus): GossipError {
 
 /** Converts a gRPC status other than OK into the reason why a link ended. */
 export function linkEnd(address: string, cause: GrpcStatus): LinkEnd {
-  // A web server's 404 also maps to UNIMPLEMENTED, but such a server is not a peer of any kind.
+  // Report the link as `unserved` only if a gRPC server said that it lacks the method. An HTTP 404 from an ordinary web
+  // server also maps to UNIMPLEMENTED, but that server is not a peer at all.
   if (cause.code === STATUS.UNIMPLEMENTED && cause.isOfHttp !== true) return { type: "unserved" };
   if (cause.code === STATUS.FAILED_PRECONDITION) {
     return { type: "refused", reason: shortReason(address, cause.details) };
@@ -42,8 +43,8 @@ function callFailure(address: string, cause: GrpcStatus): string {
 }
 
 /**
- * Makes the details of a gRPC status fit for an error message, by removing control characters and truncating them. The
- * details may be arbitrary text from the remote side.
+ * Prepares the details of a gRPC status for use in an error message: removes control characters and truncates the text.
+ * The details may be arbitrary text from the remote side.
  */
 function shortReason(address: string, details: string): string {
   const text = details.replace(/[\s\p{Cc}]+/gu, " ").trim();

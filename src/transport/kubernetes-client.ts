@@ -61,7 +61,10 @@ export class KubernetesClient {
   readonly #directory: string;
   readonly #namespace: string | undefined;
   readonly #agent = new Agent({ keepAlive: true, maxFreeSockets: 2 });
-  /** The time before which the server has asked us to make no calls, and the HTTP status of that response. */
+  /**
+   * The pause that the API server has requested. `untilMs` is the earliest time for the next call, and `status` is the
+   * HTTP status of the response that requested the pause.
+   */
   #backoff = { untilMs: 0, status: 0 };
 
   /** @throws GossipError INVALID_OPTION if an option is invalid, or if `server` is omitted outside a pod. */

@@ -149,15 +149,15 @@ export interface CertificateHolder {
 }
 
 /**
- * Receives a link's events. No event is delivered until `openLink` or `onLink`, through which the listener is supplied,
- * has returned.
+ * Receives a link's events. The listener is either passed to `openLink` or returned from `onLink`, and receives no
+ * event until that function has returned.
  */
 export interface LinkListener {
   onFrame(frame: Uint8Array): void;
-  /** Called each time the network takes frames from the queue. */
+  /** Called each time queued frames have been written to the network. */
   onDrained(): void;
   /**
-   * Called when the first frame has not arrived in time, and the link starts waiting its extra
+   * Called when the first frame has not arrived within the timeout. The link then keeps waiting for a further
    * {@link LinkRequest.graceMs}.
    */
   onOverdue?(): void;
@@ -190,9 +190,11 @@ export interface Transport {
    */
   listen(options: ListenOptions): Promise<number>;
   /**
-   * Makes a call. `onEnd` is called exactly once, and never before `call` returns: when the answer is complete, at the
-   * first error, or at the timeout. A call that finds its connection broken may be retried, so the other side may have
-   * processed a failed call, or a retried call twice.
+   * Makes a call. `onEnd` is called exactly once: when the answer is complete, at the first error, or at the timeout.
+   * It is never called before `call` returns.
+   *
+   * A call is not guaranteed to run exactly once. The other side may have processed a call that failed here. It may
+   * also process a call twice, because a call may be retried if its connection was broken.
    */
   call(request: CallRequest, onEnd: (outcome: CallOutcome) => void): void;
   /**

@@ -61,7 +61,7 @@ test("dials that are answered do not count against the rate limit on unanswered 
   expect(taken(dials, 250, () => VICTIM)).toBe(PER_SECOND / 2);
 });
 
-test("unanswered dials to a host that has opened a link to us may burst to 2,000, and are then rate-limited across all ports of that host", () => {
+test("unanswered dials to a host that has opened a link to us are allowed a burst of 2,000, and then share one rate limit across the host's ports", () => {
   const { clock, dials } = budget();
   dials.onLinkFrom(VICTIM);
   const ports = Array.from({ length: 5_000 }, (_, index) => ({ host: VICTIM, port: 1 + index }));
@@ -73,7 +73,7 @@ test("unanswered dials to a host that has opened a link to us may burst to 2,000
 });
 
 test.each(["we had linked to", "had linked to us"])(
-  "after a host dies, the dial rate limit lets us redial each of its 100 peers (which %s) 20 times in quick succession, and applies backoff later",
+  "the dial rate limit allows 20 quick redials of each of a dead host's 100 peers (which %s), and applies backoff later",
   (who) => {
     const { clock, dials } = budget();
     const others = Array.from({ length: 100 }, (_, index) => ({ host: VICTIM, port: 1 + index }));

@@ -14,17 +14,19 @@ type Endpoint = Pick<HostAndPort, "host" | "port">;
 const UNANSWERED_PER_SECOND = 100;
 const TO_ONE_IP_PER_SECOND = 50;
 /**
- * The burst of dials allowed to a machine from which a peer has linked to us. It is large because a hundred peers on
- * that machine may have died together.
+ * The burst of unanswered dials that is allowed to a machine after a peer on that machine has opened a link to us. The
+ * burst is large because a hundred peers on the machine may have died together.
  */
 const LINKED_HOST_BURST = 2_000;
 /** The number of consecutive unanswered dials to one port that are allowed before backoff starts. */
 const FREE_ATTEMPTS = 8;
 /**
- * The number of consecutive unanswered dials before backoff starts, for a port that is known to belong to a peer. That
- * is a port at which a peer has answered before, or any port of a machine from which a peer has linked to us. These
- * dials are not charged to the general rate limits. After a host fails, a survivor must probe each peer on that host
- * repeatedly before it may declare the peer failed.
+ * The number of consecutive unanswered dials before backoff starts, for a port that is known to belong to a peer. A
+ * port is known if a peer has answered there before, or if a peer on the same machine has opened a link to us. Dials to
+ * known ports are not charged to the general rate limits.
+ *
+ * The number is high because, after a host fails, a surviving peer must probe each peer on that host repeatedly before
+ * it may declare that peer failed.
  */
 const FREE_ATTEMPTS_AT_PEER = 48;
 const FIRST_BACKOFF_MS = 250;
@@ -91,7 +93,8 @@ export class DialBudget {
   }
 
   /**
-   * Records an inbound link from this IP address. Unlike an announced address, the source of a link cannot be spoofed.
+   * Records an inbound link from this IP address, which gives the address a separate, more generous rate limit for our
+   * dials. That is safe because the source address of a link, unlike an announced address, cannot be spoofed.
    */
   onLinkFrom(ip: string): void {
     const now = this.#now();

@@ -90,7 +90,7 @@ describe("a dial", () => {
     expect(sockets.size).toBe(1);
   });
 
-  test("a dial to a host name keeps waiting for a slow IP address, and connects to it, after the name's other address has refused", async () => {
+  test("a dial to a host name connects to the name's slow IP address even after its other address has refused the connection", async () => {
     const slow = await startSlowHost();
     const names = new TestNames({ peer: ["127.0.0.1", ANOTHER_LOOPBACK] });
     const dial = new TestDial(`peer:${portOf(slow.address)}`, { names: names.resolver });

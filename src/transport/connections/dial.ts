@@ -14,7 +14,10 @@ const NEXT_ATTEMPT_MS = 250;
 /** Maximum number of addresses tried for one name. */
 const MAX_ATTEMPTS = 16;
 
-/** TCP keepalive lets a side that only receives notice that the other machine has vanished. */
+/**
+ * Options for outbound sockets. TCP keepalive is enabled so that we notice a vanished machine even on a connection on
+ * which we only receive.
+ */
 const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
 
 /** The name resolver, the allowlist and the rate limit that apply to outbound connections. */

@@ -17,8 +17,8 @@ export interface ConnectionSetup extends DialSetup {
   readonly tls?: TransportTls | undefined;
   readonly keys?: TransportKeys | undefined;
   /**
-   * True if the connection carries several streams, which must then wait until the other side has announced its stream
-   * limit. Otherwise the only stream starts without waiting.
+   * True if the connection carries several streams. Its streams are then opened only after the other side has announced
+   * its limit on streams. If false, the connection's single stream is opened without waiting.
    */
   readonly isShared: boolean;
 }
@@ -129,8 +129,8 @@ export class Http2Connection {
   }
 
   /**
-   * Call this when the remote side closed the connection before sending anything. If a TLS handshake had succeeded,
-   * reports the close as a TLS failure and returns the reason. See `TlsDial.tellEnded`.
+   * Call this when the remote side closed the connection before sending anything. If the TLS handshake had succeeded,
+   * this method reports the close as a TLS failure and returns the reason. See `TlsDial.tellEnded`.
    */
   tellEnded(): string | undefined {
     return this.#session?.tellEnded();

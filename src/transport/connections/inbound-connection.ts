@@ -118,8 +118,8 @@ export class InboundConnection {
   }
 
   /**
-   * Called when a call ends. Starts the idle timeout if that was the connection's last running call. If the connection
-   * broke, this method is called when the connection is already closed.
+   * Called when a call ends. Starts the idle timeout if that was the connection's last running call. Note that the
+   * connection may already be closed at this point, if the call ended because the connection broke.
    */
   onCallEnded(): void {
     this.#calls -= 1;
@@ -147,9 +147,9 @@ export class InboundConnection {
   }
 
   /**
-   * Called when the client exceeds the rate limit on calls or on resets. Destroys the connection rather than draining
-   * it, so that the calls that the client has already sent are discarded too. A call costs us far more than it costs
-   * the client.
+   * Called when the client exceeds the rate limit on calls or on resets. Destroys the connection instead of draining
+   * it, which also discards the calls that the client has already sent. Handling those calls would cost us far more
+   * than sending them cost the client.
    */
   #onTooFast(): void {
     if (this.isCut) return;

@@ -1,4 +1,5 @@
-// Listens on an address that may be a name, using the first of its IP addresses that this machine has.
+// Listens on an address whose host may be a DNS name. If the name resolves to several IP addresses, the first that
+// belongs to this machine is used.
 
 import type { AddressInfo, Server } from "node:net";
 import { GossipError } from "../../base/core/errors.js";
@@ -8,8 +9,9 @@ import { listenError } from "../grpc-errors.js";
 import { stoppedError } from "../transport.js";
 
 /**
- * The accept backlog, as large as the limit on connections. Node's default of 511 is too small for a cluster whose
- * members all start at once through one seed, because a client that finds the backlog full retries only after a second.
+ * The size of the accept backlog, which matches the limit on connections. Node's default of 511 is too small when all
+ * members of a cluster start at once and join through one seed. A client that finds the backlog full retries only after
+ * a second.
  */
 const BACKLOG = 4_096;
 

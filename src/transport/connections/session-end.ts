@@ -3,10 +3,12 @@
 import type { Http2Session } from "node:http2";
 
 /**
- * Removes all listeners from an HTTP/2 session once it has closed, to prevent a memory leak. If a session ends before
- * the remote side has acknowledged its settings, Node keeps the session alive as long as the session's native handle is
- * reachable from it. The listeners keep that handle reachable: they refer to the session's error, whose stack refers to
- * the handle. Without this cleanup, each client that connects, sends garbage and leaves would leak about 20 KB.
+ * Removes all listeners from an HTTP/2 session after it has closed, to prevent a memory leak.
+ *
+ * If a session ends before the remote side has acknowledged its settings, Node frees the session only when the session
+ * no longer references its native handle. The listeners form such a reference: they refer to the session's error, whose
+ * stack refers to the handle. Without this cleanup, each client that connects, sends garbage and leaves would leak
+ * about 20 KB.
  */
 export function forgetOnceClosed(session: Http2Session): void {
   session.once("close", () => {

@@ -1,4 +1,5 @@
-// An application's own name resolver, in place of the hosts file and DNS.
+// Lets an application supply its own function for resolving host names, which is used in place of the hosts file and
+// DNS.
 
 import { isIP } from "node:net";
 import { thrownCode, thrownText } from "../../base/core/thrown.js";

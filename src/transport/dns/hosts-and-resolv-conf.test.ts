@@ -58,7 +58,7 @@ describe("the choice of DNS queries for a name", () => {
     expect(files.candidatesOf("one")).toEqual(["one"]);
   });
 
-  test("the resolver tries the search domains before the name itself if the name has fewer dots than ndots, and after it otherwise", () => {
+  test("the resolver tries the search domains first for a name with fewer dots than ndots, and otherwise tries the name itself first", () => {
     writeFileSync(
       resolvConf,
       "domain old.example\nsearch pods.example. example\noptions timeout:1 ndots:2\n",

@@ -87,7 +87,7 @@ describe("resolving a host name", () => {
     });
   });
 
-  test("the resolver queries a name with each domain of the search list in turn, and stops at the first that has an address", async () => {
+  test("the resolver tries the domains of the search list in order, and stops at the first domain in which the name has an address", async () => {
     const asked = new Set<string>();
     const server = await startDnsServer((name, family) => {
       asked.add(name);
@@ -161,7 +161,7 @@ describe("a look-up", () => {
     expect(onEnd).not.toHaveBeenCalled();
   });
 
-  test("a DNS look-up is queued when 64 others are running, unless the name is in the hosts file", async () => {
+  test("a look-up is queued while 64 other look-ups are running, unless its name is in the hosts file", async () => {
     const names = new TestNames({ local: ["10.0.0.1"] });
     const ended: string[] = [];
     for (let count = 0; count <= MAX_LOOKUPS; count += 1) {

@@ -1,6 +1,6 @@
-// Resolves names from the hosts file and DNS, following the C library's rules without calling it. The C library blocks
-// one of the process's four pool threads while DNS does not answer, cannot be cancelled, and delays the exit. Its other
-// sources (mDNS, NIS) are not consulted.
+// Resolves names from the hosts file and DNS, following the C library's rules without calling the C library. A look-up
+// through the C library blocks one of the process's four pool threads until DNS answers, cannot be cancelled, and
+// delays the process's exit. The C library's other sources (mDNS, NIS) are not consulted.
 
 import { Resolver } from "node:dns";
 import { clearTimeout, queueMicrotask, setTimeout } from "../../base/platform-timers.js";
@@ -12,8 +12,8 @@ const MAX_LOOKUPS = 64;
 const LOOKUP_TIMEOUT_MS = 10_000;
 /**
  * The settings of a DNS query: the timeout of the first try at a name server, and the number of tries. Each later try
- * waits longer. The timeout is short, so that if the first name server is dead, the second still answers within
- * `exchangeTimeoutMs`, the timeout of an anti-entropy exchange.
+ * waits longer. The timeout is short so that a dead first name server leaves enough time to ask the second before an
+ * anti-entropy exchange times out (`exchangeTimeoutMs`).
  */
 const QUERY = { timeout: 1_000, tries: 3 };
 /** The query settings for asking a single fallback server, after another server has declined to answer. */
@@ -143,7 +143,8 @@ class Lookup {
     if (candidate === undefined) return this.#fail(code);
     this.#askBoth(candidate, (addresses, failure) => {
       if (addresses.length > 0) return this.#end({ type: "found", addresses: inOrder(addresses) });
-      // If any query failed with a server error, report that error in the end. It is more useful than "name not found".
+      // Try the next name. If this query failed with a server error, keep that error code for the final result, because
+      // it is more useful than "name not found".
       this.#ask(rest, ABSENT.has(failure) ? code : failure);
     });
   }
@@ -196,8 +197,8 @@ const REASONS: Readonly<Record<string, string>> = {
 };
 
 /**
- * The error codes with which a name server declines to answer. Node's resolver then gives up, whereas the C library
- * asks the next server.
+ * The error codes with which a name server declines to answer. After such a code Node's resolver does not try the next
+ * name server, although the C library does, so we have to retry ourselves.
  */
 const DECLINED: ReadonlySet<string | undefined> = new Set(["ESERVFAIL", "EREFUSED", "ENOTIMP"]);
 /** The error codes that mean that the name has no address. */

@@ -1,4 +1,5 @@
-// Collects the incoming messages of one call, up to a count and a size, and counts the rest.
+// Buffers the incoming messages of one gRPC call, up to a limit on their number and total size. Messages beyond the
+// limit are dropped and only counted.
 
 /**
  * The limit on bytes kept per call. It is far more than a whole member list needs, but bounds the memory that a caller

@@ -81,7 +81,7 @@ test("the gRPC message reader applies maxFirstBytes to a stream's first message,
   expect(read(11)).toMatchObject({ code: STATUS.RESOURCE_EXHAUSTED });
 });
 
-test("the gRPC message reader decompresses a message only while the client's decompression budget allows it, and charges the budget afterwards", () => {
+test("the gRPC message reader refuses a compressed message when the client's decompression budget is exhausted, and otherwise charges the budget for it", () => {
   const compressed = framed([gzipSync(new Uint8Array(500))]);
   compressed[0] = 1;
   const read = (isOpen: boolean, encoding: string | undefined = "gzip") => {

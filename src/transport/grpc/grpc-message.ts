@@ -20,8 +20,9 @@ const NOTHING: Buffer = Buffer.alloc(0);
  */
 export const MAX_HELLO_BYTES = 32_768;
 /**
- * A message may arrive in up to `MAX_SHORT_PIECES` chunks of any size. If it arrives in more chunks, their average size
- * must be at least `SHORT_PIECE_BYTES`, because handling a chunk costs as much as handling a whole message.
+ * Limits the fragmentation of a message, because handling a chunk costs as much as handling a whole message. A message
+ * may arrive in up to `MAX_SHORT_PIECES` chunks of any size. If it arrives in more chunks, their average size must be
+ * at least `SHORT_PIECE_BYTES`.
  */
 const MAX_SHORT_PIECES = 1_000;
 const SHORT_PIECE_BYTES = 64;

@@ -9,8 +9,8 @@ export interface PooledConnection {
   readonly address: string;
   readonly connection: Http2Connection;
   /**
-   * True if an earlier call on this connection was answered. A failure may then just mean that the connection has gone
-   * stale.
+   * True if an earlier call on this connection was answered. If the current call then fails, the cause may only be that
+   * the connection has gone stale.
    */
   readonly hasAnswered: boolean;
 }
@@ -67,14 +67,17 @@ export class GrpcPool {
     return () => this.#waiters.delete(waiter);
   }
 
-  /** Takes a connection back after a call that was answered. */
+  /** Returns a borrowed connection to the pool after its call was answered. */
   giveBack(pooled: PooledConnection): void {
     const entry = pooled as Entry;
     entry.hasAnswered = true;
     this.#onCallEnded(entry);
   }
 
-  /** Takes back a connection that may be broken. It is not lent again: the next call opens a new one. */
+  /**
+   * Returns a borrowed connection that may be broken to the pool. The pool does not lend it again, and opens a new
+   * connection for the next call.
+   */
   giveBackBroken(pooled: PooledConnection): void {
     const entry = pooled as Entry;
     if (!entry.isRetired && !this.#isClosed) this.#retire(entry);

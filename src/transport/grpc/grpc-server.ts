@@ -52,8 +52,8 @@ const IDLE_TIMEOUT_MS = 60 * 60 * 1_000;
 /** TCP keepalive finds connections whose other side has vanished. */
 const TCP_KEEPALIVE_MS = 60_000;
 /**
- * Beyond this many connections, a plain-text connection gets its HTTP/2 session only when it first sends data. A
- * session uses many times the memory of a socket.
+ * Once more than this many connections are open, the server creates the HTTP/2 session of a new plain-text connection
+ * only when the client first sends data. A session uses many times the memory of a socket.
  */
 export const EAGER_SESSIONS = 1_024;
 

@@ -141,9 +141,9 @@ export class GrpcTransport implements Transport {
     holdMs = 0,
   ): void {
     if (this.#closing !== undefined) return;
-    // A port probe that keeps its connection open (`holdMs`) is exempt from the rate limit on unanswered dials. Such a
-    // probe is made only once for each member failure, and earlier redials to that member may have used up the
-    // allowance.
+    // A port probe that keeps its connection open (`holdMs`) is exempt from the rate limit on unanswered dials, because
+    // earlier redials to the member may have exhausted that limit. The exemption is safe because such a probe is made
+    // only once for each member failure.
     const setup = holdMs > 0 ? { ...this.#dialSetup, budget: undefined } : this.#dialSetup;
     const probePort = new PortProbe({ address, timeoutMs, holdMs }, setup, (outcome) => {
       this.#portProbes.delete(probePort);

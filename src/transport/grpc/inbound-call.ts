@@ -1,5 +1,5 @@
-// An inbound call: reads its messages, gets the answer, and sends it no faster than the caller reads. Reading
-// and sending each have a time limit.
+// Handles one inbound gRPC call: reads its messages, passes them to the handler, and sends the handler's answer no
+// faster than the caller reads it. Reading and sending each have a time limit.
 
 import { monotonicMs, setTimer } from "../../base/platform-timers.js";
 import { waitInSteps } from "../../base/time/stepped-wait.js";
@@ -53,9 +53,11 @@ export class InboundCall implements InboundStreamListener {
   }
 
   /**
-   * Starts the timeout for receiving the call's messages. When it expires, the call is answered with what has arrived.
-   * The timeout restarts one time if this process has stalled, to avoid answering early: a legacy peer treats an answer
-   * as an error if the answer arrives before that peer has finished sending.
+   * Starts the timeout for receiving the call's messages. When it expires, the call is handled with the messages that
+   * have arrived so far.
+   *
+   * If this process has stalled during the wait, the timeout restarts one time. This avoids answering too early: a
+   * legacy peer reports an error if it receives the answer before it has finished sending.
    */
   #startReceiveTimer(): () => void {
     const clock = { now: monotonicMs, setTimer };

@@ -122,7 +122,10 @@ export class InboundStream implements Holder {
     if (!stream.destroyed) stream.respond(RESPONSE, { waitForTrailers: true });
   }
 
-  /** Sends messages, and calls back once the network has taken them. Returns false if the write buffer is full. */
+  /**
+   * Sends messages, and calls `onSent` when they have been written to the network. Returns false if the write buffer is
+   * full.
+   */
   send(messages: readonly Uint8Array[], onSent?: () => void): boolean {
     if (this.#status !== undefined || this.#stream.destroyed) return true;
     return writeFramed(this.#stream, messages, onSent);

@@ -77,7 +77,7 @@ export class OutboundStream {
     });
   }
 
-  /** Writes messages; `onSent` is called once the network has taken them. */
+  /** Writes messages, and calls `onSent` when they have been written to the network. */
   write(messages: readonly Uint8Array[], onSent: () => void): void {
     this.#onStream((stream) => writeFramed(stream, messages, onSent));
   }
@@ -109,7 +109,8 @@ export class OutboundStream {
     stream.on("error", (error) => {
       this.#failure ??= error;
     });
-    // A response without a body carries its status in the headers, and has no trailers.
+    // When the response ends, finish with the gRPC status if we already have it. A response without a body carries its
+    // status in the headers, so no trailers will follow.
     stream.on("end", () => {
       if (this.#status !== undefined) this.#end(this.#status);
     });

@@ -46,7 +46,7 @@ test("a stream may read 64 small chunks before it is paused, even if another str
   expect(chunks).toBe(64);
 });
 
-test("at most four streams are paused for exceeding the reading budget at the same time, and a fifth keeps reading", async () => {
+test("the server pauses at most four streams at a time for exceeding its reading budget, and lets a fifth keep reading", async () => {
   const turns = new ReadingTurns();
   const streams = Array.from({ length: 5 }, () => new Stream());
   for (const stream of streams) read(turns, stream, 10);
@@ -70,7 +70,7 @@ test("a stream that was paused for exceeding the reading budget resumes even if 
   expect(stream.isPaused).toBe(false);
 });
 
-test("call handlers that are submitted after the event-loop iteration's reading budget is spent run later and in order, unless they are cancelled", async () => {
+test("call handlers are deferred once the event-loop iteration's reading budget is spent, and then run in order unless cancelled", async () => {
   const turns = new ReadingTurns();
   const done: string[] = [];
   const jobOf = (name: string) => () => void done.push(name);

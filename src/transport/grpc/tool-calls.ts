@@ -97,7 +97,7 @@ async function answer(
     if (next.value === undefined) stream.end();
     else stream.end({ code: STATUSES[next.value.type], details: next.value.reason });
   } catch {
-    // The caller went away in mid-call, and will not see this status.
+    // The caller disconnected in the middle of the call, so it will not see this status.
     stream.end({ code: STATUS.CANCELLED, details: "the call broke off" });
   }
 }

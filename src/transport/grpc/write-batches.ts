@@ -6,8 +6,8 @@ import { queueMicrotask } from "../../base/platform-timers.js";
 export const LINGER_MS = 1_000;
 /**
  * The target size of one write of batched frames. Larger batches are cheaper, since each write costs an event-loop
- * iteration. But a batch should fit in HTTP/2's initial flow-control window, so that we can observe a slow reader's
- * progress.
+ * iteration. But a batch should fit in HTTP/2's initial flow-control window, so that writes keep completing and we can
+ * observe progress even if the receiver reads slowly.
  */
 const BATCH_BYTES = 32_000;
 
@@ -19,7 +19,7 @@ export class WriteBatches {
   readonly #write: WriteFrames;
   readonly #onDrained: () => void;
   #waiting: Uint8Array[] = [];
-  /** Bytes given to `send` that the network has not taken. */
+  /** The number of bytes that were passed to `send` and have not yet been written to the network. */
   unsentBytes = 0;
   /** The size of the batch being written; undefined if there is none. */
   #batchBytes: number | undefined;
@@ -63,8 +63,8 @@ export class WriteBatches {
 
   readonly #onSent = (): void => {
     this.unsentBytes -= this.#batchBytes ?? 0;
-    // `#batchBytes` is still set at this point. So frames that `onDrained` sends are only queued, and are written by
-    // the lines below.
+    // Call `onDrained` while `#batchBytes` is still set. Any frames that the callback sends are then only queued, and
+    // the next line writes them.
     this.#onDrained();
     if (this.#waiting.length > 0) return this.#writeNext();
     this.#batchBytes = undefined;

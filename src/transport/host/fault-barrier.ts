@@ -1,4 +1,5 @@
-// Limits the damage of our own bugs in input handling: an exception ends only that call or link, never the process.
+// Limits the damage that a bug in this library's input handling can do. An exception ends only the affected call or
+// link, never the process.
 
 import { thrownStack } from "../../base/core/thrown.js";
 import type { KindLogger } from "../../base/logger.js";
@@ -8,7 +9,10 @@ import type { Environment } from "./environment.js";
 /** The delay before a timer callback that threw is retried. */
 const RETRY_MS = 1_000;
 
-/** Wraps the callbacks from the network and from timers into the peer, and catches and logs their exceptions. */
+/**
+ * Wraps the callbacks through which the network and timers call into the peer, and catches and logs any exception that
+ * they throw.
+ */
 export class FaultBarrier {
   readonly #logger: KindLogger;
   /** The number of caught exceptions. */

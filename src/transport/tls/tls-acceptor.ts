@@ -1,5 +1,5 @@
-// Inbound TLS: runs the handshake of each connection, with limits on time and concurrency, and hands on the
-// secured connections.
+// Handles inbound TLS: runs the handshake of each connection, with limits on time and concurrency, and passes each
+// secured connection to a callback.
 
 import { Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";
@@ -23,8 +23,8 @@ const HANDSHAKE_TIMEOUT_MS = 5_000;
 /** The handshake settings of a listening port. */
 export interface TlsAcceptorOptions {
   /**
-   * The certificates or the shared keys that clients are checked against. A server never has both, because it would
-   * then admit a client that has neither.
+   * The certificates or the shared keys that clients are checked against. A server never uses both kinds at once,
+   * because in that configuration it would also admit a client that presents neither.
    */
   readonly tls: TransportTls | TransportKeys;
   /** Maximum number of concurrent handshakes. Beyond it, the oldest is aborted. */
@@ -149,8 +149,9 @@ export class TlsAcceptor {
   }
 
   /**
-   * Classifies a handshake error when shared keys are in use. If the two sides share no key, OpenSSL falls back to our
-   * certificate, and reports that we have none.
+   * Classifies a handshake error when shared keys are in use. If the two sides have no key in common, OpenSSL falls
+   * back to certificates and complains that we have no certificate. That error is translated to `wrong-key` or
+   * `no-key`.
    */
   #keyDecision(error: NodeJS.ErrnoException, socket: TLSSocket): TlsDecision | undefined {
     if (!(this.#options.tls instanceof TransportKeys)) return undefined;

@@ -1,4 +1,5 @@
-// Outbound TLS: fully verifies the peer that answers, and gives the reason when that fails.
+// Handles outbound TLS with certificates: verifies the certificate and host name of the server that we dialled, and
+// reports the reason if verification fails.
 
 import { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
@@ -11,7 +12,10 @@ import type { TransportTls } from "./transport-tls.js";
 /** The address to dial. */
 export interface TlsTarget {
   readonly address: string;
-  /** The host name that resolved to the address, if any. The certificate may name either. */
+  /**
+   * The host name that resolved to `address`, if any. The server's certificate may name either this host name or the
+   * host in `address`.
+   */
   readonly foundBy?: string | undefined;
 }
 

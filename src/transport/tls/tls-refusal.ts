@@ -1,4 +1,5 @@
-// Why a TLS handshake failed: what this side refused, or why the other side refused us.
+// Classifies and describes failed TLS handshakes, both those that this side refused and those that the other side
+// refused.
 
 /**
  * The reasons for which this side can refuse a TLS handshake. docs/operate/security.md explains each, and what to do

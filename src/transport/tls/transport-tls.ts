@@ -30,8 +30,8 @@ const PROTOCOL = {
 type ContextOptions = TlsMaterial & typeof PROTOCOL & { readonly secureOptions: number };
 
 /**
- * The TLS state for both inbound and outbound connections. The public types refer to this class, so members that need
- * Node's types are marked internal.
+ * The TLS state for both inbound and outbound connections. This class is reachable from the package's public types, so
+ * its properties and methods that need Node's type declarations are marked internal.
  */
 export class TransportTls {
   readonly onFailure: (failure: TlsFailure) => void;
@@ -74,8 +74,9 @@ export class TransportTls {
     const check = (changed: ContextOptions): void => {
       if (changed.ca === ca) return;
       ca = String(changed.ca);
-      // A certificate that an intermediate authority signed also fails this check, because only direct signatures are
-      // tested. Its connection is closed, and the next handshake determines whether the certificate is still trusted.
+      // This check tests only direct signatures, so it also fails for a valid certificate that an intermediate
+      // authority signed. The connection is then closed, and the next handshake determines whether the certificate is
+      // still trusted.
       if (!holder.isSignedByOneOf(certificatesOf(ca))) onInvalid();
     };
     const unfollow = this.follow(check);

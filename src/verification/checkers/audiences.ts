@@ -1,16 +1,16 @@
-// Determines which processes must have confirmed when a wait such as `flush` or `ready` resolves. These processes (the
-// wait's audience) are those that the waiting peer listed as live for the whole wait.
+// Determines which processes must have confirmed a wait such as `flush` or `ready` by the time that the wait resolves.
+// These processes, called the wait's audience, are those that the waiting peer listed as live for the whole wait.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 
 /**
- * For each confirmation that a simulated peer is waiting for, tracks which other processes must confirm: those that it
- * lists as live throughout the wait.
+ * Tracks the audience of each pending wait (such as `flush`) of a simulated peer. The audience is the set of other
+ * processes that must confirm: those that the waiting peer lists as live throughout the wait.
  */
 export class Audiences {
   /**
-   * For each waiting peer, one set for each of its pending waits. The set holds the processes that must still be
-   * covered by that wait's confirmation.
+   * For each waiting peer, one set of processes for each of its pending waits. The set holds the processes whose
+   * confirmation that wait still requires.
    */
   readonly #open = new Map<SimPeer, Set<Set<SimPeer>>>();
 

@@ -43,7 +43,7 @@ test.each<[string, Step[], Step, Step]>([
     reads(2),
   ],
   [
-    "the linearizability checker does not let a failed write take effect after the cluster has become idle",
+    "the linearizability checker rejects a history in which a failed write takes effect after the cluster has become idle",
     [fails(set(1)), rest, reads()],
     reads(),
     reads(1),
@@ -55,7 +55,7 @@ test.each<[string, Step[], Step, Step]>([
     gives(take, 1),
   ],
   [
-    "the linearizability checker rejects a read that sees a conditional write whose condition failed",
+    "the linearizability checker rejects a read that returns the value of a conditional write whose condition failed",
     [gives(onlyIf(1, set(2)), false)],
     reads(),
     reads(2),
@@ -85,13 +85,13 @@ test.each<[string, Step[], Step, Step]>([
     reads(1),
   ],
   [
-    "after a permitted data loss, the linearizability checker requires correct reads again once the key has been rewritten",
+    "the linearizability checker tolerates wrong reads after a permitted data loss only until the key is written again",
     [sets(1), loss, reads(), sets(2)],
     reads(2),
     reads(1),
   ],
   [
-    "after a power cut, the linearizability checker rejects a read of a value older than the last write that was synced to disk",
+    "the linearizability checker rejects a read after a power cut that returns a value older than the last write synced to disk",
     [sets(1), sets(2), sets(3), powerCut],
     reads(2),
     reads(1),

@@ -6,8 +6,8 @@ import { type Call, findDeadEnd } from "./linearizability.js";
 
 const REPORTED_CALLS = 6;
 /**
- * The tolerance for expiry. A key may expire slightly early because clocks count whole milliseconds, and late because
- * its lifetime grows by the time that its record spends in transit.
+ * The tolerances for a key's expiry time. A key may expire slightly early, because clocks count whole milliseconds. It
+ * may expire late, because the time that its record spends in transit is added to its lifetime.
  */
 const EXPIRY = { earlyMs: 5, lateMs: 5_000 };
 

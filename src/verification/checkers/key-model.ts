@@ -21,8 +21,8 @@ export interface Outcome {
 export interface KeyOperation {
   readonly text: string;
   /**
-   * True if the operation is made of several store calls. The same caller's later operations may then take effect
-   * before it.
+   * True if the operation consists of several store calls. Operations that the same caller starts later may then take
+   * effect before this one.
    */
   readonly isCompound?: boolean;
   outcomes(value: KeyValue): readonly Outcome[];
@@ -72,9 +72,9 @@ export function onlyIf(expected: KeyValue, { text, outcomes }: KeyOperation): Ke
 }
 
 /**
- * Models a `getOrSet` call whose loader returns `own`. If the key is absent, the call may store `own`. It may also
- * return one of the values in `loads` and store nothing. That happens when a write supersedes a load: the loaded value
- * is discarded, but is still returned to the calls that waited for it.
+ * Models a `getOrSet` call whose loader returns `own`. If the key is absent, the call may store and return `own`.
+ * Alternatively it may store nothing, and return one of the values in `loads`. That happens when a write supersedes a
+ * load: the loaded value is not stored, but is still returned to the calls that waited for it.
  */
 export function getOrSet(own: number, loads: readonly number[]): KeyOperation {
   return {

@@ -43,8 +43,8 @@ interface Prefix<State, Made> {
   readonly placed: bigint;
   readonly placedCount: number;
   /**
-   * A bit set of the calls with an unknown outcome that can no longer be appended. They are either in this partial
-   * ordering already, or ended too early to come after it.
+   * A bit set of the calls with an unknown outcome that can no longer be appended to this partial ordering. Each such
+   * call is either in the ordering already, or ended before one of the ordering's calls started.
    */
   readonly spent: bigint;
   readonly last?: { readonly call: Made; readonly before: Prefix<State, Made> };
@@ -71,8 +71,9 @@ export function findDeadEnd<State, Made extends Call<State>>(
   const requiredCount = calls.filter(({ isOptional }) => !isOptional).length;
   const cache = new Map<string, bigint[]>();
   let longest: Prefix<State, Made> = { state: initial, placed: 0n, placedCount: 0, spent: 0n };
-  // Each pass of the outer loop lets an ordering contain one more call with an unknown outcome. Orderings with fewer
-  // such calls are therefore cached first, and prune the orderings that use such calls needlessly.
+  // Search in rounds: each round allows an ordering to contain one more call with an unknown outcome. Orderings with
+  // fewer such calls therefore reach the cache first, so that we can prune any later ordering that reaches the same
+  // state with extra unknown calls.
   for (let round = [longest]; round.length > 0; ) {
     const nextRound: typeof round = [];
     for (let prefix = round.pop(); prefix !== undefined; prefix = round.pop()) {
@@ -143,9 +144,9 @@ function extend<State, Made extends Call<State>>(
 }
 
 /**
- * Adds a partial ordering of the calls to the cache. Returns false if it is redundant. That is the case if a cached
- * ordering reached the same state with the same completed calls, and used up only a subset of this ordering's calls
- * with an unknown outcome.
+ * Adds a partial ordering of the calls to the cache. Returns false if the ordering is redundant, because a cached
+ * ordering is at least as good. A cached ordering is at least as good if it has the same state and the same completed
+ * calls, and has used up no call with an unknown outcome that the new ordering has left unused.
  */
 function addIfNew(cache: Map<string, bigint[]>, prefix: Prefix<unknown, unknown>): boolean {
   const id = `${prefix.placed.toString(32)} ${JSON.stringify(prefix.state)}`;

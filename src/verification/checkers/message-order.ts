@@ -1,5 +1,7 @@
-// Checks two ordering guarantees of topics without retention. A publisher's messages stay in order across its topics,
-// and a message or request does not overtake its sender's earlier subscriptions.
+// Checks two ordering guarantees of topics without retention:
+//
+// - A publisher's messages stay in order across its topics.
+// - If a member subscribes and then sends a message or request, the receiver learns of the subscription first.
 
 import type { Peer } from "../../peer/peer.js";
 import { SUBSCRIPTION_TABLES } from "../../registry/core/recent-subscriptions.js";
@@ -8,8 +10,8 @@ import type { Simulator } from "../../simulator/world/simulator.js";
 import type { TopicEvent } from "../../topics/subscription.js";
 
 /**
- * For at least this long after a member subscribes, the member sends the subscription ahead of its own messages and
- * requests. The checker ignores older subscriptions.
+ * A member guarantees that a new subscription reaches receivers before its later messages and requests, for at least
+ * this long after it subscribed. The checker ignores older subscriptions.
  */
 const RECENT_MS = 30_000;
 
@@ -55,7 +57,10 @@ export class SubscriptionOrder {
     this.#subscribed.set(name, { address, generation: generation(), atMs: this.#sim.nowMs });
   }
 
-  /** Stops checking a member's subscriptions, because a receiver or relay that removes the member forgets them. */
+  /**
+   * Stops checking a member's subscriptions after some peer has removed the member from its list. That peer has
+   * forgotten the subscriptions, so the ordering guarantee no longer applies to them.
+   */
   onRemoved(member: string): void {
     for (const [name, { address }] of this.#subscribed) {
       if (address === member) this.#subscribed.delete(name);

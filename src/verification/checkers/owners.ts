@@ -1,6 +1,9 @@
-// Checks key ownership. In a settled cluster all peers agree on each key's owner, and that owner takes work. A request
-// to a key's owner runs at most once, and at the member that owns the key at that time. If it was sent with an epoch
-// (`peer.epoch`, which identifies one assignment of keys to owners), it runs only in that epoch.
+// Checks key ownership:
+//
+// - In a settled cluster, all peers agree on each key's owner, and that owner takes work.
+// - A request to a key's owner runs at most once, at the member that owns the key at that time.
+// - A request that was sent with an epoch runs only in that epoch. An epoch (`peer.epoch`) identifies one assignment of
+//   keys to owners.
 
 import type { Peer } from "../../peer/peer.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
@@ -8,7 +11,7 @@ import type { SimPeer } from "../../simulator/world/sim-peer.js";
 const KEY_COUNT = 16;
 const KEYS = Array.from({ length: KEY_COUNT }, (_, index) => keyOf(index));
 
-/** Returns the key to whose owner the request with this number is sent. */
+/** Returns the key that the request with this number is about. The request is sent to that key's owner. */
 export function keyOf(number: number): string {
   return `key-${number % KEY_COUNT}`;
 }

@@ -28,7 +28,7 @@ function faultsOf(happens: (account: QuestionAccount) => void): string[] {
 
 test.each<[string, (account: QuestionAccount) => void]>([
   [
-    "the asked member runs it and answers",
+    "the asked member runs its handler and answers",
     (account) => {
       const answer = account.onServed(1, ASKED);
       account.onReply(1, answered(answer));
@@ -37,30 +37,30 @@ test.each<[string, (account: QuestionAccount) => void]>([
     },
   ],
   [
-    "the asked member refuses it and does not run it",
+    "the asked member refuses without running its handler",
     (account) => account.onReply(1, failed("refused")),
   ],
   [
-    "it runs at a member that was reported as failed",
+    "the asked member is reported as failed but still runs its handler",
     (account) => {
       account.onReply(1, failed("member-failed"));
       account.onServed(1, ASKED);
     },
   ],
   [
-    "it gets no reply because its asker has died",
+    "the asker dies before any reply arrives",
     (account) => {
       account.onGivenUp(1);
       account.checkEnded();
     },
   ],
-])("the simulation's checker accepts a question when %s", (_, happens) => {
+])("the simulation's question checker reports no violation when %s", (_, happens) => {
   expect(faultsOf(happens)).toEqual([]);
 });
 
 test.each<[string, RegExp, (account: QuestionAccount) => void]>([
   [
-    "it runs twice at the same member",
+    "a member runs its handler twice for the same question",
     /ran twice/,
     (account) => {
       account.onServed(1, ASKED);
@@ -68,7 +68,7 @@ test.each<[string, RegExp, (account: QuestionAccount) => void]>([
     },
   ],
   [
-    "it runs at a member that is then reported to have refused it",
+    "a member runs its handler and is then reported to have refused the question",
     /is said to be "refused"/,
     (account) => {
       account.onServed(1, ASKED);
@@ -76,7 +76,7 @@ test.each<[string, RegExp, (account: QuestionAccount) => void]>([
     },
   ],
   [
-    "it runs at a member that was reported to have no handler for it",
+    "a member runs its handler after it was reported to have no handler",
     /after it was said not to/,
     (account) => {
       account.onReply(1, failed("no-handler"));
@@ -84,7 +84,7 @@ test.each<[string, RegExp, (account: QuestionAccount) => void]>([
     },
   ],
   [
-    "the same member replies twice",
+    "a member replies twice to the same question",
     /replied twice/,
     (account) => {
       account.onReply(1, failed("timed-out"));
@@ -92,7 +92,7 @@ test.each<[string, RegExp, (account: QuestionAccount) => void]>([
     },
   ],
   [
-    "the answer belongs to another question",
+    "a member's answer belongs to another question",
     /is another's/,
     (account) => {
       account.onServed(1, ASKED);
@@ -100,19 +100,16 @@ test.each<[string, RegExp, (account: QuestionAccount) => void]>([
     },
   ],
   [
-    "a handler runs it although no peer asked it",
+    "a handler receives a question that no peer asked",
     /nobody asked/,
     (account) => void account.onServed(2, ASKED),
   ],
   [
-    "it ends without a reply from an asked member",
+    "a question ends without a reply from an asked member",
     /without a reply of 10\.0\.0\.2/,
     (account) => account.onEnded(1),
   ],
-  ["it never ends", /has not ended/, (account) => account.checkEnded()],
-])(
-  "the simulation's checker reports a violation for a question when %s",
-  (_, expected, happens) => {
-    expect(faultsOf(happens).join()).toMatch(expected);
-  },
-);
+  ["a question never ends", /has not ended/, (account) => account.checkEnded()],
+])("the simulation's question checker reports a violation when %s", (_, expected, happens) => {
+  expect(faultsOf(happens).join()).toMatch(expected);
+});

@@ -77,7 +77,7 @@ export class QuestionAccount {
     this.#violate(`question ${number} ended without a reply of ${[...waiting].join(", ")}`, asker);
   }
 
-  /** The asker has died or cancelled, so no more replies are expected. */
+  /** Called when the asker has died or has cancelled the question. No more replies are expected. */
   onGivenUp(number: number): void {
     this.#asked.get(number)?.waiting.clear();
   }

@@ -1,18 +1,21 @@
-// Checks the guarantees of shards and singletons. Each is open at only one member at a time, unless two members did not
-// list each other as live. A move keeps all state or reports its loss. If the larger side of a split reopens a shard,
-// its instance wins the conflict with the smaller side's stale instance after the split heals.
+// Checks the guarantees of shards and singletons:
+//
+// - Each is open at only one member at a time, unless the two members did not list each other as live.
+// - When a shard moves, all its state arrives at the new holder, or the loss is reported.
+// - If the larger side of a split reopens a shard that is still open on the smaller side, the larger side's instance
+//   wins the conflict after the split heals.
 
 /** A process that may hold shards. */
 export interface ShardMember {
   readonly address: string;
   /**
-   * Whether this member may be unaware of the shards that `other` holds. That is so if it does not list `other` as
-   * live, or has listed it again too recently to know its claims.
+   * Whether this member may be unaware of the shards that `other` holds. That is the case if this member does not list
+   * `other` as live, or has re-added `other` too recently to have received its claims.
    */
   overlooks(other: ShardMember): boolean;
   /**
-   * Whether this member is on the larger side of a split from `other`. That is so if it has declared `other` failed,
-   * and lists more live members than it has seen fail.
+   * Whether this member is separated from `other` by a split, and is on the larger side. That is assumed if this member
+   * has declared `other` failed, and lists more live members than failed ones.
    */
   outnumbers(other: ShardMember): boolean;
 }
@@ -30,8 +33,8 @@ export interface Copy {
   /** The number of requests that this copy has served. */
   count: number;
   /**
-   * The members that were unknown to this copy's first holder when it opened the shard, although they had started
-   * before it. They may have held the shard at that time.
+   * The members that had started before this copy's first holder, but were unknown to that holder when it opened the
+   * shard. One of those members may have held the shard at that time.
    */
   readonly overlooked: readonly ShardMember[];
   /** Other copies of the same shard that have existed at the same time as this copy. */
@@ -57,7 +60,7 @@ export class ShardAccount {
   readonly #served = new Set<number>();
   /**
    * The hand-overs in which a shard's state did not reach the next holder. The key is the member that closed the shard,
-   * which must report the loss. The value is the violation message to use if it does not.
+   * and that member must report the loss. The value is the violation message to use if the member never reports it.
    */
   readonly #losses = new Map<ShardMember, string>();
   readonly #reporters = new Set<ShardMember>();

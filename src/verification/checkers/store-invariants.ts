@@ -1,5 +1,5 @@
-// Checks the invariants that the files in src/store/core document, on the state machines (cores) that the members of
-// one store run.
+// Checks the state machines (cores) of one store's members against the invariants that are documented in
+// src/store/core.
 
 import type { Copy } from "../../store/core/copy/copy.js";
 import type { StoreRecord } from "../../store/core/model/store-record.js";

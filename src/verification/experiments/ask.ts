@@ -111,7 +111,10 @@ async function askAll(lossRate: number, seed: number, budget: Budget): Promise<R
   return { lossRate, calm, crashed, numbers };
 }
 
-/** Asks all members through the public API. Returns undefined if the CPU budget runs out. */
+/**
+ * Sends one question to all members through the public API, and measures the replies. Returns undefined if the CPU
+ * budget runs out.
+ */
 async function askOnce(
   { sim }: Cluster,
   asker: SimPeer,

@@ -12,7 +12,10 @@ import { Cluster } from "./cluster.js";
 export const ONE_WAY_MS = 0.5;
 const TOPIC = "news";
 const WARM_UP_MS = 3_000;
-/** How often, in virtual time, a wait checks whether its condition is met or the CPU budget has run out. */
+/**
+ * The interval, in virtual time, at which `Audience.pass` checks whether its condition is met or the CPU budget has run
+ * out.
+ */
 const STEP_MS = 5;
 
 /** The cluster's parameters. */

@@ -12,8 +12,8 @@ const SIZES = [5_000, 1_000, 250] as const;
 const SHARE_PER_MINUTE = 0.01;
 const AWAY_MS = 30_000;
 /**
- * For this long after a peer returns, its removal is not counted as a false positive, because the other peers may not
- * have noticed its return.
+ * For this long after a peer restarts, its removal from a member list is not counted as a false positive, because the
+ * other peers may not yet have noticed that it is back.
  */
 const RETURN_MS = 10_000;
 const SETTLE_MS = 5_000;
@@ -121,12 +121,13 @@ function sendAway({ sim, anomalous }: Cluster, peer: SimPeer, crashes: boolean):
 }
 
 /**
- * Records the peers' queue lengths. It always returns false, so that it can serve as a wait condition that is never
- * met.
+ * Appends a sample of the peers' queue lengths to `into`. Always returns false, so that it can be passed to
+ * `Cluster.wait` as a condition that is polled but never met.
  */
 function sample({ sim }: Cluster, into: Queues[]): false {
   const lengths = sim.running.flatMap(({ native, isLeaving }) => {
-    // Skip a leaving peer: it probes all its neighbours at once, which would inflate the result regardless of churn.
+    // Skip a leaving peer. It probes all its neighbours at once, and those probes would inflate the queue lengths even
+    // without churn.
     if (native === undefined || isLeaving) return [];
     const { candidates, rumors, probes, suspected } = native.sizes;
     return [candidates + rumors + probes + suspected];

@@ -35,8 +35,9 @@ const STEPS_PER_BUDGET_CHECK = 64;
 export class Cluster {
   readonly sim: Simulator;
   /**
-   * The members that the experiment has made faulty. Removing such a member from a list is not a false positive. If
-   * such a member wrongly removes another, that does not count towards `healthyFalsePositives`.
+   * The members that the experiment has made faulty. The removal of a faulty member from a member list is not a false
+   * positive. If a faulty member wrongly removes a healthy member, that counts towards `falsePositives` but not towards
+   * `healthyFalsePositives`.
    */
   readonly anomalous = new Set<SimPeer>();
   falsePositives = 0;
@@ -192,8 +193,8 @@ export class Removals {
   }
 
   /**
-   * The fraction of all pairs of an observing peer and a watched member in which the peer has removed that member from
-   * its list.
+   * The progress of failure detection, from 0 to 1: the fraction of all (observing peer, watched member) pairs in which
+   * the peer has removed the member from its list.
    */
   get share(): number {
     let removed = 0;

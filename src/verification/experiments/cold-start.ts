@@ -1,5 +1,5 @@
-// Cold starts: peers start in any order, each with a few of the others as seeds, while the network may be split. They
-// must become one cluster, whichever of them meet first.
+// An experiment on cold starts: peers start in random order, each with a few of the other peers as seeds, and the
+// network may be split while they start. The peers must end up as one cluster, regardless of which of them meet first.
 
 import { type Random, randomIndex } from "../../base/core/random.js";
 import { forkRandom } from "../../simulator/world/random.js";
@@ -107,7 +107,10 @@ function startCold(seed: number, budget: Budget): ColdStart | undefined {
   return { oneAfterMs: waited.isReached ? waited.tookMs : undefined, falselyWarned };
 }
 
-/** Draws a cluster size from a power law: doubling a size makes clusters of at least that size a quarter as likely. */
+/**
+ * Draws a random cluster size from a power law. The probability of a size of at least 2n is about a quarter of the
+ * probability of a size of at least n.
+ */
 function drawSize(random: Random): number {
   const leastShare = (FEWEST_PEERS / (MOST_PEERS + 1)) ** 2;
   const share = 1 - random() * (1 - leastShare);

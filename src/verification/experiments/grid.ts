@@ -1,5 +1,6 @@
-// Draws a random sample from all parameter combinations of an experiment, stratified by the number of faulty members.
-// The measured counts vary a hundredfold with that number, so an unstratified sample would have a high variance.
+// Draws a random sample from all parameter combinations of an experiment. The sample is stratified by the number of
+// faulty members, because the measured counts vary a hundredfold with that number and an unstratified sample would have
+// a high variance.
 
 import { type Random, randomIndex } from "../../base/core/random.js";
 import { forkRandom } from "../../simulator/world/random.js";
@@ -16,8 +17,8 @@ export function drawSome<T>(items: readonly T[], count: number, random: Random):
 }
 
 /**
- * Draws `perStratum` random items from each group (stratum). The groups are interleaved in the result, so that it is
- * still a fair sample if only its first items are used.
+ * Draws `perStratum` random items from each group (stratum). The groups are interleaved in the result, so that any
+ * prefix of the result is still a balanced sample.
  */
 export function drawPart<T>(
   strata: readonly (readonly T[])[],

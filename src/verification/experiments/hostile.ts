@@ -110,8 +110,8 @@ function timeOf({ isReached, tookMs }: Waited): number | undefined {
 }
 
 /**
- * Builds the result rows for one cluster size. Each row shows the worst result over all kinds of false frame that the
- * hostile member sends, and names that kind.
+ * Builds the result rows for one cluster size. Each row shows the worst result over all kinds of lie, and names the
+ * kind of lie that caused it.
  */
 function rowsOf(size: number, results: readonly Result[]): Row[] {
   const unfinished = results.filter(({ isFinished }) => !isFinished).map(({ deceit }) => deceit);

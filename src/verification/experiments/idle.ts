@@ -19,14 +19,15 @@ const SIZES = [100, 500, 1_000, 2_000, 5_000] as const;
 const PERIOD_MS = DEFAULT_TIMING.pingPeriodMs;
 const SETTLE_PERIODS = 20;
 /**
- * The number of ping periods over which traffic is counted. It is less than `FAR_EXCHANGE_PERIODS`, so only some peers
- * run an anti-entropy exchange with a non-neighbour in this time.
+ * The number of ping periods over which traffic is counted. This is shorter than the interval between a peer's
+ * anti-entropy exchanges with a non-neighbour (`FAR_EXCHANGE_PERIODS`), so the count includes such an exchange for only
+ * some of the peers.
  */
 const COUNTED_PERIODS = 60;
 const CHANGED = 10;
 /**
- * The time limit for two peers to reconcile their differing member lists. The experiment keeps all other members
- * silent, and this time is too short for the two peers to declare them failed.
+ * The time limit for two peers to reconcile their differing member lists. All other members are silent during the
+ * measurement, so the limit must be too short for the two peers to declare those members failed.
  */
 const PAIR_MS = 1_500;
 const VERSION = 1_000_000_000;

@@ -1,5 +1,6 @@
-// Shares an experiment's CPU budget among its runs. Cluster sizes are tried from largest to smallest until one finishes
-// within its share, so that there is a result even if the largest is too expensive.
+// Shares an experiment's CPU budget among its runs. Cluster sizes are tried from largest to smallest, until a run
+// finishes within its share of the budget. The experiment then has a result even if the largest size is too expensive
+// to simulate.
 
 import type { Budget } from "./budget.js";
 import type { Waited } from "./cluster.js";

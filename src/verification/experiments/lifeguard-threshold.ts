@@ -25,8 +25,8 @@ const WARM_UP_MS = 15_000;
 const AFTER_MS = 5_000;
 const PART_PER_STRATUM = 3;
 /**
- * The size of a smaller cluster that is tried as a fallback. It is used if, in the cluster of 128 members, no blocked
- * member was detected by all healthy members.
+ * The size of a smaller cluster that is simulated as a fallback. The fallback runs only if the 128-member runs had no
+ * case in which all healthy members detected a blocked member.
  */
 const SMALL_MEMBERS = 16;
 const SMALL_RUNS = 10;
@@ -177,8 +177,9 @@ function rowsOf(
 }
 
 /**
- * Returns how long each detected member stayed blocked after the first healthy member had detected it. It covers only
- * the runs in which no blocked member was detected by all healthy members.
+ * Returns, for each blocked member that some healthy member detected, how long the block continued after that first
+ * detection. Only runs in which no detection reached all healthy members are included. The values are lower bounds on
+ * the time that a detection needs to reach all.
  */
 function unnoticedMs(results: readonly CellResult[]): number[] {
   return results.flatMap(({ firstMs, allMs, anomalousMs }) =>

@@ -1,5 +1,5 @@
-// The three faults of the Rapid paper, each applied to ten of 1,000 members: they crash, they receive nothing during
-// every other 20-second period, or they lose most of what they send.
+// Applies the three faults of the Rapid paper, each to ten of 1,000 members. The faulty members crash, receive nothing
+// during every other 20-second period, or lose most of the packets that they send.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Budget } from "./budget.js";

@@ -1,4 +1,5 @@
-// An experiment's results with all the context needed to read them, as an object for JSON.
+// Builds a JSON report of an experiment: its results, together with its parameters, its seed and the command that
+// reproduces it.
 
 import type { Experiment, ExperimentResult, Scale } from "./experiment.js";
 import { budgetMs } from "./registry.js";

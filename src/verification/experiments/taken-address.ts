@@ -1,5 +1,6 @@
-// A stopped peer's address is reused by a peer of another cluster, as happens with containers. No peer has that address
-// as a seed, so the clusters must stay separate, and each peer that meets the other cluster must warn once.
+// An experiment in which a stopped peer's address is reused by a peer of another cluster, as happens with containers.
+// No peer has that address as a seed. The two clusters must stay separate, and each peer that meets the other cluster
+// must log one warning.
 
 import { randomIndex } from "../../base/core/random.js";
 import { forkRandom } from "../../simulator/world/random.js";
@@ -92,8 +93,8 @@ function takeAddress(seed: number, budget: Budget): Taken | undefined {
   const restarted = random() < 0.5;
   if (restarted) {
     const side = random() < 0.5;
-    // Restart only after some peer has redialled the address. A peer that restarts earlier may forget the address, and
-    // then has nothing to warn about.
+    // Restart one cluster's peers only after enough time for some peer to have redialled the reused address. A peer
+    // that restarts earlier may forget the address, and would then never meet the other cluster or warn about it.
     sim.after(MET_WITHIN_MS + (random() * WATCHED_MS) / 2, () => {
       for (const peer of sim.peers)
         if (isTheirs(peer) === side && peer !== taken) sim.restart(peer);

@@ -1,5 +1,6 @@
-// Faults that must cause no removals, or from which the cluster must recover: all links of a live peer reset at once, a
-// firewall that refuses some peers' dials to it, and a network split that lasts an hour.
+// An experiment with three faults: all links of a live peer are reset at once; a firewall refuses some peers' dials to
+// one peer; and a network split lasts an hour. The first two must cause no removals of members, and after the third the
+// cluster must recover.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Budget } from "./budget.js";

@@ -1,5 +1,5 @@
-// A scenario in which the peers are spread unevenly over three machines. Traffic from the healthy members on the less
-// loaded machines can keep the fullest machine overloaded.
+// A scenario in which the peers are spread unevenly over three machines. Once the machine with the most peers is
+// overloaded, traffic from the healthy members on the other two machines can keep it overloaded.
 
 import type { FaultKindSpec } from "./fault.js";
 

@@ -80,8 +80,8 @@ const DECEITS = {
     },
   },
   /**
-   * Forges another member's record with the highest acceptable version or incarnation, or with a later generation. That
-   * member must then refute the record with a higher value.
+   * Forges another member's record with the highest acceptable version or incarnation, or with a later generation. The
+   * victim must then refute the forged record with an even higher value.
    */
   counters: {
     says(liar, random) {

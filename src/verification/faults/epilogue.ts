@@ -14,9 +14,9 @@ const PERIODS_BETWEEN = 60;
 /** The minimum time between actions, long enough for all consequences of an action to play out. */
 const LEAST_BETWEEN_MS = 8_000;
 /**
- * How long `pauseTwice` pauses two members, and how long it then lets them run before the second pause. This is long
- * enough for dials to those members to become overdue, and afterwards for the guaranteed detection times to apply
- * again.
+ * How long `pauseTwice` pauses two members, and also how long it lets them run before the second pause. The pause is
+ * long enough for dials to the two members to become overdue. The run that follows is long enough for the guaranteed
+ * failure-detection times to apply again.
  */
 const PAUSE_MS = 5_100;
 const REPEATED_PAUSE_SHARE = 1 / 5;

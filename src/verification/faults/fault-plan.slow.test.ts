@@ -137,7 +137,7 @@ describe.each(PLANNED_KINDS)("the fault %s", (kind) => {
   });
 
   test.each([0, 0.35, 0.7, 0.999])(
-    "a planned fault of strength %d ends within its duration, and leaves the network and all hosts back to normal",
+    "a planned fault of strength %d ends within its duration, and restores the network and all hosts to normal",
     (strength) => {
       const fault = faultOf(kind, { strength, reach: strength });
       const stage = stageOf(6);
@@ -192,7 +192,7 @@ describe("a fault without a target", () => {
   );
 
   test.each<PlannedKind>(["dns-lies", "taken-address"])(
-    "the fault %s is not reported as fired in a simulation that has neither seed IP addresses in DNS nor a second cluster",
+    "the fault %s is not reported as fired if the simulation has no DNS seeds and no second cluster",
     (kind) => {
       const stage = { ...stageOf(6), otherSeeds: [], seedIps: [] };
       expect(happenings(stage, [faultOf(kind)], 1_500).fired).toEqual([]);

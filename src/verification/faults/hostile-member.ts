@@ -1,5 +1,6 @@
-// A simulated peer that has turned hostile. Its normal protocol code (its honest half) keeps its links and answers
-// probes like any other member. This wrapper rewrites that code's frames, and injects false frames.
+// A simulated peer that has turned hostile. The peer's normal protocol code keeps running, maintains its links and
+// answers probes like any other member. This wrapper rewrites the frames that the normal code sends, and injects false
+// frames.
 
 import type { Frame, Hello } from "../../membership/core/links/frames.js";
 import { PROTOCOL_VERSION } from "../../membership/core/links/hello-validation.js";
@@ -136,8 +137,8 @@ export class HostileMember {
   }
 
   /**
-   * Makes the peer carry out the injected sends and dials. The peer collects such effects only after it has handled an
-   * input, so this gives it one.
+   * Makes the peer carry out the injected sends and dials. The peer collects pending effects only after it has handled
+   * an input, so this method feeds it a harmless input.
    */
   #flushEffects(): void {
     // Adding the peer's own address as a seed is an input that changes nothing.

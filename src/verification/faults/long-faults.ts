@@ -1,5 +1,5 @@
-// Faults that repeat or last until the end of a run's fault phase. They show whether the defences against flapping
-// wrongly keep a healthy member out.
+// Faults that repeat, or that last until the end of a simulation's fault phase. They test whether the defences against
+// flapping members wrongly keep a healthy member out of the cluster.
 
 import {
   type FaultKindSpec,

@@ -15,8 +15,8 @@ const NARROWEST = 7;
 const WIDEST = 1_000;
 
 /**
- * The `islet` fault lets one peer reach only a few other peers. Before that, it may isolate the peer completely for up
- * to this many ping periods.
+ * The `islet` fault lets one peer reach only a few other peers. It may begin by isolating that peer completely, for at
+ * most this many ping periods.
  */
 const ISLET_ALONE_PERIODS = 12;
 
@@ -68,8 +68,8 @@ export const NETWORK_FAULTS = {
     },
   },
   /**
-   * One peer can reach only a few other peers, so it still gets some answers. Half of the time it is fully isolated
-   * first.
+   * A fault in which one peer can reach only a few other peers, and therefore still receives some answers. In half of
+   * the cases, the peer is first isolated completely.
    */
   islet: {
     weight: 3,
