@@ -80,7 +80,7 @@ describe.each([true, false])("a topic with retain: %s", (retain) => {
   });
 });
 
-test("a leave that cannot deliver its published messages logs their number, and still resolves", async () => {
+test("leave() resolves even if it cannot deliver the peer's published messages, and logs how many were undelivered", async () => {
   const gone = await unusedAddress();
   const warnings: string[] = [];
   const warn = (_: unknown, message: string) => void warnings.push(message);
@@ -128,7 +128,7 @@ test("many topic subscriptions with the same abort signal add only one listener 
   expect((await Promise.all(reads)).every(({ done }) => done)).toBe(true);
 });
 
-test("a request handler that leave() is waiting for can still open a topic and publish", async () => {
+test("a running request handler can still open a topic and publish while its peer's leave() waits for it", async () => {
   const [server, client] = await startCluster(2);
   const subscription = client.topic("done").subscribe();
   server.handle("work", {}, async () => {
@@ -140,7 +140,7 @@ test("a request handler that leave() is waiting for can still open a topic and p
   expect(await take(subscription, 1)).toMatchObject([{ id }]);
 });
 
-test("a subscriber gets a topic message before its peer forwards a redundant copy of that message to other members", async () => {
+test("a peer delivers a topic message to its local subscriber before it forwards the message to other members", async () => {
   const [publisher, ...readers] = await startCluster(3);
   const subscriptions = readers.map((reader) => reader.topic("news").subscribe());
   await Promise.all(subscriptions.map((subscription) => subscription.ready()));

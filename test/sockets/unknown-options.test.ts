@@ -75,7 +75,7 @@ async function loggingPeer() {
 }
 
 test.each(Object.entries(CALLS))(
-  "%s logs a warning about an unknown option that it ignores",
+  "%s logs a warning when it is given an unknown option",
   async (name, call) => {
     const { peer, warnings } = await loggingPeer();
     await call(peer, { port80: 1 });

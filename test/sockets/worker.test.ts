@@ -16,7 +16,8 @@ const BLOCKED_PEER = fileURLToPath(new URL("blocked-peer.js", import.meta.url));
 const BUILT = new URL("../../dist/index.js", import.meta.url);
 const detector = "worker";
 
-// Vitest transforms the built library at its first import, which on a busy machine takes much of a test's time.
+// Import the built library before the tests start. Vitest transforms it at the first import, which on a busy machine
+// would use up much of a test's timeout.
 beforeAll(async () => {
   await import(BUILT.href);
 }, 180_000);
@@ -36,7 +37,7 @@ function blockUntilNoticed(peer: Peer): void {
   expect(health()).toBe("not-serving");
 }
 
-test('with detector: "worker", a peer whose application thread is blocked stays listed as not serving, and later receives a message published during the block', async () => {
+test("a peer with the worker detector stays a member while its application thread is blocked, and afterwards receives a message published during the block", async () => {
   const watcher = await startPeer();
   await using child = startNode([BLOCKED_PEER, watcher.address]);
   const other = () => [...watcher.members().values()][1];
@@ -149,7 +150,8 @@ test("the bundled code of the detector's worker thread requires only Node's buil
 
 test('with detector: "worker", stop() resolves if the worker thread dies while the peer is stopping', async () => {
   const [[worker], peer] = await Promise.all([once(process, "worker"), startPeer({ detector })]);
-  // Terminate the worker in place of delivering the close request, so that it dies before the peer can notice.
+  // Intercept the close request to the worker, and terminate the worker instead. The worker thus dies while the peer is
+  // stopping, and the peer cannot notice that beforehand.
   const post = MessagePort.prototype.postMessage;
   const spy = vi.spyOn(MessagePort.prototype, "postMessage");
   onTestFinished(() => spy.mockRestore());

@@ -18,7 +18,7 @@ const HOUR_MS = 3_600_000;
  * addresses.
  */
 export interface TestSubject extends Partial<Omit<CertificateSubject, "notBefore" | "notAfter">> {
-  /** The start of the validity period, in milliseconds from now. `to` is its end. */
+  /** `from` and `to` are the start and end of the certificate's validity period, in milliseconds from now. */
   readonly from?: number;
   readonly to?: number;
 }
@@ -36,8 +36,8 @@ export class TestAuthority {
   }
 
   /**
-   * Issues a certificate and its key. The returned `ca` contains the authorities in `trusted`, by default only this
-   * one.
+   * Issues a certificate and its key. The returned `ca` field holds the certificates of the authorities in `trusted`,
+   * which defaults to this authority alone.
    */
   async issue(
     subject: TestSubject = {},
@@ -52,7 +52,8 @@ export class TestAuthority {
    * certificate.
    */
   async selfSigned(subject: TestSubject = {}): Promise<TlsMaterial> {
-    // Import this lazily: it needs the reflection polyfill that the certificate library imported above installs.
+    // Import @peculiar/x509 lazily, because it needs a reflection polyfill. The certificate module that this file
+    // imports installs that polyfill.
     const { X509CertificateGenerator } = await import("@peculiar/x509");
     const signingAlgorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
     const keys = await webcrypto.subtle.generateKey(signingAlgorithm, true, ["sign", "verify"]);

@@ -22,7 +22,7 @@ test("the Child test helper's call() waits for a child process that is still sta
   await expect(child.call("exit")).rejects.toThrow("ended with 3");
 });
 
-test("the Child test helper rejects a wait for an output line with the child's stderr if the child exits without printing that line", async () => {
+test("the Child test helper rejects a wait for an output line if the child exits without printing it, and the error includes the child's stderr", async () => {
   const child = startNode(["--eval", 'console.log("a\\nb"); console.error("broken")']);
   expect(await child.lines.next((line) => line === "b")).toBe("b");
   expect(await child.lines.next()).toBe("a");

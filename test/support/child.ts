@@ -183,8 +183,9 @@ export class Child<Message = unknown> implements AsyncDisposable {
 }
 
 /**
- * Used in a forked child. Answers the parent's `call`s with `functions`, and exits when the parent disconnects. Calls
- * that arrive before `serve` runs are queued, so the child can start its peers first.
+ * Call this in a forked child. It answers each `Child.call()` of the parent with the function of that name in
+ * `functions`, and exits the process when the parent disconnects. Calls that arrive before `serve` runs are queued, so
+ * the child can start its peers first.
  */
 export function serve(functions: Readonly<Record<string, (...args: never[]) => unknown>>): void {
   process.on("disconnect", () => process.exit());
@@ -218,8 +219,8 @@ function isReply(message: unknown): message is Reply {
 }
 
 /**
- * A queue of output lines or IPC messages from a child process. An item that no listener or pending `next` call
- * receives is kept for a later `next`.
+ * A queue of output lines or IPC messages from a child process. If there is no listener, and no pending `next` call
+ * matches an item, the item is kept for a later `next` call.
  */
 class Inbox<Item> {
   readonly #kept: Item[] = [];

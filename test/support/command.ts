@@ -8,8 +8,8 @@ import { type Child, start } from "./child.js";
 const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 
 /**
- * Environment variables for every command. The timeout is raised because, on a busy machine, a newly started command
- * and agent can exceed the default.
+ * Environment variables for every command. They raise the command's timeout, because on a busy machine a newly started
+ * agent can take longer than the default to answer.
  */
 const ENV = { TZ: "UTC", GOSSIP_TIMEOUT: "20s" };
 

@@ -39,8 +39,8 @@ export class EventLog {
     const blocked = new Set<string>();
     for await (const event of events) {
       if (event.type === "member-updated") {
-        // Skip the updates in which a peer's detector thread reports its application as blocked, and then as serving
-        // again. They occur at random on a busy machine.
+        // Skip the two updates that a detector worker thread causes when the application's thread is blocked: one to
+        // "not serving", and one back to "serving". They occur at random on a busy machine.
         const { address, reason } = event.member;
         const wasBlocked = blocked.delete(address);
         if (reason === "its event loop is blocked") blocked.add(address);

@@ -10,8 +10,8 @@ import { eventually } from "./eventually.js";
 import { needsLinux } from "./platform.js";
 
 /**
- * A program that listens, but accepts no connection until it reads a byte from stdin. The kernel completes two
- * connections for its backlog, and drops further attempts.
+ * The source of a program that listens on a TCP port, but accepts no connection until it reads a byte from stdin. The
+ * kernel completes two connections to fill the backlog, and drops further attempts.
  */
 const FULL_HOST = `
   const net = require("node:net");
@@ -69,8 +69,8 @@ export async function startSlowHost(): Promise<{ readonly address: string; open(
 }
 
 /**
- * Returns free loopback ports. Other tests do not take them before they are used: each Vitest worker has its own range,
- * below the ports that the system assigns to port 0 and to outgoing connections.
+ * Returns `count` free loopback ports. No other test takes them before the caller uses them, because each Vitest worker
+ * has its own port range. These ranges lie below the ephemeral ports that the system assigns.
  */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports: number[] = [];
@@ -98,7 +98,10 @@ export function hasIpv6Loopback(): boolean {
   );
 }
 
-/** A loopback address other than 127.0.0.1. It is ::1 where that exists, because macOS has no other. */
+/**
+ * A loopback address other than 127.0.0.1. Prefers ::1, because macOS has no second IPv4 loopback address such as
+ * 127.0.0.2.
+ */
 export const ANOTHER_LOOPBACK = hasIpv6Loopback() ? "::1" : "127.0.0.2";
 
 /** The port of `host:port`. */

@@ -21,7 +21,8 @@ export interface Leftovers {
 }
 
 /**
- * How long to wait for resources to be released, which happens a few event-loop iterations after `stop` has resolved.
+ * The maximum wait for the stopped peers' resources to be released. They are normally released a few event-loop
+ * iterations after `stop` has resolved.
  */
 const SETTLE_BOUND_MS = 10_000;
 
@@ -57,8 +58,8 @@ function startMany(count: number, options: Partial<PeerOptions> = {}): Promise<P
 }
 
 /**
- * Reads events until the peer stops. Also leaves two concurrent `next` calls pending on a second iterator, which is a
- * misuse that must still settle.
+ * Reads events until the peer stops. Also misuses a second iterator by leaving two concurrent `next` calls pending.
+ * Their promises must still settle.
  */
 function read(peer: Peer): void {
   const readAll = async (): Promise<void> => {
@@ -148,7 +149,7 @@ async function run(): Promise<void> {
 }
 
 /**
- * Lists the active Node.js resources. Always samples right after a timer, so that the sampling's own resources are the
+ * Lists the active Node.js resources. It always waits for a timer first, so that this function's own resources are the
  * same in every sample.
  */
 async function resources(): Promise<string[]> {

@@ -12,7 +12,8 @@ export function limitMemory(peer, limitBytes) {
       usedBytes += core.usage.slabs.bytes;
     return { usedBytes, limitBytes: container.limitBytes };
   };
-  // Record the peak usage at each allocation, so that it does not depend on how often the store polls its memory usage.
+  // Record the peak usage at each allocation, so that the recorded peak does not depend on how often the store polls
+  // its memory usage.
   memory.allocate = (bytes) => {
     container.mostBytes = Math.max(container.mostBytes, memory.resident().usedBytes + bytes);
     return allocate(bytes);

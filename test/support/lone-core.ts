@@ -79,7 +79,7 @@ export class LoneCore {
       .reduce((sum, { rejection }) => sum + rejection.count, 0);
   }
 
-  /** Moves the effects that the protocol core has emitted into this object's record of effects. */
+  /** Takes the effects that the protocol core has emitted, and appends them to `#effects` for the test to inspect. */
   settle(): void {
     this.#effects.push(...this.core.takeEffects());
   }

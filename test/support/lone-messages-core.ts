@@ -58,7 +58,8 @@ export class LoneMessagesCore {
   }
 
   /**
-   * Calls the core's method named `input`, such as `onLinkOver`, with the current time. Returns the resulting effects.
+   * Calls a method of the core with `argv` and the current time, and returns the resulting effects. `input` is the
+   * method's name, such as `onLinkOver`.
    */
   tell(input, ...argv) {
     this.core[input](...argv, this.now);

@@ -22,7 +22,7 @@ const SHAPES = {
   mesh: () => true,
   line: (a, b) => b === a + 1,
   ring: (a, b, count) => b === a + 1 || b - a === count - 1,
-  /** A ring, plus about three random extra links for each node in the network. */
+  /** A ring with random extra links. The number of extra links is about three times the number of nodes. */
   overlay: (a, b, count, random) => SHAPES.ring(a, b, count) || random() < 6 / (count + 6),
 };
 
@@ -137,8 +137,8 @@ export class MessagesNet {
       next.run?.();
     }
     this.now = endMs;
-    // Process each node once more. Maps discard expired entries whenever the node runs, and set no timer of their own
-    // for that.
+    // Process each node once more, so that its maps discard expired entries. Maps set no timer for expiry, and check it
+    // only when their node runs.
     for (const node of this.nodes) this.#drain(node);
   }
 

@@ -19,8 +19,8 @@ export interface TestPeerOptions extends Partial<PeerOptions> {
 }
 
 /**
- * Timeouts that are longer than a busy machine may stall the whole process, so that no member is declared failed
- * because of such a stall. A member that is really dead refuses connections, and is still detected immediately. Tests
+ * Timeouts for test peers. They exceed the time for which a busy machine may stall the whole process, so that such a
+ * stall gets no member declared failed. A stopped member refuses connections, and is still detected immediately. Tests
  * of unresponsive members set their own timeouts.
  */
 const LONG_TIMEOUTS = { probeTimeoutMs: 2_000, exchangeTimeoutMs: 10_000, pingTimeoutMs: 10_000 };
@@ -74,8 +74,8 @@ export async function startPeer({ name, ...options }: TestPeerOptions = {}): Pro
 }
 
 /**
- * Starts a peer at an address that another peer has just released. Retries until the operating system has freed the
- * port, which an outgoing connection may also hold briefly.
+ * Starts a peer at an address that another peer has just released. Retries while the port is in use, because the
+ * operating system may not have freed it yet, or may have briefly assigned it to an outgoing connection.
  */
 export function restartPeer(
   address: string,

@@ -24,7 +24,7 @@ export class ScriptedPeer {
   entries = {};
   /** The batches of pub/sub messages that this peer has sent, each formatted as "receivers: values". */
   parcels = [];
-  /** The value that each send returns. Set it to a promise to simulate backpressure. */
+  /** The value that the mocked `sendToEach` returns. Set it to a promise to simulate backpressure. */
   backlog = undefined;
   errors = [];
   readonly #observers = {};

@@ -1,6 +1,6 @@
-// Loads a second copy of the package in its own JavaScript realm. Some test runners do the same, because they give each
-// test file a node:vm context. In that realm, errors from Node's modules and values from the main realm are instances
-// of foreign classes.
+// Loads a second copy of the package in its own JavaScript realm, as test runners do when they give each test file a
+// node:vm context. That realm has its own built-in classes, so `instanceof` fails there for errors from Node's modules
+// and for values from the main realm.
 
 import { createRequire } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -43,7 +43,10 @@ export async function loadInRealm<T>(source: string): Promise<Realm<T>> {
   return { exports: module.exports as T, run: (script) => runInContext(script, context) };
 }
 
-/** Exposes each global of the main realm that the node:vm context lacks, as test runners that use node:vm do. */
+/**
+ * Adds to the node:vm context each global of the main realm that the context lacks. Test runners that use node:vm do
+ * the same.
+ */
 function lendGlobals(context: object): void {
   const own = new Set<string>(runInContext("Object.getOwnPropertyNames(globalThis)", context));
   for (const name of Object.getOwnPropertyNames(globalThis).filter((name) => !own.has(name))) {

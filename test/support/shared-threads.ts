@@ -1,16 +1,16 @@
-// Occupies the libuv thread pool, which the whole process shares for file access and DNS lookups. An application does
-// the same when its lookups hang.
+// Blocks the libuv thread pool, which the whole process shares for file access and DNS lookups. This simulates an
+// application whose DNS lookups hang.
 
 import { closeSync, constants, open, openSync } from "node:fs";
 import { join } from "node:path";
 import { makePipe, testFolder } from "./folder.js";
 
-/** More than the four threads of Node's default pool. */
+/** The number of blocking calls to start. It exceeds the four threads of Node's default pool. */
 const THREADS = 8;
 
 /**
- * Blocks all threads of the libuv pool. The returned function releases them. It rejects if any of the blocking calls
- * had already returned, because the pool was then not fully blocked.
+ * Blocks all threads of the libuv pool, and returns a function that releases them. That function rejects if a blocking
+ * call had returned before the release, because the pool was then not fully blocked.
  */
 export function takeSharedThreads(): () => Promise<void> {
   const pipe = join(testFolder(), "pipe");

@@ -21,8 +21,8 @@ interface Patient {
 interface Sickness {
   readonly hold?: boolean;
   /**
-   * The minimum number of large values to write first. A memory fault needs them, because the store's memory limits do
-   * not restrict small stores.
+   * The minimum number of large values to write before the fault begins. The "little memory" fault needs these values,
+   * because memory limits do not restrict a store with little data.
    */
   readonly leastPages?: number;
   begin(patient: Patient): unknown;

@@ -37,8 +37,8 @@ export class Victim {
   }
 
   /**
-   * Asserts that the rejection counters of the peer that received bad input equal `counts` exactly, and that its log
-   * has a warning for each of these reasons.
+   * Asserts that the rejection counters of `peer` equal `counts` exactly, and that `peer` has logged a warning for each
+   * reason in `counts`.
    */
   expectRejected(counts: Partial<Record<RejectionReason, number>>): void {
     const rejected = Object.entries(this.peer.stats().rejected).filter(([, count]) => count > 0);
@@ -53,8 +53,8 @@ export class Victim {
   }
 
   /**
-   * Asserts that the peer that received bad input still answers calls, and lists exactly itself, `friend` and `others`.
-   * It must never have removed a member, and it and `friend` must still receive each other's updates.
+   * Asserts that the bad input has not harmed `peer`. It must still answer calls, list exactly itself, `friend` and
+   * `others`, and exchange updates with `friend`. It must never have removed a member.
    */
   async expectUnharmed(others: readonly Peer[] = []): Promise<void> {
     const all = [this.peer, this.friend, ...others];

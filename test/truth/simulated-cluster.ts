@@ -35,9 +35,9 @@ export interface SimulatedRun {
 }
 
 /**
- * Runs the scenario once in the simulator. `slowness` gives, for each stage and process, the factor by which simulated
- * CPU time is multiplied. It models waiting for a CPU, or a CPU that is faster or slower than the simulator's table of
- * CPU costs assumes.
+ * Runs the scenario once in the simulator. `slowness` holds a factor for each stage and process, by which the simulated
+ * CPU time is multiplied. The factor models time spent waiting for a CPU, or a CPU that is faster or slower than the
+ * simulator's cost table assumes.
  */
 export function runSimulated(seed: number, slowness?: OfStages<number>): SimulatedRun {
   return new SimulatedCluster(seed, slowness).run();

@@ -9,15 +9,15 @@ import { runSimulated, type SimulatedRun } from "./simulated-cluster.js";
 
 const STAGES: readonly Stage[] = ["join", "update", "pause", "resume", "crash"];
 const REPETITIONS = 5;
-/** Simulated runs are cheap, so make several for each real run. */
+/** The number of simulated runs for each real run. Simulated runs are cheap, so the test makes several. */
 const SIMULATED_PER_REPETITION = 10;
 const MAX_DEVIATION = 0.25;
 /**
- * The allowed deviation between simulated and real time in the resume stage, which is wider than in the other stages.
- * The peers of a resumed process are listed again after about 60 ms. If the first answer is late, they need one more
- * ping period, and take about 200 ms. That holds for both real and simulated runs, and the four peers are not
- * independent. So only the first peer to return is compared, and the median of five runs can only show an error by a
- * large factor.
+ * The allowed relative deviation between simulated and real time in the resume stage. It is wider than in the other
+ * stages, because this stage has two typical durations, in real and simulated runs alike. The peers of a resumed
+ * process are listed again after about 60 ms, or after about 200 ms if a late first answer costs one more ping period.
+ * The four peers are not independent samples, so the test compares only the first peer to return. The median of five
+ * such runs can reveal only an error by a large factor.
  */
 const MAX_DEVIATION_RESUMED = 1;
 
@@ -69,8 +69,8 @@ function expectApart(stage: Stage, ratio: number, least: number, most: number): 
 
 /**
  * Returns, for each stage and process, the ratio of real CPU time (including waits for a CPU) to simulated CPU time.
- * This machine differs from the machine on which the simulator's CPU costs were measured, and other programs share it.
- * The simulator does not model that, so it receives these ratios as input.
+ * The simulator takes these ratios as input, because its CPU costs were measured on another machine and ignore other
+ * programs that run on this machine.
  */
 function slownessOf(cpu: OfStages<CpuTime>, charged: OfStages<number>): OfStages<number> {
   const slowness = (stage: Stage): number[] =>

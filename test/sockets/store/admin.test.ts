@@ -48,7 +48,7 @@ test.each([
   ["--read-only", { hasStoreAccess: true, isReadOnly: true }],
   ['"carts" is unknown, because no member holds it: is it "cart"?', { hasStoreAccess: true }],
 ])(
-  "the admin service refuses every store call, and creates no store, with an error that contains: %s",
+  "the admin service refuses all store calls if access is not permitted or the store is unknown, and creates no store (expected error text: %s)",
   async (missing, options) => {
     const peer = await startPeer();
     peer.store("cart");
@@ -67,7 +67,7 @@ test.each([
   },
 );
 
-test("a store write through the admin service uses the holders' default TTL, supports ifVersion and a 1 MiB value, and still lets the agent open the store with its own options", async () => {
+test("a store write through the admin service uses the holders' default TTL, honours ifVersion, and does not keep the agent from opening the store afterwards", async () => {
   const options = { ttlMs: 3_600_000, whenFull: "evict" } as const;
   const { agent, store, client } = await startHolders(1, options);
   await client.setStoreEntry({ ...KEY, value: bytesValue(2 ** 20) });
@@ -132,9 +132,9 @@ test("the admin method MeasureStoreUsage reports the same bytes as the holder co
 });
 
 test.each([
-  ["skips keys that are deleted while it runs", "clear"],
-  ["counts every key once although a holder stops", "stop one"],
-  ["fails with STATE_LOST if the store loses keys", "stop two"],
+  ["skips keys that are deleted during the scan", "clear"],
+  ["counts every key once if a holder stops during the scan", "stop one"],
+  ["fails with STATE_LOST if the store loses keys during the scan", "stop two"],
 ])(
   "the admin service's scan of a store's memory usage reports its progress, and %s",
   async (_, fault) => {

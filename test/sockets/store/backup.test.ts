@@ -42,7 +42,7 @@ class Cluster {
   }
 }
 
-test("data directories copied from one stopped member at a time can be opened in a staging cluster, and restore a store's keys after a clear()", async () => {
+test("backups of the data directories, taken from one stopped member at a time, restore a store's keys both in a staging cluster and after a clear() in production", async () => {
   const [live, staging] = [new Cluster(), new Cluster()];
   const backups = live.dirs.map(() => testFolder());
   await live.start();

@@ -77,14 +77,14 @@ test.each([
   expect(readFileSync(join(dataDir, filesIn(dataDir, /aside/)[0]))).toEqual(bytes);
 });
 
-test("a store's journal is moved aside if the data directory's ID file is missing, as after running an earlier release", async () => {
+test("a store moves its journal aside if the data directory's ID file is missing, as it is after an earlier release has used the directory", async () => {
   const { dataDir } = await crashed();
   rmSync(join(dataDir, ID_FILE));
   expect(await (await open(dataDir)).read(["a"])).toEqual([undefined]);
   expect(filesIn(dataDir, /aside/)).toHaveLength(1);
 });
 
-test("a store that turns its journal on imports the file saved at its last stop, and removes that file before the next write completes", async () => {
+test("a store that is restarted with its journal turned on loads the snapshot file from its last stop, and deletes that file before the first write completes", async () => {
   const dataDir = testFolder();
   const first = await open(dataDir, { journal: false });
   await first.store.set("a", 1);
@@ -117,7 +117,7 @@ test("a store's journal keeps working while the process is out of file descripto
   expect([peer.storeStats()[0].own.journal, errors]).toEqual(["working", []]);
 });
 
-test("a pm2 worker recovers store data from the journal in another worker's unused folder, and a worker that starts later can still use that folder", async () => {
+test("a restarted pm2 worker recovers store data from another worker's unused folder, and leaves that folder usable for a worker that starts later", async () => {
   vi.stubEnv("pm_id", "0");
   onTestFinished(() => void vi.unstubAllEnvs());
   const dataDir = testFolder();

@@ -1,5 +1,5 @@
-// Checks that a program without a logger warns when the last holder of a store exits and loses its keys, or when its
-// environment variables are missing.
+// Checks two process warnings of a program without a logger: that the last holder of a store exits and loses its keys,
+// and that the peer listens only on loopback in production because its environment variables are missing.
 
 import { optionsFromEnv, type Peer } from "gossip";
 import { shutDown } from "gossip/http";
@@ -41,7 +41,7 @@ describe("the last holder of a store", () => {
     ["leave", undefined, []],
     ["stop", undefined, []],
   ])(
-    "a store's last holder warns of lost keys only in shutDown() or in production: %s() with NODE_ENV %s",
+    "a store's last holder warns of lost keys when it exits, but only if it calls shutDown() or runs in production (call: %s(), NODE_ENV: %s)",
     async (end, environment, expected) => {
       vi.stubEnv("NODE_ENV", environment);
       const peer = await startPeer();
@@ -73,7 +73,7 @@ describe("the last holder of a store", () => {
     expect(warnings).toEqual([]);
   });
 
-  test("a store's last holder warns once about lost keys if the only other member cannot take them, and does not warn about an evicting store", async () => {
+  test("a store's last holder warns once about lost keys if the only other member cannot take them, but gives no warning for an evicting store", async () => {
     const peer = await startPeer();
     await (await startPeer({ seeds: [peer.address], ownsKeys: "auto" })).ready();
     await fill(peer);
@@ -99,7 +99,7 @@ describe("three holders", () => {
     expect(warnings).toEqual([LOSS]);
   });
 
-  test("three holders of a store that shut down together report at least as many lost keys as the store had", async () => {
+  test("the warnings of three store holders that shut down together add up to at least the store's number of keys", async () => {
     await Promise.all((await startHolders()).map(ENDS.shutDown));
     const counts = warnings.map((warning) => Number(/(\d+) keys? (is|are) lost/.exec(warning)[1]));
     expect(counts.reduce((sum, count) => sum + count, 0)).toBeGreaterThanOrEqual(25);

@@ -16,8 +16,8 @@ function transportWith(material: TlsMaterial | undefined): GrpcTransport {
 }
 
 /**
- * Starts a listener with the TLS material `host`, and opens one link to it with the TLS material of each of `callers`.
- * Returns the identity that the listener assigns to each caller.
+ * Starts a listener that uses the certificate `host`, and opens one link to the listener with each certificate in
+ * `callers`. Returns the identity that the listener assigns to each caller.
  */
 async function callersOf(
   host: TlsMaterial | undefined,

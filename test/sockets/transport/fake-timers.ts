@@ -3,7 +3,10 @@
 import { onTestFinished, vi } from "vitest";
 import { renewTimers } from "../../../src/base/platform-timers.js";
 
-/** A timeout for tests with fake timers. `eventually` advances fake timers as it polls, but never this far. */
+/**
+ * A timeout for tests that use fake timers. It is long enough not to expire by accident, although `eventually` advances
+ * the fake timers as it polls.
+ */
 export const FAKE_TIMEOUT_MS = 30_000;
 
 /** Fakes all timers that are created from here on, including those of gRPC and of this package, until the test ends. */

@@ -1,5 +1,5 @@
-// Runs as a separate process with little memory. Serves calls by answering with how many of their messages it kept and
-// how many it dropped.
+// A gRPC server that runs as a separate process with little memory. It answers each call with the number of the call's
+// messages that it kept and the number that it dropped.
 
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
 import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";

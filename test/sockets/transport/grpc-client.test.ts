@@ -184,7 +184,7 @@ describe("a server that is not a peer", () => {
       "answered",
     ],
   ])(
-    "after a server answers a gRPC call with %s, the call has the expected outcome and the next call succeeds",
+    "the gRPC client survives a server that answers with %s: the call ends with the expected outcome, and the next call succeeds",
     async (_, serve, expected) => {
       const server = await TestHttp2Server.start(oneAfterAnother(serve, answerOk));
       const caller = newTransport();

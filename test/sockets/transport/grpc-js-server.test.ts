@@ -1,5 +1,5 @@
-// Tests this package's gRPC client against a grpc-js server, to check its semantics against another implementation.
-// grpc-server.test.ts tests the server side.
+// Tests this package's gRPC client against a grpc-js server, to check that it interoperates with another gRPC
+// implementation. grpc-server.test.ts tests this package's server.
 
 import {
   Metadata,
@@ -53,7 +53,7 @@ test.each([
   [status.UNIMPLEMENTED, "CALL_UNSUPPORTED"],
   [status.DEADLINE_EXCEEDED, "CALL_TIMEOUT"],
 ])(
-  "gRPC status %i from a grpc-js server becomes %s with its details, even in a trailers-only response",
+  "the gRPC client maps status %i from a grpc-js server to %s and keeps the status details, even in a trailers-only response",
   async (code, expected) => {
     for (const hasBody of [false, true]) {
       const { call } = await serve((one) => {
@@ -81,7 +81,7 @@ test("a grpc-js server receives the deadline of this package's gRPC call, and se
   expect(Number(calls[0]?.getDeadline())).toBeLessThan(Number.POSITIVE_INFINITY);
 });
 
-test("a message above the size limit of this package's gRPC client or of a grpc-js server fails only that call", async () => {
+test("an oversized message fails only its own gRPC call, whether it exceeds the client's size limit or a grpc-js server's", async () => {
   const { call } = await serve(echo, { "grpc.max_receive_message_length": 2_000 });
   for (const bytes of [1_001, 2_001]) {
     const error = errorOf(await call({ messages: [new Uint8Array(bytes)] }));

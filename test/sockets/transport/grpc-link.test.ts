@@ -313,7 +313,7 @@ test("a server still accepts calls after many more port probes than its maxInbou
   const host = await hostLinks(newTransport({ maxInboundConnections: 2 }));
   const caller = newTransport();
   for (let count = 0; count < 50; count += 1) {
-    // Use a new transport each time, because one transport may not probe a port this often.
+    // Use a new transport for each probe, because a single transport rate-limits its probes of a port.
     expect(await portProbeBy(newTransport(), host.address)).toBe("accepted");
   }
   await eventually(async () => {

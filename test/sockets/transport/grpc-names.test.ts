@@ -33,8 +33,8 @@ test("the transport resolves a host name once for many calls", async () => {
 });
 
 /**
- * Listens on the second loopback address, so that 127.0.0.1 is tried first if a name resolves to both. Returns the
- * port.
+ * Listens on a loopback address other than 127.0.0.1, and returns the port. If a host name resolves to both addresses,
+ * the client therefore tries 127.0.0.1 first, where this server does not listen.
  */
 async function listenSecond(): Promise<number> {
   const address = ANOTHER_LOOPBACK.includes(":")

@@ -81,7 +81,7 @@ test("the transport's connection pool does not evict a connection with a pending
   expect(busy.server.connections).toBe(1);
 });
 
-test("transport calls wait, and are then sent in order, while all pooled connections are busy", async () => {
+test("the transport queues calls while all pooled connections are busy, and then sends them in order", async () => {
   const servers = await startServers(6, startPatientServer);
   const caller = newCaller(2);
   const ends: string[] = [];
@@ -121,7 +121,7 @@ test("a transport call that gets no pooled connection in time fails with CALL_TI
   expect(other.server.connections).toBe(0);
 });
 
-test("a transport call that waits for a pooled connection does not block later calls whose connection is already open", async () => {
+test("a transport call can use an open connection to its server even while an earlier call to another server waits for a free pool slot", async () => {
   const [first, second, third, fourth] = await startServers(4, startPatientServer);
   if (!first || !second || !third || !fourth) expect.fail();
   const caller = newCaller(2);

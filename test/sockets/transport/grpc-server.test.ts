@@ -89,7 +89,7 @@ describe("a caller that does not finish its request", () => {
     await expectServing(address);
   });
 
-  test("the gRPC server keeps the connection of a caller with an unfinished request open until that caller's other calls have ended", async () => {
+  test("the gRPC server lets a caller's other calls finish before it closes the connection because of an unfinished request", async () => {
     const responds: (() => void)[] = [];
     const address = await startServer(
       (call, respond) => {
@@ -143,7 +143,7 @@ describe("a caller that does not read", () => {
     respond(call.messages.length === 0 ? ANSWER : call.messages);
   };
 
-  test("the gRPC server disconnects a caller that does not read its answer after sendTimeoutMs, and still serves other callers", async () => {
+  test("the gRPC server disconnects a caller when its answer has stayed unread for sendTimeoutMs, and still serves other callers", async () => {
     useFakeTimers();
     const address = await startServer(muchOrEcho, { sendTimeoutMs: FAKE_TIMEOUT_MS });
     const caller = new Http2Caller(address);
@@ -246,7 +246,7 @@ describe("idle connections at the gRPC server", () => {
     },
   );
 
-  test("the gRPC server closes a connection that has made calls after an hour without a call", async () => {
+  test("the gRPC server closes a previously used connection after it has been idle for an hour", async () => {
     useFakeTimers();
     const address = await startServer(echo, { sendTimeoutMs: 30_000 });
     const [idle, other] = [new Http2Caller(address), new Http2Caller(address)];
@@ -304,7 +304,7 @@ describe("limits on callers", () => {
     await expectServing(address);
   });
 
-  test("with many open connections, the gRPC server starts no HTTP/2 session for a silent connection, and still serves a real caller", async () => {
+  test("the gRPC server does not start an HTTP/2 session for a silent connection if many connections are already open, and still serves a real caller", async () => {
     const address = await startServer(echo);
     for (let count = 0; count < EAGER_SESSIONS; count += 1) await RawCaller.connect(address);
     const silent = await RawCaller.connect(address);

@@ -23,7 +23,10 @@ export type Report =
   | {
       readonly type: "done";
       readonly rounds: number;
-      /** For each leak check that failed: its name, and the active resources after and before it. */
+      /**
+       * One entry for each failed leak check, with the check's name and the active resources after and before the
+       * check.
+       */
       readonly leftovers: readonly string[];
       /** The number of calls whose callback never ran. */
       readonly pendingCalls: number;
@@ -88,8 +91,8 @@ async function listen(transport: Transport, handler: CallHandler): Promise<strin
 }
 
 /**
- * Runs the scenario `round`, and records any resources that it leaked. Checks immediately afterwards, so that no later
- * event-loop iteration can clean up.
+ * Runs the scenario `round`, and records any resources that it leaked. The check follows immediately, so that cleanup
+ * in a later event-loop iteration cannot hide a leak.
  */
 async function checkForLeaks(name: string, round: () => Promise<void>): Promise<void> {
   const before = resources();
@@ -100,8 +103,8 @@ async function checkForLeaks(name: string, round: () => Promise<void>): Promise<
 }
 
 /**
- * Lists the active Node.js resources, except for file operations. Those are left out because this program's own source
- * files are still being closed when it starts.
+ * Lists the active Node.js resources. File operations are left out, because Node is still closing this program's source
+ * files when the program starts.
  */
 function resources(): string {
   const kinds = process.getActiveResourcesInfo().filter((kind) => !/^(FS|File|Close)/.test(kind));

@@ -110,8 +110,8 @@ export class RawCaller {
   }
 
   /**
-   * Waits until the server has fully closed the connection. This side stays open and keeps writing. A failed write
-   * shows that the server has closed its socket instead of waiting for this side.
+   * Waits until the server has fully closed the connection. If the server has only ended its side, this client keeps
+   * writing: a write fails only after the server has closed its socket.
    */
   waitForClose(): Promise<void> {
     return eventually(() => {

@@ -30,8 +30,9 @@ export class StoreReference {
   }
 
   /**
-   * Merges the model of the other side of a split into this model. For each key the later write wins. The exception is
-   * a write that wrongly assumed that the key was absent because its side had started empty.
+   * Merges the model of the other side of a split into this model. For each key the later write wins, with one
+   * exception: a write loses if it relied on the key being absent, and the key was absent only because that side's
+   * shard had opened empty.
    */
   merge(other, now) {
     for (const key of this.keys) {

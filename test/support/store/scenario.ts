@@ -6,7 +6,8 @@ import { StoreNet } from "./net.js";
 
 /**
  * The starting point of a scripted scenario: an idle shard that holds a counter with the value 1. The fields `holder`,
- * `backup` and `spare` (a member without a copy) keep naming the members that had these roles at the start.
+ * `backup` and `spare` (a member without a copy) refer to the members that have these roles at the start, even if the
+ * roles change later.
  */
 class Stage {
   net = new StoreNet(3);
