@@ -38,14 +38,15 @@ function isUsageError(error: GossipError): boolean {
   return error.code.startsWith("INVALID_") || error.code === "TOO_MANY_SEEDS";
 }
 
-// A reader that closes the pipe early, such as `head`, is not a failure; a full disk is.
+// Exit with success if the reader of standard output closes the pipe early, as `head` does. Any other write error, such
+// as a full disk, is a failure.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code === "EPIPE") process.exit(EXIT_OK);
   process.stderr.write(`gossip: the output cannot be written: ${error.message}\n`);
   process.exit(EXIT_FAILURE);
 });
 
-// If the error cannot be written, the exit code still reports it.
+// Ignore write errors on standard error. The exit code still reports a failed command.
 process.stderr.on("error", () => {});
 
 process.exitCode = await run(process.argv);

@@ -42,8 +42,8 @@ export function App() {
 }
 
 /**
- * Moves the focus to the main content. It is called by a button, because an in-page link would change the URL hash,
- * which selects the view.
+ * Moves the focus to the main content. The "Skip to the content" control is a button that calls this function, because
+ * an in-page link would change the URL hash, which selects the view.
  */
 function skip(): void {
   document.getElementById("main")?.focus();

@@ -46,7 +46,7 @@ export function httpCheck(url: string): Check {
     });
 }
 
-/** Prefers the error's code, which is shorter than its message. */
+/** Describes a connection error by its code if it has one, because the code is shorter than the message. */
 function failureText(error: unknown): string {
   const cause = thrownCause(error) ?? error;
   return thrownCode(cause) ?? thrownText(cause);

@@ -1,5 +1,5 @@
-// Saves the changes made by `gossip info set` in the data directory, together with the settings at that time. After a
-// restart, a setting that has changed since the save overrides the saved value, as it does in a reload.
+// Saves the changes made by `gossip info set` in the data directory, together with the name and metadata settings that
+// were in effect. If such a setting differs after a restart, it overrides the saved value, as it does in a reload.
 
 import { unlink } from "node:fs/promises";
 import { join } from "node:path";
@@ -75,8 +75,8 @@ export async function readKeptInfo(
 }
 
 /**
- * Returns the settings that the agent would start with. They include the name and metadata saved in the data directory,
- * whose origin is given as that file.
+ * Returns the settings that the agent would start with, including the name and metadata saved in the data directory.
+ * For a saved value that differs from its setting, the reported origin is the file that holds the value.
  */
 export async function withKeptInfo(given: GivenSettings): Promise<GivenSettings> {
   const { settings, origins } = given;

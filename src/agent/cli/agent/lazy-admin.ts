@@ -12,15 +12,17 @@ import type { newServers } from "../../admin/admin-servers.js";
 const SERVERS = new URL("../admin/admin-servers.js", import.meta.url);
 
 /**
- * Returns a `newServers` that loads its module on first use. It uses `require`, which opens one file at a time.
- * `import` opens about a hundred files at once, which may fail in an overloaded agent, and Node never retries a failed
- * `import`. Without `require(esm)` support, the module is loaded immediately.
+ * Returns a version of `newServers` that loads the admin servers' module on its first call. It loads the module with
+ * `require()`, which opens one file at a time. `import()` opens about a hundred files at once, which may fail in an
+ * overloaded agent, and Node never retries a failed `import()`. If Node cannot `require()` an ES module, the module is
+ * imported immediately instead.
  */
 export async function lazyServers(): Promise<typeof newServers> {
   if (Reflect.get(process.features, "require_module") !== true)
     return (await import(SERVERS.href)).newServers;
   return (setup) => {
-    // Open a file first, so that a lack of file descriptors fails here and not halfway through loading.
+    // Open and close a file as a test, so that a process without free file descriptors fails here, and not halfway
+    // through loading the module.
     closeSync(openSync(SERVERS, "r"));
     return createRequire(SERVERS)(fileURLToPath(SERVERS)).newServers(setup);
   };

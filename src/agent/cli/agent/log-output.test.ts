@@ -54,7 +54,7 @@ test("an agent's log drops a line whose write fails, and reports the loss after 
   expect(lost).toEqual([{ count: 1, reason: "ENOSPC: no space left on device" }]);
 });
 
-test("an agent's logger writes a warning about lost log lines", () => {
+test("an agent's logger warns of lost log lines once writing works again", () => {
   const logger = createLogger("json", "info", output);
   logger.info("a");
   waiting.shift()?.onEnd(new Error("EPIPE"));

@@ -83,7 +83,8 @@ function standardOutput(): WriteLine {
 }
 
 /**
- * Returns a writer that runs one write at a time, so that lines stay in order. Each write includes all queued lines.
+ * Returns a function that writes lines to a file descriptor. Only one write is in flight at a time, so that lines stay
+ * in order. Lines that arrive during a write are batched into the next write.
  */
 export function fileWriter(descriptor: number): WriteLine {
   let waiting: { readonly line: string; readonly onEnd: Parameters<WriteLine>[1] }[] = [];

@@ -7,8 +7,9 @@ import type { FullSettings } from "./agent-settings.js";
 export type InfoSettings = Pick<FullSettings, "name" | "metadata">;
 
 /**
- * Returns the peer's name and metadata after the settings have changed from `before` to `wanted`. A value whose setting
- * did not change is kept, even if `gossip info set` has overridden it.
+ * Returns the peer's name and metadata after the agent's settings have changed from `before` to `wanted`. Only the
+ * values whose settings changed are replaced or removed. All other values stay as they are, including those set by
+ * `gossip info set`.
  */
 export function infoAfter(
   { name, metadata = {} }: PeerInfo,

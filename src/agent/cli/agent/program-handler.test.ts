@@ -53,7 +53,7 @@ describe("a program that answers requests for gossip agent --handle", () => {
     await expect(ended).rejects.toMatchObject({ code: "EXIT_SIGKILL" });
   });
 
-  test("an agent runs PROGRAM_CONCURRENCY instances of a --handle program at a time, and runs a further request later", async () => {
+  test("an agent runs at most PROGRAM_CONCURRENCY instances of a --handle program at a time, and queues further requests", async () => {
     const folder = testFolder();
     const program = script(`touch ${folder}/$$; while [ ! -e ${folder}/go ]; do sleep 0.05; done`);
     const marks = () => readdirSync(folder).filter((name) => /^\d+$/.test(name)).length;

@@ -46,8 +46,8 @@ export interface ListenerParts {
   readonly timeoutMs: number;
   readonly logger: KindLogger;
   /**
-   * Aborts when the agent's shutdown runs out of time, and kills the running program. The number of unhandled messages
-   * is logged.
+   * Aborts when the agent's shutdown runs out of time. The running program is then killed, the remaining messages are
+   * skipped, and their number is logged.
    */
   readonly signal?: AbortSignal;
 }

@@ -39,7 +39,7 @@ function start(peer: RecordingPeer, check: Check, timeoutMs = 60_000): ServiceHe
 }
 
 describe("the service health that an agent publishes", () => {
-  test("an agent publishes its service's health only when the health changes, with the reason of the first failure", async () => {
+  test("an agent publishes its service's health only when it switches between passing and failing, not when the failure reason changes", async () => {
     const peer = new RecordingPeer();
     const passing: CheckResult = { type: "passing" };
     const results = [passing, passing, failing("a"), failing("b"), passing];
@@ -55,7 +55,7 @@ describe("the service health that an agent publishes", () => {
     expect(peer.faults).toEqual([undefined, "a", undefined]);
   });
 
-  test("an agent publishes a failure if its health check times out, and publishes nothing if the check is stopped", async () => {
+  test("an agent reports its service as failing if the health check times out, but not if the agent itself stops the check", async () => {
     const peer = new RecordingPeer();
     const late = start(peer, scripted([]), 5);
     await eventually(() => expect(peer.infos).toHaveLength(1));
@@ -101,7 +101,7 @@ describe("the service health that an agent publishes", () => {
     expect(peer.info.metadata).toMatchObject({ health: "passing" });
   });
 
-  test("an agent keeps checking its service after publishing the health fails", async () => {
+  test("an agent keeps checking its service even if it fails to publish the result", async () => {
     const peer = new RecordingPeer();
     let refusals = 0;
     peer.updateInfo = () => {

@@ -16,7 +16,7 @@ const PUBLISH_FAILED = "the health of the service cannot be published";
 /** How long to keep waiting for a health check that has been aborted, before it is considered hung. */
 const END_GRACE_MS = 1_000;
 
-/** What a check needs of the peer. */
+/** The parts of a peer that the service health check uses to publish its result. */
 export type CheckedPeer = Pick<Peer, "address" | "info" | "updateInfo" | "setHealth">;
 
 /** The outcome of one check. */
@@ -90,8 +90,9 @@ export class ServiceHealth {
   }
 
   /**
-   * Publishes the result if it changed between passing and failing. The reason of the first failure is kept, because
-   * each update is sent to every peer, and a varying reason would cause endless updates.
+   * Publishes the check's result, unless the peer's metadata already has the same state, passing or failing. A changed
+   * failure reason alone is not published, because each update is sent to every peer, and a varying reason would cause
+   * endless updates.
    */
   #publish(result: CheckResult): void {
     const { address, info } = this.#peer;
@@ -127,7 +128,7 @@ async function overdue(signal: AbortSignal): Promise<CheckResult> {
   return { type: "failing", reason: "the check hangs" };
 }
 
-/** A check that cannot run, as when file descriptors run out, counts as failing. */
+/** Converts an error that a health check threw, for example because file descriptors ran out, into a failing result. */
 function failureOf(error: unknown): CheckResult {
   const reason = thrownText(error);
   return { type: "failing", reason: `the check cannot run: ${reason}` };

@@ -76,7 +76,7 @@ function defaultText(key: SettingKey): string {
   return text === "" || text === "false" ? "" : `default: ${text}`;
 }
 
-/** The texts of the flags that were given. */
+/** Returns the unparsed values of the setting flags that were given on the command line, keyed by setting. */
 export function flagTextsOf(command: Command): FlagTexts {
   const texts = new Map<SettingKey, readonly string[]>();
   for (const key of SETTING_KEYS) {
@@ -164,7 +164,10 @@ function checkTogether(settings: FullSettings, origins: ReadonlyMap<SettingKey, 
   }
 }
 
-/** Rewrites a peer option's error with the name and origin of the agent's setting. */
+/**
+ * Rewords an error about a peer option so that it names the agent's setting instead, and the flag, variable or config
+ * line that set it.
+ */
 function located(error: GossipError, origins: ReadonlyMap<SettingKey, string>): GossipError {
   const [option = ""] = /^info\.(name|metadata)|^\w+/.exec(error.message) ?? [];
   const key = SETTING_OF_OPTION[option];

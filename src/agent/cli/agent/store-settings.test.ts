@@ -21,7 +21,7 @@ test.each([
     { a: { ttlMs: Infinity, recoveryMs: 0, maxBytes: 1_000 } },
   ],
 ])(
-  "an agent parses the stores setting %s, and merges it with the adapters' default store options",
+  "an agent parses the stores setting %s, and adds an adapter's default options to a store with that adapter's name",
   async (yaml, stores) => {
     expect(await storesIn(yaml)).toEqual(stores);
   },

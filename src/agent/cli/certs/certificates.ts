@@ -137,7 +137,8 @@ async function importedKey(pem: string): Promise<webcrypto.CryptoKey> {
 
 function newSerial(): string {
   const bytes = webcrypto.getRandomValues(new Uint8Array(SERIAL_BYTES));
-  // Clears the top bit, which would make the number negative.
+  // Clear the top bit, which would make the serial number negative. Set the next bit, so that the first byte is never
+  // zero.
   bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x40;
   return Buffer.from(bytes).toString("hex");
 }

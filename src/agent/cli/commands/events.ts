@@ -71,7 +71,8 @@ async function showEvents(flags: EventsFlags): Promise<void> {
   for await (const answer of answers) {
     const { event } = answer;
     if (event === undefined) continue;
-    // Compute the start time only now, because the agent's clock offset is known after its first response.
+    // Compute the start time of `--since` here and not before the loop, because the agent's clock offset is known only
+    // after its first response.
     fromMs ??= agoMs === undefined ? 0 : agentNowMs(flags) - agoMs;
     const atMs = event.at === undefined ? agentNowMs(flags) : timestampMs(event.at);
     if (atMs < fromMs) continue;

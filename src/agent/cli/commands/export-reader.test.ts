@@ -26,7 +26,7 @@ test.each([
   ["UTF-16 without a byte order mark", Buffer.from(FILE, "utf16le")],
   ["neither a header line nor an end line", Buffer.from(`\n\n${ENTRY}`)],
 ])(
-  "gossip store import reads a file that has %s, both in one chunk and byte by byte",
+  "gossip store import reads a file that has %s, whether the file arrives in one chunk or byte by byte",
   async (_, bytes) => {
     expect(await read([bytes])).toEqual([`3 ${ENTRY}`]);
     expect(await read(Array.from(bytes, (byte) => Uint8Array.of(byte)))).toEqual([`3 ${ENTRY}`]);
@@ -50,7 +50,7 @@ test.each([
   ["had 2 keys", '{"end":true,"keys":2}'],
   ["cut off", HEADER],
 ])(
-  "gossip store import reads the lines before an invalid line, and then fails with that line's number and an error that contains: %s",
+  "gossip store import stops at an invalid line, and reports its line number with the text: %s",
   async (fault, line) => {
     const seen = await read([Buffer.from(`${HEADER}\n${ENTRY}\n`), Buffer.from(line, "latin1")]);
     expect(seen).toEqual([`2 ${ENTRY}`, expect.stringMatching(`^line 3: .*${fault}`)]);

@@ -56,8 +56,8 @@ export async function* readExport(
 }
 
 /**
- * Checks that an export is complete: a header line requires an end line with the matching key count. Input from another
- * program may have neither.
+ * Checks that an export is complete. If the input has a header line, it must also have an end line with the correct
+ * number of keys. Input from another program may omit both lines.
  */
 class FileCheck {
   #isEmpty = true;

@@ -10,8 +10,8 @@ import { printAnswer } from "../output/answer-output.js";
 import { plainTable } from "../output/table.js";
 
 /**
- * The default timeout of `gossip join`. It is long enough for the agent's attempt to reach a silent seed to time out
- * first.
+ * The default timeout of `gossip join`. It exceeds the agent's own timeout for a seed that does not answer, so that the
+ * command can report that seed's failure.
  */
 const JOIN_TIMEOUT_MS = 15_000;
 

@@ -82,7 +82,7 @@ async function request(
   throw new CommandFailed(`${reason}: ${printable(message)}`);
 }
 
-/** Prints the raw value. On a terminal it is sanitized first, because it could contain control codes. */
+/** Prints an answer's value to standard output. On a terminal, control codes in the value are sanitized first. */
 function printValue(value: Value): void {
   const { isTTY } = process.stdout;
   if (value.kind.case === "data" && !isTTY) process.stdout.write(value.kind.value);

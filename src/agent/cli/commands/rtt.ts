@@ -13,7 +13,8 @@ import { plainTable } from "../output/table.js";
 const HEAD = ["TO", "ROUND TRIP", "SILENT FOR", "DIALLED BY", "NEIGHBOUR"];
 
 /**
- * The default timeout of `gossip rtt`. It is long enough for the agent to report that a member did not send its links.
+ * The default timeout of `gossip rtt`. It exceeds the agent's own timeout for fetching a member's links, so that the
+ * command can report that the member did not answer.
  */
 const RTT_TIMEOUT_MS = 7_000;
 

@@ -94,7 +94,7 @@ export async function ask<T>(
 
 /**
  * Converts a call's error to a command failure. An HTTP 404 may come from an older agent that lacks the method, or from
- * a server that is not an agent. A `GetHealth` call distinguishes these two cases.
+ * a server that is not an agent. To tell the two apart, this function calls `GetHealth`, which every agent has.
  */
 async function failureOf(error: unknown, flags: ConnectionFlags): Promise<CommandFailed> {
   if (ConnectError.from(error).rawMessage !== "HTTP 404") return adminFailure(error, flags);

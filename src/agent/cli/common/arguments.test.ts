@@ -17,12 +17,12 @@ test.each(["", "5", "-1s", "1 year", "0.0001ms", "600h"])(
   },
 );
 
-test("repeated --where filters are combined with the operator and", () => {
+test('repeated --where filters are joined with "and", so that a member must match all of them', () => {
   expect(parseFilter("c", parseFilter("a or b"))).toBe("(a or b) and (c)");
   expect(parseFilter("", "a")).toBe("a");
 });
 
-test("the command line gives a hint for a metadata value that looks like several pairs, and for the metadata key name", () => {
+test('the command line prints a hint if a metadata value looks like several key=value pairs, or if a metadata key is called "name"', () => {
   expect(metadataHints({ role: "ops,zone=a", name: "edge", zones: "a,b" })).toEqual([
     expect.stringContaining("role= is one value"),
     expect.stringContaining("--name"),

@@ -21,8 +21,8 @@ export function parseDuration(text: string): number {
 }
 
 /**
- * Parses a duration, or 0 for an unlimited lifetime. A lifetime needs no timer, so it may exceed the limit on other
- * durations.
+ * Parses a lifetime: a duration, or 0 for unlimited. A lifetime may be longer than other durations, because it is never
+ * used as a timer delay.
  */
 export function parseLifetime(text: string): number {
   const lifetimeMs = text === "0" ? 0 : durationMsOf(text, Number.MAX_SAFE_INTEGER);

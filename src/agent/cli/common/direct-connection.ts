@@ -27,7 +27,7 @@ export function directConnection({ timeoutMs, signal, tls }: DirectSetup): Creat
     const name = (host ?? "").replace(/^\[(.*)\]$/, "$1");
     const fail = (error: Error): void => {
       stop();
-      // The type requires a socket even with an error.
+      // The callback's type demands a socket argument even when there is an error, hence the cast.
       onCreated(error, undefined as never);
     };
     const succeed = (socket: Socket): void => {

@@ -10,7 +10,10 @@ import { CommandFailed } from "./command-failed.js";
 import { jsonOrBytes } from "./json-or-bytes.js";
 import { usage } from "./usage.js";
 
-/** The size limit of one request. */
+/**
+ * The size limit of a value that a command reads from a file or from standard input. It equals the default size limit
+ * of one admin request.
+ */
 const MAX_VALUE_BYTES = 1_048_576;
 
 /** The flags of a command that sends a value. */
@@ -42,7 +45,8 @@ export async function givenValue(
     throw usage("a value and --file cannot both be sent: give one of them");
   }
   if (text === undefined && file === undefined) {
-    // Only warn: reading standard input without being asked could hang, or consume the calling script's input.
+    // No value was given. If input is piped in, warn but do not read it: reading standard input unasked could hang, or
+    // consume the calling script's input.
     if (hasPipedInput()) warn("no value is sent: to send the standard input, give - as the value");
     return {};
   }

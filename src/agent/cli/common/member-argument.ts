@@ -1,5 +1,5 @@
-// Resolves a command's `<member>` argument, which is an address or a unique name. Each command prefers either live or
-// dead members, because a member that restarted at a new address is still listed as dead at its old address.
+// Resolves a command's `<member>` argument, which is an address or a unique name. A name can match both a live and a
+// dead member if the member restarted at a new address, so each command says which of the two it prefers.
 
 import { bracketsHint, parseAddress, printable } from "gossip/internal/peer.js";
 import type { Member } from "../../gen/gossip/admin/v1/admin_pb.js";
@@ -8,7 +8,10 @@ import type { ClientFlags } from "./admin-client.js";
 import { AdminRefusal } from "./admin-failure.js";
 import { listAll } from "./member-list.js";
 
-/** Resolves the argument to an address, preferring live or dead members according to `meant`. */
+/**
+ * Resolves a `<member>` argument to an address. If the name matches both live and dead members, `meant` selects which
+ * kind to use.
+ */
 export async function addressOf(
   member: string,
   flags: ClientFlags,

@@ -6,7 +6,10 @@ import { devNull } from "node:os";
 import { pause, savedText, thrownCode } from "gossip/internal/peer.js";
 
 const POLL_MS = 10;
-/** A writer has two seconds to open a named pipe. After it has opened the pipe, there is no time limit. */
+/**
+ * How many times a named pipe is polled for a writer before the read fails, which amounts to two seconds. Once a writer
+ * has opened the pipe, there is no time limit.
+ */
 const POLLS_FOR_WRITER = 200;
 
 /**
@@ -19,7 +22,8 @@ export async function pipeText(
 ): Promise<{ type: "text"; text: string } | { type: "fault"; fault: string } | undefined> {
   if (path === devNull) return { type: "text", text: "" };
   if (!(await stat(path).catch(() => undefined))?.isFIFO()) return undefined;
-  // Open it non-blocking, because a blocking read would hold a thread that not even `process.exit` can stop.
+  // Open the pipe in non-blocking mode, because a blocking read would occupy a thread that not even `process.exit` can
+  // stop.
   const pipe = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     const buffer = Buffer.alloc(maxBytes + 1);

@@ -22,7 +22,7 @@ export class DemoAgent {
   readonly ended: Promise<void>;
   /** The peer's advertised address. */
   address = "";
-  /** The `host:port` of its admin service and dashboard. */
+  /** The `host:port` of this demo process's admin service and dashboard. */
   admin = "";
   /** The names in this process's member list after the latest join. */
   listed: readonly string[] = [];

@@ -8,8 +8,8 @@ import { DemoAgent, type Ending } from "./demo-agent.js";
 export const NAMES = ["alice", "bob", "carol", "dave", "erin"] as const;
 
 /**
- * The demo processes that may run the singleton. The demo kills the process that runs it, so the first and last
- * processes, which later steps need, are excluded.
+ * The demo processes that may run the singleton. The first and last processes are excluded, because the demo kills the
+ * process that runs the singleton, and later steps need those two.
  */
 const CANDIDATES: readonly string[] = NAMES.slice(1, -1);
 

@@ -9,7 +9,10 @@ import { startAdmin } from "../../admin/start-admin.js";
 
 const ANY_FREE_PORT = "127.0.0.1:0";
 const MAX_POLL_PERIOD_MS = 100;
-/** The timeout of calls, equal to the demo's timeout for one step. */
+/**
+ * The timeout of this process's store calls and questions, and of its retries to listen. It equals the timeout of one
+ * demo step.
+ */
 const PATIENCE = { timeoutMs: 60_000 };
 
 /** The settings of one demo process, which it receives as JSON in its command-line argument. */
@@ -38,13 +41,14 @@ process.once("disconnect", () => process.exit(1));
 const setup: MemberSetup = JSON.parse(process.argv[2] ?? "");
 const peer = await Peer.start({
   address: setup.listen ?? ANY_FREE_PORT,
-  // After a crash, an outgoing connection may hold the port for a moment.
+  // Keep retrying to listen, because after a crash an outgoing connection may occupy this process's old port for a
+  // moment.
   listenRetryMs: PATIENCE.timeoutMs,
   seeds: setup.seeds,
   info: { name: setup.name, metadata: { release: setup.release } },
   pingPeriodMs: 200,
-  // A crash is detected immediately by the closed port, so a long timeout costs nothing and avoids false suspicions on
-  // a busy machine.
+  // Use a long probe timeout, to avoid false suspicions on a busy machine. It does not slow the demo down, because a
+  // crash is detected immediately from the closed port.
   probeTimeoutMs: 10_000,
 });
 const admin = await startAdmin(peer, { address: setup.admin ?? ANY_FREE_PORT }).catch(() =>

@@ -8,7 +8,10 @@ import { DemoCast, NAMES } from "./demo-cluster.js";
 import { printAsJson, printAsText } from "./demo-output.js";
 import { playRound, type Stage, withStepTimeout } from "./demo-story.js";
 
-/** The pause between the parts of the demo. It is long enough to see on the dashboard what the previous part did. */
+/**
+ * The pause between the parts of the demo. It gives the viewer time to see the effect of the previous part on the
+ * dashboard.
+ */
 const PAUSE_MS = 4_000;
 const END_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
@@ -49,7 +52,7 @@ async function demo({ once, json }: DemoFlags): Promise<void> {
   try {
     await (isRepeated ? playOn(stage) : playOnce(stage));
   } catch (error) {
-    // Quitting interrupts the current step; that is expected.
+    // Ignore the error if the user has quit, because quitting makes the current step fail.
     if (!quitter.signal.aborted) throw error;
   } finally {
     await cast.end("kill");

@@ -37,8 +37,8 @@ export function printAnswer<Name extends AnsweredCommand>(
 ): void {
   const shape: AnswerShape = ANSWER_SHAPES[name];
   const json = plainJson(shape.schema, answer);
-  // Sanitize control characters on a terminal. Piped output is left unchanged, except for store contents, which the
-  // application's users may have written.
+  // Sanitize control characters if the output is a terminal. The output of the `store` commands is sanitized even when
+  // piped, because the application's users may have written a store's contents.
   const harmless = process.stdout.isTTY || name.startsWith("store ") ? printableLines : String;
   switch (format) {
     case "table":

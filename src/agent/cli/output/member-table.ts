@@ -14,7 +14,7 @@ import {
 import { formatDuration, shortened, spanMs } from "./output.js";
 import { plainTable } from "./table.js";
 
-/** How much of a member's metadata a table shows. */
+/** The maximum number of characters of a member's metadata that the member table shows. */
 const METADATA_WIDTH = 60;
 const NAME_WIDTH = 32;
 const NAME_END = 8;

@@ -10,7 +10,9 @@ const UNITS: readonly (readonly [unit: string, ms: number])[] = [
   ["s", 1_000],
 ];
 
-/** Truncates to `length` characters, the last of which is then an ellipsis. */
+/**
+ * Truncates text to at most `length` characters. Truncated text ends with an ellipsis, which counts towards the length.
+ */
 export function shortened(text: string, length: number): string {
   const characters = Array.from(text);
   if (characters.length <= length) return text;
@@ -49,7 +51,10 @@ export function fitted(text: string): string {
     .join("\n");
 }
 
-/** Whether the terminal shows colours, and the user wants them (`NO_COLOR`). */
+/**
+ * Whether standard output is a terminal that supports colours, and the user has not disabled them, for example with
+ * `NO_COLOR`.
+ */
 export function hasColors(): boolean {
   return process.stdout.isTTY && process.stdout.hasColors();
 }

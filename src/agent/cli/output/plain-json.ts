@@ -74,7 +74,10 @@ function plainEnum({ sharedPrefix = "" }: DescEnum, json: JsonValue): JsonValue 
   return json.slice(sharedPrefix.length).toLowerCase().replaceAll("_", "-");
 }
 
-/** Protobuf JSON writes 64-bit integers as strings; safe integers become numbers again. */
+/**
+ * Converts a 64-bit integer, which protobuf JSON writes as a string, back to a number if it is a safe integer. Other
+ * values are returned unchanged.
+ */
 function plainScalar(type: ScalarType | undefined, json: JsonValue): JsonValue {
   const isNumber = type !== undefined && WHOLE_NUMBERS.has(type) && typeof json === "string";
   return isNumber && Number.isSafeInteger(Number(json)) ? Number(json) : json;

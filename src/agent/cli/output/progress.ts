@@ -16,8 +16,8 @@ export function startProgress(label: string, { hasTotal = true } = {}): Progress
     return { update: () => {}, print: (text) => console.log(text), stop: () => {} };
   }
   const format = `${label} ${hasTotal ? "{bar} {value}/{total}" : "{value}"}, {duration_formatted}`;
-  // Use options that leave the terminal's modes, such as line wrapping, unchanged. Ctrl-C would otherwise leave the
-  // terminal in the changed mode.
+  // Choose options that leave the terminal's modes, such as line wrapping, unchanged. A changed mode would not be
+  // restored after Ctrl-C.
   const bar = new SingleBar(
     { format, stream: process.stderr, clearOnComplete: true, linewrap: true },
     Presets.shades_grey,

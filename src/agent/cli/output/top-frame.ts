@@ -27,7 +27,7 @@ export interface Size {
   readonly rows: number;
 }
 
-/** Members that need attention come first. */
+/** The sort rank of each member status in `gossip top`. Members that need attention come first. */
 const STATUS_ORDER: Readonly<Record<MemberStatus, number>> = {
   [MemberStatus.SUSPECTED]: 0,
   [MemberStatus.FAILED]: 1,
@@ -35,7 +35,9 @@ const STATUS_ORDER: Readonly<Record<MemberStatus, number>> = {
   [MemberStatus.LEFT]: 3,
   [MemberStatus.UNSPECIFIED]: 4,
 };
-/** Rows that are neither a member nor an event: the summary, headers, blank lines and the footer. */
+/**
+ * The number of screen rows that show neither a member nor an event: the summary, headers, blank lines and the footer.
+ */
 const FIXED_ROWS = 8;
 const LEAST_MEMBER_ROWS = 3;
 

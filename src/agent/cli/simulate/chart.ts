@@ -39,7 +39,8 @@ export async function drawSvg(charts: readonly Chart[]): Promise<string> {
         data: series.map(({ name }) => name),
         top: index * CHART_HEIGHT + 36,
         width: "90%",
-        // Without a browser, text widths are estimates, and a wide font needs more room.
+        // Leave a wide gap between legend entries. Without a browser, ECharts only estimates text widths, so entries in
+        // a wide font could overlap.
         itemGap: 26,
       })),
       grid: charts.map((_, index) => ({

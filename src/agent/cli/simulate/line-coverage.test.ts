@@ -28,7 +28,7 @@ test.each([
   ["once", 1, []],
   ["more often than V8 can count", -(2 ** 31), []],
 ])(
-  "the simulator's line coverage counts a line as reached unless its execution count is zero (the line ran %s)",
+  "the simulator's line coverage reports a line as unreached only if it never ran (here it ran %s)",
   (_, count, unreached) => {
     const ranges = [{ startOffset: 0, endOffset: CODE.length, count }];
     const functions = [{ functionName: "", isBlockCoverage: true, ranges }];

@@ -12,8 +12,8 @@ interface UnreachedLine {
   /** The trimmed source line. */
   readonly text: string;
   /**
-   * The innermost named function that contains the line. Empty at the top level, and in a class
-   * that was never instantiated, whose methods V8 does not distinguish.
+   * The name of the innermost named function that contains the line. It is empty for top-level code. It is also empty
+   * in a class that was never instantiated, because V8 does not report such a class's methods separately.
    */
   readonly functionName: string;
 }
@@ -25,7 +25,9 @@ export interface FileCoverage {
   /** The number of executable lines. */
   readonly lines: number;
   readonly unreached: readonly UnreachedLine[];
-  /** The unreached lines as ranges, with no reached line inside. */
+  /**
+   * The unreached lines, merged into ranges. A range may span non-executable lines, but never a line that was reached.
+   */
   readonly unreachedRanges: readonly (readonly [first: number, last: number])[];
   /** Lines of which only a part was reached. */
   readonly partlyReached: readonly number[];
@@ -53,7 +55,7 @@ export class LineCoverage {
   readonly #scripts = new Map<string, CoveredScript>();
 
   constructor() {
-    // A file that no process loads counts as unreached.
+    // Register every built file up front, so that a file that no process loads counts as unreached.
     for (const [file, map] of Object.entries(readMaps())) {
       const url = new URL(file, LIBRARY).href;
       this.#scripts.set(url, new CoveredScript(url, map));
@@ -93,10 +95,12 @@ class CoveredScript {
 
   add({ functions }: ScriptCoverage): void {
     const here = new Uint8Array(this.#reached.length);
-    // Nested ranges come after the range that contains them.
+    // V8 lists a nested range after the range that contains it, so the inner range's count overwrites the outer range's
+    // count.
     for (const { functionName: name, ranges } of functions) {
       for (const { startOffset, endOffset, count } of ranges) {
-        // Compare with zero, because V8's count overflows to a negative number after 2^31 executions.
+        // Test for a count of zero instead of a positive count, because V8's count overflows to a negative number after
+        // 2^31 executions.
         here.fill(count === 0 ? 0 : 1, startOffset, endOffset);
       }
       const [range] = ranges;

@@ -1,6 +1,6 @@
 // Runs simulations with random faults: one simulation with its full result, or many with a summary. A failed simulation
-// is reduced to the fewest faults, peers and time that were found to fail in the same way, and is printed with the
-// command that replays it.
+// is shrunk to the smallest variant found (in faults, peers and duration) that fails in the same way. The command that
+// replays that variant is printed.
 
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
@@ -46,7 +46,10 @@ interface RunsSummary {
   readonly fired: Readonly<Record<PlannedKind, number>>;
   /** Always empty. The field is kept only so that programs that parse the JSON output still find it. */
   readonly known: Readonly<Record<string, number>>;
-  /** The number of times that a running member was removed while some members, but not a majority, could reach it. */
+  /**
+   * The number of times that a running member was removed from the cluster although a minority of the members could
+   * still reach it.
+   */
   readonly doubtfulRemovals: number;
   /** A hash of the event traces of all simulations, in the order of their random seeds. */
   readonly traceHash: string;

@@ -12,8 +12,8 @@ import { brokenRun, type RunOrder, type RunOutcome, type RunReport } from "./run
  */
 const WORKER_FILE = fileURLToPath(new URL("../cli/simulate/run-worker.js", import.meta.url));
 /**
- * The number of simulations that are assigned to a worker at a time, so that it never has to wait for its next
- * assignment.
+ * The number of simulations that are assigned to a worker at a time. With more than one, the worker never has to wait
+ * for its next assignment.
  */
 const SEEDS_AHEAD = 2;
 /**

@@ -22,8 +22,8 @@ export interface SimulateFlags {
 }
 
 /**
- * The value of `--faults`: which of a simulation's planned faults to inject, by index. `numbers` is undefined for all
- * of them.
+ * The parsed value of `--faults`. `numbers` lists the indexes of the simulation's planned faults to inject, and is
+ * undefined if all of them are to be injected.
  */
 export interface FaultChoice {
   readonly numbers: readonly number[] | undefined;

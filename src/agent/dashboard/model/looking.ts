@@ -39,8 +39,8 @@ export async function pollReach(signal: AbortSignal): Promise<void> {
 
 /**
  * Collects one reachability report from each member. The reports arrive one by one, and are shown in batches a few
- * times a second. The stream is closed when a member reports for the second time, because keeping it open would
- * permanently take another of the few connections that a browser allows per host.
+ * times a second. A second report from the same member means that the round is complete, and the stream is then closed.
+ * An open stream would permanently occupy one of the few connections that a browser allows per host.
  */
 async function askForReach(signal: AbortSignal): Promise<void> {
   const fresh = new Map<string, ProbeReport>();
@@ -82,7 +82,10 @@ export async function pollLinks(signal: AbortSignal): Promise<void> {
 /** The addresses of the members whose round-trip time is currently on screen. */
 export const seenMembers = makeSignal<readonly string[]>([]);
 
-/** The measured round trips to members that the agent has no link to. */
+/**
+ * The round-trip times, in milliseconds by address, that the page has requested for members to which the agent has no
+ * link.
+ */
 export const askedRoundTrips = makeSignal<AskedRoundTrips>(new Map());
 
 /** When each member was last measured. A failed attempt counts too, so that it is not retried immediately. */

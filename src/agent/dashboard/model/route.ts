@@ -10,13 +10,13 @@ import { readQuery, writeQuery } from "./member-table/query-text.js";
 export interface StateChoice {
   readonly kind: "map" | "presence";
   readonly name: string;
-  /** The lifetime of a key, or 0 if keys never expire. */
+  /** The configured lifetime of the selected map's keys, or 0 if its keys never expire. */
   readonly lifetimeMs: number;
 }
 
 /** A view that the navigation links to, or the page of one member. */
 export type Route =
-  /** The member list. Without a query, it shows all members with the columns that the user chose last. */
+  /** The member list. Without a query, it shows all members, in the columns that the user last chose. */
   | { readonly type: "members"; readonly query?: ListQuery }
   | { readonly type: "overview" }
   | { readonly type: "graph" }

@@ -5,8 +5,8 @@ import { signal } from "@preact/signals";
 const TICK_MS = 1_000;
 
 /**
- * Clock offsets up to this size are ignored, because the Date header has a resolution of one second and takes time to
- * arrive.
+ * A difference between the agent's clock and the browser's clock is ignored up to this size. It is measured from the
+ * Date header, which has a resolution of one second and takes time to arrive.
  */
 const NEAR_MS = 3_000;
 let leadMs = 0;

@@ -39,8 +39,8 @@ export const FIGURES_PERIOD_MS = 2_000;
 export const FIGURES_KEPT_MS = 3_600_000;
 
 /**
- * How often the whole statistics history is reloaded while a chart is visible. The agent keeps fewer samples of older
- * periods, and the reload drops the page's surplus samples too.
+ * How often the page reloads the whole statistics history while a chart is visible. The agent thins out its older
+ * samples, and the reload thins out the page's copy in the same way.
  */
 export const FIGURES_RELOAD_MS = 600_000;
 
@@ -53,20 +53,20 @@ export const FIGURES_FINE_MS = 600_000;
 export const FIGURES_STEP_MS = 10_000;
 
 /**
- * A chart's line breaks between samples that are further apart than this. The agent keeps old samples ten seconds
- * apart.
+ * A chart leaves a gap in its line between two samples that are further apart than this. The value is well above the
+ * ten seconds that separate the agent's older samples.
  */
 export const FIGURES_BREAK_MS = 30_000;
 
 /** Events older than this are not animated in the graph. */
 export const SPREADING_MS = 10_000;
 
-/** The pause between two polls of which members can reach each other, while a view shows that data. */
+/** The pause between two polls of the members' reachability reports, while a view shows those reports. */
 export const REACH_PERIOD_MS = 4_000;
 
 /**
- * The pause between two polls of which members can reach each other in a large cluster, where each poll queries many
- * members.
+ * The pause between two polls of the members' reachability reports in a large cluster. It is longer than in a small
+ * cluster, because each poll queries many members.
  */
 export const LARGE_REACH_PERIOD_MS = 15_000;
 
@@ -95,15 +95,18 @@ export const NAMED_IN_MATRIX = 120;
 /** How many membership changes the graph animates at the same time. Further changes are not animated. */
 export const SPREADS_AT_ONCE = 6;
 
-/** How often the visible rows are checked for members whose round-trip time is missing. */
+/** How often the page looks for visible members whose round-trip time needs to be measured. */
 export const ROUND_TRIPS_PERIOD_MS = 500;
 
-/** How long a measured round trip is kept before it is measured again, if its row is visible. */
+/**
+ * How long the page shows a measured round-trip time before it measures that member again. Only members in visible rows
+ * are measured.
+ */
 export const ROUND_TRIP_KEPT_MS = 60_000;
 
 /**
- * The number of concurrent round-trip measurements. Two streams and the `Diagnose` call use three more of the browser's
- * six connections per host.
+ * The maximum number of round-trip measurements that the page runs concurrently. A browser allows six connections per
+ * host, and the page's two streams and its `Diagnose` call already use three.
  */
 export const ROUND_TRIPS_AT_ONCE = 2;
 
@@ -127,7 +130,7 @@ export const POLL_PERIOD_MS = 2_000;
 /** How long members may take to answer a question. It must stay below {@link CALL_TIMEOUT_MS}. */
 export const ASK_TIMEOUT_MS = 5_000;
 
-/** How much of one answer the page shows. */
+/** The maximum number of characters that the page shows of one member's answer to a question. */
 export const ANSWER_CHARACTERS = 1_000;
 
 /** The maximum number of rows in a card's table: enough for all topics that a peer holds by default. */
@@ -145,5 +148,8 @@ export const PAGE_KEYS = 20;
 /** The number of prefixes, and of largest entries, that a store's usage lists. */
 export const USAGE_ROWS = 10;
 
-/** A store with more keys than this is measured only on request, because measuring reads every value. */
+/**
+ * The dashboard measures a store's usage automatically only up to this many keys. For a larger store the user has to
+ * request it, because measuring reads every value.
+ */
 export const KEYS_MEASURED_UNASKED = 10_000;

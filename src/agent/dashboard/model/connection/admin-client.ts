@@ -38,7 +38,10 @@ const clocked: Interceptor = (next) => async (request) => {
   return response;
 };
 
-/** The admin client. It calls the page's own origin, so that the page works wherever the agent is served. */
+/**
+ * The client for the agent's admin service. Its base URL is derived from the page's own URL, so that the page works at
+ * any host or path.
+ */
 export const admin: AdminClient = createClient(
   AdminService,
   createConnectTransport({

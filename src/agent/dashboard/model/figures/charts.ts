@@ -14,7 +14,10 @@ export interface Series {
 export interface ChartModel {
   readonly title: string;
   readonly about: string;
-  /** The name of a statistic. The chart is shown only if the samples contain that statistic. */
+  /**
+   * The name of the statistic that this chart depends on. The chart is shown only if the samples contain that
+   * statistic.
+   */
   readonly needs: string;
   readonly series: readonly Series[];
   /** Formats a value for display. */

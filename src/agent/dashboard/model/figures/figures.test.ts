@@ -17,7 +17,7 @@ test("a dashboard chart computes a counter's rate across samples that lack that 
   expect(rates(run, "n")).toEqual([null, undefined, 5]);
 });
 
-test("a dashboard chart computes a mean as the sum's increase divided by the count's increase, and skips intervals in which the count did not increase", () => {
+test("a dashboard chart plots a mean as the increase of a sum divided by the increase of a count, and skips intervals without new events", () => {
   const run = [
     sample(0, { sum: 1, count: 1 }),
     sample(2_000, { sum: 4, count: 3 }),
@@ -56,7 +56,7 @@ test("a dashboard chart of a long time span keeps one sample per ten seconds, an
   expect(spanOf([...old, ...latest], 5 * MINUTE_MS)).toHaveLength(301);
 });
 
-test("new statistics samples from the agent replace the dashboard's samples of the same period, and earlier samples are kept", () => {
+test("the dashboard replaces its statistics samples with the agent's new samples for the same period, and keeps earlier samples", () => {
   const known = [sample(1_000, { n: 1 }), sample(2_000, { n: 2 }), sample(3_000, { n: 3 })];
   const told = [sample(2_000, { n: 20 }), sample(4_000, { n: 40 })];
   expect(mergeSamples(known, told)).toEqual([known[0], ...told]);

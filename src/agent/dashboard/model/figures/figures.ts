@@ -36,10 +36,16 @@ export function mergeSamples(known: readonly Sample[], told: readonly Sample[]):
   return [...before, ...told].filter(({ atMs }) => atMs >= last.atMs - FIGURES_KEPT_MS);
 }
 
-/** Marks a gap in which the agent took no samples: it was down, or its machine slept. */
+/**
+ * A sentinel for a sample's statistics. It marks a period in which the agent took no samples, because it was down or
+ * its machine slept.
+ */
 const NOTHING: Sample["figures"] = {};
 
-/** The samples of the latest `spanMs`, with a break at each gap. */
+/**
+ * Returns the samples of the last `spanMs` for a chart. A long span is thinned out, and a marker sample that breaks the
+ * line is inserted wherever samples are missing.
+ */
 export function spanOf(all: readonly Sample[], spanMs: number): readonly Sample[] {
   const endMs = all.at(-1)?.atMs ?? 0;
   const wanted = all.filter(({ atMs }) => atMs >= endMs - spanMs);

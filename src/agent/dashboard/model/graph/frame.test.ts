@@ -14,7 +14,7 @@ test("the dashboard's graph fits all member positions into the view, with a marg
   }
 });
 
-test("the dashboard's graph limits the zoom for a single member, and computes no centre and zoom if there are no members", () => {
+test("the dashboard's graph caps the automatic zoom for a single member, and does not fit the view when there are no members", () => {
   expect(frameOf([{ x: 3, y: 4 }], 900, 600)).toEqual({ x: 3, y: 4, scale: 2 });
   expect(frameOf([], 900, 600)).toBeUndefined();
 });

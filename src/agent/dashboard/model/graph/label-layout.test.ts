@@ -8,7 +8,7 @@ test.each([
   [30, 30],
   [200, 20],
 ])(
-  "when the dashboard's graph has %i members on a circle, at least %i get a label, and no two labels overlap",
+  "the dashboard's graph of %i members on a circle labels at least %i of them, and no two labels overlap",
   (count, least) => {
     const members = Array.from({ length: count }, (_, index) => {
       const angle = (2 * Math.PI * index) / count;

@@ -7,7 +7,7 @@ const line = adjacencyOf([
   ["b", "c"],
 ]);
 
-test("the dashboard's animation of a membership change moves hop by hop from its origin, and ends when the last member's highlight has faded", () => {
+test("the dashboard animates a membership change hop by hop from its origin, until the last member's highlight has faded", () => {
   const spread = new Spread("updated", "a", line, 1_000);
   const half = 1_000 + HOP_MS / 2;
   expect(spread.sparks(half)).toEqual([{ from: "a", to: "b", share: 0.5 }]);
@@ -24,7 +24,7 @@ test("the dashboard's graph highlights a member when the animation of a change r
   expect(spread.glows(HOP_MS - 1).map(({ address }) => address)).toEqual(["a"]);
 });
 
-test("the dashboard's animation of a change at a member without links shows no moving dots, and ends when that member's highlight has faded", () => {
+test("the dashboard animates a change at a member without links only by highlighting that member", () => {
   const spread = new Spread("failed", "lost", line, 0);
   expect(spread.sparks(10)).toEqual([]);
   expect(spread.isOver(GLOW_MS)).toBe(true);

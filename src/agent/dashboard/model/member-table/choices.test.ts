@@ -44,7 +44,7 @@ test("the dashboard's member list offers filters for the phase, and for each met
   ]);
 });
 
-test("the dashboard's member list offers the most common metadata keys, plus the keys that are already selected", () => {
+test("the dashboard's member list offers a limited number of the most common metadata keys, and always includes keys that are already selected", () => {
   const text = { kind: { case: "text" as const, value: "x" } };
   const members = Array.from({ length: KEYS_OFFERED + 5 }, (_, index) =>
     memberView(

@@ -40,7 +40,7 @@ test("a search in the dashboard's member list matches members that contain all i
   expect(titles({ search: "web nowhere" })).toEqual([]);
 });
 
-test("the dashboard's member list shows a member only if it matches one of the selected values of every filtered field", () => {
+test("the dashboard's member list combines the selected values of one filter with OR, and different filters with AND", () => {
   expect(titles({ filters: new Map([["status", ["failed"]]]) })).toEqual(["db"]);
   expect(titles({ filters: new Map([["status", ["failed", "live"]]]) })).toHaveLength(4);
   const both = new Map([
@@ -51,7 +51,7 @@ test("the dashboard's member list shows a member only if it matches one of the s
   expect(titles({ filters: new Map([["meta.zone", [""]]]) })).toEqual(["zed", "db", "web-10"]);
 });
 
-test("the dashboard's member list counts the members for each value of a field with all filters applied except that field's own filter", () => {
+test("the member counts on a filter's buttons in the dashboard respect all other filters, but ignore that filter's own selection", () => {
   const filters = new Map([["status", ["live"]]] as const);
   const counts = countValues(MEMBERS, { ...WHOLE_LIST, filters }, ["status", "phase", "meta.zone"]);
   expect(counts.get("status")).toEqual(new Map(Object.entries({ live: 3, failed: 1 })));
@@ -71,7 +71,7 @@ test("the dashboard's member list sorts unknown values last, or first in descend
   expect(titles({ sortField: "meta.zone" })[0]).toBe("web-9");
 });
 
-test("the dashboard's member list sorts by the round-trip times that the page requested as well as by those from the agent's probes", () => {
+test("the dashboard's member list sorts by round-trip time using both on-demand measurements and the agent's probe results", () => {
   const asked = new Map([["10.0.0.3:1", 1]]);
   const query = { ...WHOLE_LIST, sortField: "roundTrip" } as const;
   const [first, second] = selectMembers(MEMBERS, query, asked);

@@ -50,7 +50,10 @@ export function roundTripTo(member: MemberView, asked: AskedRoundTrips): number 
   return member.roundTripMs ?? asked.get(member.address);
 }
 
-/** Whether the page should measure a member's round trip, because the agent has none and the member can be measured. */
+/**
+ * Whether the page should request a round-trip measurement for this member. That is the case for a live or suspected
+ * member without a round-trip time, unless it is the agent itself or a legacy peer.
+ */
 export function lacksRoundTrip({
   isSelf,
   isLegacy: isOriginal,

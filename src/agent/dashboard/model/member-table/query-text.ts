@@ -12,8 +12,8 @@ import {
 import { type Filters, type ListQuery, type SortField, WHOLE_LIST } from "./member-list.js";
 
 /**
- * Encodes a query. The sort order is always included, so that the text is never empty: a URL without a query shows the
- * user's own saved columns, while a shared URL must show the sender's columns.
+ * Encodes the member list's settings as a URL query. The sort order is always included, so that the result is never
+ * empty. A URL without a query would show the recipient's saved columns instead of the sender's.
  */
 export function writeQuery(query: ListQuery): string {
   const { search, filters, sortField, isDescending, group, columns } = query;
@@ -21,7 +21,7 @@ export function writeQuery(query: ListQuery): string {
   if (search !== "") text.set("search", search);
   for (const [field, values] of filters) for (const value of values) text.append(field, value);
   if (group !== undefined) text.set("group", keyOf(group));
-  // An empty column name means no columns at all.
+  // Encode an empty list of columns as one empty column name, to distinguish it from the default columns.
   for (const column of columns?.length === 0 ? [""] : (columns ?? [])) {
     text.append("column", column);
   }

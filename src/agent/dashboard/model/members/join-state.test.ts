@@ -23,12 +23,9 @@ describe("an agent's join state in the dashboard", () => {
     [{ counts: { live: 1 } }, "first"],
     [{ counts: { live: 1, failed: 2 } }, "last"],
     [{ joined: false, counts: { live: 1 } }, "not-joined"],
-  ])(
-    "for an agent whose health response has %o, the dashboard derives the join state %s",
-    (of, type) => {
-      expect(joinStateOf(health(of))).toBe(type);
-    },
-  );
+  ])("the dashboard maps an agent's health response with %o to the join state %s", (of, type) => {
+    expect(joinStateOf(health(of))).toBe(type);
+  });
 });
 
 test("the dashboard describes the outcome of the latest attempt to reach a seed, and when the seed is retried", () => {

@@ -34,8 +34,8 @@ const PLAIN_WORDS: readonly (readonly [RegExp, string])[] = [
 export function seedWords({ seed, endedAt, answered, reason: said }: SeedAttempt): string {
   if (endedAt === undefined) return "is being tried";
   if (answered) return "answered";
-  // Strip the seed's address from the reason. The reason begins with the dialled address, because a name may resolve to
-  // several addresses.
+  // Remove the seed's address from the start of the reason, because the page already shows it. If the seed is a host
+  // name, the reason may start with a resolved address instead, which is kept.
   const reason = said.startsWith(`${seed}: `) ? said.slice(seed.length + 2) : said;
   const words = PLAIN_WORDS.reduce((text, [code, plain]) => text.replace(code, plain), reason);
   return words === "" ? "did not answer" : `did not answer: ${words}`;

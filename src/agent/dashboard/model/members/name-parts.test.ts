@@ -16,7 +16,7 @@ test("host names in one domain keep their beginning when the dashboard shortens 
   expect(shortened(hosts, 12)).toEqual(["web-01.prod…", "web-02.prod…"]);
 });
 
-test("the parts into which the dashboard splits a member's name concatenate to that name, and names without separators stay distinct when shortened", () => {
+test("the dashboard splits member names into parts without losing characters, and keeps similar names distinct when it shortens them", () => {
   const names = ["", "a", "a-", "😀😀", "😀😁", `${"x".repeat(40)}1`, `${"x".repeat(40)}2`];
   for (const [name, { head, key, rest }] of namePartsOf(names))
     expect(head + key + rest).toBe(name);

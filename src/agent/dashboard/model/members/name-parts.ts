@@ -49,6 +49,7 @@ export function shortName({ head, key, rest }: NameParts, length: number): strin
   const begin = (text: string, count: number): string => Array.from(text).slice(0, count).join("");
   if (head.length + key.length < length) return `${begin(whole, length - 1)}…`;
   const kept = begin(head, Math.max(0, length - key.length - 1));
-  // A cut between two words reads better than one within a word.
+  // Drop the partial word at the end of the kept beginning, because a cut between two words reads better than a cut
+  // within a word.
   return `${kept.replace(/[-_.:/ ][^-_.:/ ]*$/, "")}…${key}${rest === "" ? "" : "…"}`;
 }

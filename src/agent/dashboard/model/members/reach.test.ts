@@ -32,14 +32,14 @@ describe("reachability between two members", () => {
     ["e", "a", "silent"],
     ["x", "a", "none"],
   ])(
-    "from the members' probe reports, the dashboard derives that reachability from member %s to member %s is %s",
+    'the dashboard classifies the reachability from member %s to member %s as "%s", based on the members\' probe reports',
     (from, to, state) => {
       expect(reachState(map, from, to)).toBe(state);
     },
   );
 });
 
-test("the dashboard lists two members that probe each other as one pair, and also lists a pair for a probe in only one direction", () => {
+test("the dashboard lists each pair of members once, whether they probe each other in both directions or only in one", () => {
   const found = pairs(reach({ a: { b: true, c: true }, b: { a: true } }));
   expect(found).toEqual([
     { from: "a", to: "b", there: "ok", back: "ok" },
@@ -56,7 +56,7 @@ test("the dashboard lists links that work in only one direction before links tha
   ]);
 });
 
-test("the dashboard groups the members that cannot reach the same member, with the largest group first", () => {
+test("the dashboard groups failed links by their unreachable target, and lists first the target that the most members cannot reach", () => {
   const map = reach({ a: { c: false, d: false }, b: { d: false } });
   expect(troubles(pairs(map))).toEqual([
     { type: "cut", from: ["a", "b"], to: "d" },

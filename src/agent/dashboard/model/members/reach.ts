@@ -27,7 +27,7 @@ export const reachMap = signal<ReachMap>(new Map());
 export type ReachState =
   /** The probing member reaches the target. */
   | "ok"
-  /** The probing member does not reach the target, but the target reaches it. */
+  /** The probing member does not reach the target, but the target reaches the probing member. */
   | "one-way"
   /** The probing member does not reach the target, and the reverse direction is not known to work. */
   | "cut"

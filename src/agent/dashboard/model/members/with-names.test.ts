@@ -16,7 +16,7 @@ test.each([
   ["10.0.0.9:7946 is unknown", "10.0.0.9:7946 is unknown"],
   ["its port is closed", "its port is closed"],
 ])(
-  "the dashboard replaces only the addresses of known members with their names in “%s”",
+  "the dashboard replaces the addresses of known members with their names, and leaves all other text unchanged: “%s”",
   (text, named) => {
     expect(withNames(text, nameOf)).toBe(named);
   },

@@ -3,7 +3,8 @@
 import { useEffect } from "preact/hooks";
 
 /**
- * Runs the polling task `look` while the component is mounted and the page is visible. Otherwise its signal is aborted.
+ * Runs the polling task `look` while the component is mounted and the page is visible. The task's signal is aborted
+ * when the page is hidden or the component unmounts, and the task is restarted when the page becomes visible again.
  */
 export function useWhileVisible(look: (signal: AbortSignal) => Promise<void>): void {
   useEffect(() => {

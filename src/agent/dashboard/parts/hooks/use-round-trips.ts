@@ -1,4 +1,4 @@
-// Measures the round-trip times to the members on screen to which the agent has no link.
+// A hook that measures the round-trip time to each member that is on screen and has no link to the agent.
 
 import { useEffect } from "preact/hooks";
 import { pollRoundTrips, seenMembers } from "../../model/looking.js";
